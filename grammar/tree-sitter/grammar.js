@@ -300,6 +300,7 @@ module.exports = grammar({
     _workload_item: $ => choice(
       $.setting_client,
       $.setting_clients,
+      $.setting_processes,
       $.rate,
       $.setting_think,
       $.mix,
@@ -315,6 +316,8 @@ module.exports = grammar({
     setting_client: $ => seq('client', $.plain),
 
     setting_clients: $ => seq('clients', $._expr),
+
+    setting_processes: $ => seq('processes', $._expr),
 
     rate: $ => seq('rate', $._expr, optional(seq('to', $._expr, 'over', $._expr))),
 

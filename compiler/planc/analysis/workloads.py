@@ -66,6 +66,7 @@ class _Workload:
             operations=operations,
             timeout=timeout,
             nodes=self.nodes(cluster),
+            processes=self.amount("processes", "number", least=1),
         )
 
     def nodes(self, cluster: m.Reference) -> m.Expression | None:

@@ -110,7 +110,7 @@ def workload(differ: Differ, old: m.Workload, new: m.Workload) -> None:
         verdict = by_set(asked(differ.old, old), asked(differ.new, new), STRONGER) or DIFFERENT
         texts = (mix_text(old), mix_text(new))
         differ.add(verdict, "workload", f"the mix of {name}", old, new, texts=texts)
-    for field in ("keys", "values", "steps", "cluster", "client", "nodes"):
+    for field in ("keys", "values", "steps", "cluster", "client", "nodes", "processes"):
         attribute(differ, "workload", f"`{field}` of {name}", old, new, field)
 
 

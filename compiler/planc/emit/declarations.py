@@ -168,7 +168,7 @@ class Declarations:
     def workload(self, node: m.Workload) -> list[Argument]:
         found = [Argument(Constant(node.name))]
         found += self.of.options(on=node.cluster, client=node.client)
-        found += self.numbers(clients=node.clients)
+        found += self.numbers(clients=node.clients, processes=node.processes)
         found += [keyword("rate", self.rate(node.rate))] if node.rate else []
         found += self.numbers(think=node.think)
         found += self.table("mix", {name: Constant(share) for name, share in node.mix})

@@ -237,6 +237,7 @@ class Workload(Declaration):
     timeout: Expression | None = None
     nodes: Expression | None = None
     """Those that are asked; None: all."""
+    processes: Expression | None = None
 
 
 # --- faults, mocks, machines --------------------------------------------------------------------

@@ -473,7 +473,7 @@ class Setting(Node):
     mortal (nothing) ·
     cluster: set (Name, Expr) · retransmit (Expr) ·
     client: timeout (Expr) route (Name) header (Text, Text) auth (Text, Text) ·
-    workload: client (Name) clients think operations timeout nodes (Expr) ·
+    workload: client (Name) clients processes think operations timeout nodes (Expr) ·
     header of a plan: owner about (Text) severity (Name) seed (Number) ·
     scenario: severity timeout seed mortal · mock: port · machine: client state initial ·
     schedule: given (Text).

@@ -13,7 +13,7 @@ from contextlib import asynccontextmanager
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.conditions import Monitor, becomes_true
-from planc_runtime.engine.load import drive_workload
+from planc_runtime.engine.driving import drive_workload
 from planc_runtime.engine.nodes.bringup import first_of
 from planc_runtime.engine.nodes.texts import number
 from planc_runtime.engine.stage import DrivenBlock
@@ -93,6 +93,8 @@ class Block:
         finally:
             record.end = record.end or stage.world.now()
             stage.blocks.append(record)
+            stage.history.merge(stage.apart)
+            stage.apart.clear()
             for monitor in monitors:
                 monitor.judge()
             await finished(running.performer.heal_opened())

@@ -1,23 +1,19 @@
-"""From a declared workload to connections and a load: every expression bound to a function."""
+"""What a declared client and workload come to: every expression bound to a function."""
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Callable, Sequence
-from contextvars import Context
 from functools import partial
 from itertools import takewhile
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients import spec as clients
-from planc_runtime.clients.connect import connect
 from planc_runtime.clients.tokens import Login, TokenWire
 from planc_runtime.engine.forms import form_of, words_of
-from planc_runtime.engine.nodes.named import named_nodes
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.texts import filled, filled_all, number, plain, words
-from planc_runtime.errors import CannotRun, StepFailed
-from planc_runtime.plan.expr import describe, value_of
+from planc_runtime.errors import CannotRun
+from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.forms import Text
 from planc_runtime.plan.functions import speaks_tls
 from planc_runtime.plan.nouns import Client, Operation, Ramp, Service, Workload
@@ -34,16 +30,15 @@ from planc_runtime.plan.requests import (
 )
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.statuses import statuses_in
-from planc_runtime.protocols.client import Connection
 from planc_runtime.workloads import spec as loads
-from planc_runtime.workloads.client import Load
-from planc_runtime.workloads.drive import drive
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
 
 
-def client_spec(client: Client, stage: Stage, timeout: Any = None) -> clients.ClientSpec:
+def client_spec(
+    client: Client, stage: Stage, timeout: Any = None, part: int = 0
+) -> clients.ClientSpec:
     """Bind a client's expressions; raises CannotRun when its python class cannot be found."""
     scope = stage.scope()
     folders = stage.folders(client.folder)
@@ -65,7 +60,9 @@ def client_spec(client: Client, stage: Stage, timeout: Any = None) -> clients.Cl
         },
         isolation=None if client.isolation is None else filled(client.isolation, scope),
     )
-    return spec if client.python is None else stage.authors.client(spec, client.python, folders)
+    return (
+        spec if client.python is None else stage.authors.client(spec, client.python, folders, part)
+    )
 
 
 def _login(client: Client, stage: Stage) -> Login:
@@ -274,70 +271,3 @@ def _steps(workload: Workload, scope: Scope) -> loads.StepShape:
     if said is None:
         return loads.StepShape(shares=shares)
     return loads.StepShape(int(number(said.low, scope)), int(number(said.high, scope)), shares)
-
-
-async def drive_workload(
-    workload: Workload,
-    stage: Stage,
-    *,
-    seconds: float | None,
-    rate: Any = None,
-    until: asyncio.Future[float] | None = None,
-) -> Load:
-    """Run a workload against its cluster, each of its clients on a machine of its own.
-
-    See `drive` for `seconds` and `until`.
-    """
-    spec = load_spec(workload, stage, rate)
-    connections, hosts = open_clients(workload, spec, await asked(workload, stage), stage)
-    await stage.ledger.reach()
-    async with asyncio.TaskGroup() as group:
-        for connection, host in zip(connections, hosts, strict=True):
-            group.create_task(connection.prepare(), context=host)
-    stage.tell("workload", name=workload.name, phase="start")
-    try:
-        return await drive(
-            spec,
-            connections,
-            hosts,
-            history=stage.history,
-            clock=stage.world.now,
-            rng=stage.rng("workload", workload.name, len(stage.blocks)),
-            values=stage.values,
-            processes=stage.processes,
-            seconds=seconds,
-            until=until,
-        )
-    finally:
-        for connection in connections:
-            await connection.close()
-        stage.tell("workload", name=workload.name, phase="end")
-
-
-async def asked(workload: Workload, stage: Stage) -> Sequence[ClusterNode]:
-    """Return the nodes that a workload goes to."""
-    nodes = stage.nodes_of(workload.on.name)
-    if workload.nodes is None:
-        return nodes
-    named = await named_nodes(workload.nodes, stage)
-    if found := [node for node in nodes if node in named]:
-        return found
-    said = f"nobody is asked: no node of {workload.on.name} is one of {describe(workload.nodes)}"
-    raise StepFailed(said)
-
-
-def open_clients(
-    workload: Workload, spec: loads.LoadSpec, nodes: Sequence[ClusterNode], stage: Stage
-) -> tuple[list[Connection], list[Context]]:
-    """Return a connection and a machine for each client of a workload."""
-    client = client_spec(workload.client, stage, workload.timeout)
-    where = endpoints(workload.client, served_by(workload.client, nodes) or nodes, stage)
-    connections: list[Connection] = []
-    hosts: list[Context] = []
-    for position in range(spec.clients):
-        name = f"client-{workload.name}-{position + 1}"
-        stage.hosts[name] = None
-        hosts.append(stage.world.host(name))
-        rng = stage.rng("client", workload.name, position)
-        connections.append(connect(client, where, clock=stage.world.now, rng=rng, start=position))
-    return connections, hosts

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import itertools
 import math
 import sys
 import traceback
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
@@ -38,6 +37,7 @@ from planc_runtime.engine.watching.view import StageView
 from planc_runtime.engine.workshop.authors import TESTER, Authors
 from planc_runtime.faults.ledger import Ledger
 from planc_runtime.faults.perform import Performer, Spawn
+from planc_runtime.history.columns import Columns
 from planc_runtime.history.history import History
 from planc_runtime.history.summary import ExpectationSummary, ScenarioSummary
 from planc_runtime.history.verdict import Concern, FaultWindow, Result, Verdict
@@ -54,6 +54,7 @@ from planc_runtime.plan.spot import Spot
 from planc_runtime.protocols.backend import TimesOutput, World
 from planc_runtime.protocols.evidence import Hold
 from planc_runtime.workloads import Load
+from planc_runtime.workloads.numbers import Numbers
 from planc_vocabulary.faults import FAULTS
 
 if TYPE_CHECKING:
@@ -105,8 +106,10 @@ class Stage:
     explorations: list[Exploration] = field(default_factory=list)
     hosts: dict[str, None] = field(default_factory=dict)
     occurrences: Counter[str] = field(default_factory=Counter)
-    values: Iterator[int] = field(default_factory=lambda: itertools.count(1))
-    processes: Iterator[int] = field(default_factory=itertools.count)
+    values: Numbers = field(default_factory=lambda: Numbers(1))
+    processes: Numbers = field(default_factory=Numbers)
+    apart: list[Columns] = field(default_factory=list)
+    """What other processes have recorded, until no load records in the history any more."""
     step_taker: Callable[[Step], Coroutine[Any, Any, None]] | None = None
     step_asker: Callable[[Step], Coroutine[Any, Any, Ending]] | None = None
     view: StageView = field(init=False)

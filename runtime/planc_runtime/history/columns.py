@@ -53,6 +53,11 @@ class Columns:
     def __len__(self) -> int:
         return self._rows
 
+    def __getstate__(self) -> dict[str, Any]:
+        """Travel to another process as columns, and without the history that they belong to."""
+        self._put_away()
+        return {**vars(self), "_late": None}
+
     def begin(
         self, said: Said, process: int, args: tuple[Any, ...], intended: float, invoked: float
     ) -> int:

@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import gc
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import contextmanager
+from math import inf
+from operator import attrgetter
 from pathlib import Path
 from typing import Any
 
@@ -30,7 +33,8 @@ class History:
     @property
     def operations(self) -> list[Operation]:
         if len(self.columns):
-            self._unfold()
+            with _no_garbage():
+                self._operations.extend(self.columns.take())
         return self._operations
 
     def begin(self, operation: Operation) -> Operation:
@@ -49,6 +53,29 @@ class History:
         operation.ended = self._next_event()
         return operation
 
+    def merge(self, others: Sequence[Columns]) -> None:
+        """Take in what other processes recorded by the same clock; no load may be under way.
+
+        Ordinals follow the times, which are taken before a request leaves and after its answer has
+        come: no operation is put before another that it may have overlapped.
+        """
+        if not others:
+            return
+        with _no_garbage():
+            merged = [*self.operations, *(each for other in others for each in other.take())]
+            merged.sort(key=attrgetter("invoked", "began"))
+            events = [(each.invoked, each.began, at, False) for at, each in enumerate(merged)]
+            events += [(inf if each.completed is None else each.completed, each.ended, at, True)
+                       for at, each in enumerate(merged) if each.ended >= 0]  # fmt: skip
+            events.sort()
+            for ordinal, (_, _, at, ends) in enumerate(events):
+                if ends:
+                    merged[at].ended = ordinal
+                else:
+                    merged[at].index, merged[at].began = at, ordinal
+        self._operations[:] = merged
+        self.columns.first, self.columns.events = len(merged), len(events)
+
     def _end_late(self, index: int, completed: float, ending: Ending, value: Any) -> None:
         operation = self._operations[index]
         operation.outcome, operation.error, operation.node = ending
@@ -58,17 +85,6 @@ class History:
     def _next_event(self) -> int:
         self.columns.events += 1
         return self.columns.events - 1
-
-    def _unfold(self) -> None:
-        """Make objects of what is in columns."""
-        collects = gc.isenabled()
-        # Nothing of it is garbage: to look for some, again and again, takes longer than to make it.
-        gc.disable()
-        try:
-            self._operations.extend(self.columns.take())
-        finally:
-            if collects:
-                gc.enable()
 
     def __reduce__(self) -> tuple[type[History], tuple[list[Operation]]]:
         return History, (self.operations,)
@@ -125,3 +141,15 @@ class History:
             except (KeyError, TypeError, ValueError) as error:
                 raise ValueError(f"line {number} is not an operation: {error}") from error
         return cls(operations)
+
+
+@contextmanager
+def _no_garbage() -> Iterator[None]:
+    """Make many objects that all stay: to look for garbage among them takes longer than that."""
+    collects = gc.isenabled()
+    gc.disable()
+    try:
+        yield
+    finally:
+        if collects:
+            gc.enable()

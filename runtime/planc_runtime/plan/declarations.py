@@ -289,6 +289,7 @@ def workload(
     operations: Any = None,
     timeout: Any = None,
     nodes: Any = None,
+    processes: Any = 1,
 ) -> Workload:
     """Declare a load; with a rate it is open loop."""
     return Workload(
@@ -306,6 +307,7 @@ def workload(
         timeout=timeout,
         spot=here(),
         nodes=nodes,
+        processes=processes,
     )
 
 

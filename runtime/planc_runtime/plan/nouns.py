@@ -262,6 +262,7 @@ class Workload:
     spot: Spot | None = None
     nodes: Any = None
     """Those that are asked; None: all."""
+    processes: Any = 1
 
     @property
     def key_name(self) -> str:

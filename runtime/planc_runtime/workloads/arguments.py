@@ -45,7 +45,8 @@ class Arguments:
         self._spec = spec
         self._rng = rng
         self._values = values
-        self._keys = Keys(spec.keys.name or spec.name, spec.keys, rng)
+        turns = itertools.count(spec.part, spec.parts)
+        self._keys = Keys(spec.keys.name or spec.name, spec.keys, rng, turns)
         self._known: dict[str, Any] = {}
         self._sequences: dict[int, Iterator[int]] = {}
         shares = list(itertools.accumulate(spec.mix.values()))
@@ -168,10 +169,12 @@ def sized(number: int, shape: ValueShape, rng: random.Random) -> str:
 class Keys:
     """Names of keys, drawn as the distribution says; `name-0` is the first."""
 
-    def __init__(self, prefix: str, space: KeySpace, rng: random.Random) -> None:
+    def __init__(
+        self, prefix: str, space: KeySpace, rng: random.Random, turns: Iterator[int] | None = None
+    ) -> None:
         self._space = space
         self._rng = rng
-        self._turn = itertools.count()
+        self._turn = turns or itertools.count()
         self._recent: list[int] = []
         self._prefix = prefix
         few = range(min(space.count, _NAMES))

@@ -34,6 +34,16 @@ class Load:
     def open_loop(self) -> bool:
         return bool(self.lags)
 
+    def add(self, part: Load) -> None:
+        """Count in what another process did at the same time."""
+        self.seconds = max(self.seconds, part.seconds)
+        self.offered += part.offered
+        self.sent += part.sent
+        self.given_up += part.given_up
+        self.lags += part.lags
+        for outcome, count in part.outcomes.items():
+            self.outcomes[outcome] += count
+
 
 @dataclass(slots=True)
 class Run:

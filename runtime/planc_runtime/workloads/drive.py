@@ -171,11 +171,11 @@ class OpenLoop:
 
     async def pace(self, rate: Ramp, began: float, seconds: float | None) -> None:
         """Hand out operations at the times they are due, and note how late that was."""
-        run, alarm = self._run, Alarm(self._run.clock)
+        run, alarm, most = self._run, Alarm(self._run.clock), self._run.spec.most
 
         def times() -> Iterator[float]:
-            for count in itertools.count():
-                offset = math.inf if count == run.spec.limit else rate.when(count)
+            for done, count in enumerate(itertools.count(run.spec.part, run.spec.parts)):
+                offset = math.inf if done == most else rate.when(count)
                 if self._all_given or offset >= (math.inf if seconds is None else seconds):
                     return
                 yield began + offset

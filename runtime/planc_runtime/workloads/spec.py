@@ -111,8 +111,11 @@ class LoadSpec:
     """Stop after so many operations."""
     timeout: float = 5.0
     """An operation that found no free client for so long is given up before it is sent."""
+    part: int = 0
+    parts: int = 1
+    """Where processes share a load: of the operations of all, every so many are this one's."""
 
     @property
     def most(self) -> float:
         """The number of operations after which it stops."""
-        return math.inf if self.limit is None else self.limit
+        return math.inf if self.limit is None else len(range(self.part, self.limit, self.parts))

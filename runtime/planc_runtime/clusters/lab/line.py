@@ -26,6 +26,10 @@ class LabError(OSError):
 
 class Line:
     def __init__(self, channel: socket.socket) -> None:
+        self.move(channel)
+
+    def move(self, channel: socket.socket) -> None:
+        """Speak over this channel: a fork must not take the answers of its parent."""
         self._channel = channel
         self._channel.settimeout(_PATIENCE)
         self._lock = threading.Lock()
@@ -57,6 +61,13 @@ class Line:
         if "reason" in message:
             raise LabError(message["errno"], message["reason"])
         return message["reply"], passed
+
+    def another(self) -> socket.socket:
+        """Return a new channel to the station, for another process."""
+        ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+        with theirs:
+            self.hand("listen", theirs.fileno())
+        return ours
 
     def close(self) -> None:
         self._channel.close()

@@ -108,10 +108,7 @@ class LabNetwork:
 
     def seats(self) -> int:
         """Return the end of a new line to the station, for a process with clients of many hosts."""
-        ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-        with theirs:
-            self.line.hand("listen", theirs.fileno())
-        return ours.detach()
+        return self.line.another().detach()
 
     def address(self, name: str) -> str:
         return self._addresses[name]

@@ -55,6 +55,12 @@ def take(seat: Seat) -> None:
     _seat.set(seat)
 
 
+def line_of(host: contextvars.Context) -> Line | None:
+    """Return the line by which a context gets its sockets; None outside of a lab."""
+    seat = host.get(_seat)
+    return None if seat is None else seat._line
+
+
 def _init(
     self: socket.socket, family: int = -1, type: int = -1, proto: int = -1, fileno: Any = None
 ) -> None:

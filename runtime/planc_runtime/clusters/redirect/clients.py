@@ -24,6 +24,12 @@ def take(guide: Guide) -> None:
     _guide.set(guide)
 
 
+def renew() -> None:
+    """Give this context a guide of its own: a fork must not take the answers of its parent."""
+    if (guide := _guide.get()) is not None:
+        take(Guide(guide.prefix, guide.own))
+
+
 def _led(connection: socket.socket, address: Any) -> Any:
     guide = _guide.get()
     tcp = connection.family == socket.AF_INET and connection.type == socket.SOCK_STREAM

@@ -46,7 +46,7 @@ class Authors:
         """Whether the author's Python runs in processes of its own."""
         self._expected = False
         """Whether the world knows that it runs in this process."""
-        self._doors: dict[str, asyncio.Task[Door]] = {}
+        self._doors: dict[tuple[str, int], asyncio.Task[Door]] = {}
 
     def _here(self) -> None:
         """Tell the world that the author's Python runs in this process."""
@@ -116,15 +116,20 @@ class Authors:
         verdict: Verdict = await door.ask("judge", *what, doing=f"the model {reference}")
         return verdict
 
-    def client(self, spec: ClientSpec, reference: str, folders: Sequence[Path]) -> ClientSpec:
-        """Return a specification with the class behind it, or the way to where that is."""
+    def client(
+        self, spec: ClientSpec, reference: str, folders: Sequence[Path], part: int = 0
+    ) -> ClientSpec:
+        """Return a specification with the class behind it, or the way to where that is.
+
+        Each `part` of a load has another process.
+        """
         if not isinstance(self._stage.world, RunsErrands):
             if spec.over == "sql":
                 lacking = "its clients are simulated, and a driver of SQL connects by itself"
                 raise NotSupported(self._stage.world.name, "run SQL", help=lacking)
             self._here()
             return replace(spec, python=find_client(reference, folders, spec.operations))
-        door = partial(self._door, TESTER)
+        door = partial(self._door, TESTER, part)
         if spec.over != "sql":
             return replace(spec, wire=lambda of: AwayWire(of, reference, _texts(folders), door))
         return replace(
@@ -142,18 +147,19 @@ class Authors:
             else:
                 opening.cancel()
 
-    async def _door(self, host: str) -> Door:
+    async def _door(self, host: str, part: int = 0) -> Door:
         """Return the way to a workshop, which begins when it is first needed."""
-        opening = self._doors.get(host)
+        opening = self._doors.get((host, part))
         if opening is None or (opening.done() and _is_lost(opening)):
-            opening = self._doors[host] = asyncio.create_task(self._open(host))
+            opening = self._doors[host, part] = asyncio.create_task(self._open(host, part))
         return await asyncio.shield(opening)
 
-    async def _open(self, host: str) -> Door:
+    async def _open(self, host: str, part: int) -> Door:
         stage, world = self._stage, self._stage.world
         assert isinstance(world, RunsErrands)
-        log = stage.folder.absolute() / "logs" / f"python-of-{host}.log"
-        door = Door(host, log, stage.history, stage.machine)
+        name = f"{host}-{part + 1}" if part else host
+        log = stage.folder.absolute() / "logs" / f"python-of-{name}.log"
+        door = Door(name, log, stage.history, stage.machine)
         door.troubles = stage.note
         door.strained = stage.strain.add
 

@@ -64,10 +64,15 @@ class Told:
         self.history = history
         self._known = 0
         self._open: list[int] = []
+        self._last: Operation | None = None
 
     def news(self) -> list[tuple[Any, ...]]:
         """Return the operations that have begun or ended since, as fields."""
         operations = self.history.operations
+        if self._last is not None and self._last.index != self._known - 1:
+            # Those of other processes have come in between.
+            self._known, self._open = 0, []
+        self._last = operations[-1] if operations else None
         found = [i for i in self._open if operations[i].ended >= 0]
         fresh = range(self._known, len(operations))
         self._open = [i for i in [*self._open, *fresh] if operations[i].ended < 0]

@@ -1,0 +1,169 @@
+"""One workload, shared by several processes that need nothing of each other while it lasts.
+
+Each fork says that it is ready, is told to go, and hands in what it recorded. Meanwhile it hears
+who leads, and when to stop.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterator, Sequence
+from contextlib import AsyncExitStack
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import Any
+
+from planc_runtime.clusters.forks import Channel, forked
+from planc_runtime.engine.crew import Crew
+from planc_runtime.engine.nodes.bringup import first_of
+from planc_runtime.engine.watching.strain import Strain
+from planc_runtime.errors import CannotRun, PlancError
+from planc_runtime.history.columns import Columns
+from planc_runtime.history.history import History
+from planc_runtime.workloads.client import Load
+from planc_runtime.workloads.numbers import Numbers
+
+_PATIENCE = 10.0
+"""Seconds in which a process whose load was broken off hands in what it has."""
+
+
+@dataclass
+class _Handed:
+    columns: Columns
+    values: Numbers
+    processes: Numbers
+    strained: list[tuple[float, float]]
+    load: Load | None = None
+    trouble: tuple[type[PlancError], dict[str, Any]] | None = None
+    """Kind and fields: an exception cannot always be made again of its arguments."""
+
+
+async def drive_apart(
+    crew: Crew, parts: int, seconds: float | None, until: asyncio.Future[float] | None
+) -> Load:
+    """Return what so many processes did; their operations wait in `Stage.apart`."""
+    async with AsyncExitStack() as stack:
+        try:
+            channels = [
+                await stack.enter_async_context(forked(partial(_work, each, seconds), each.hosts))
+                for each in _parted(crew, parts)
+            ]
+        except OSError as error:
+            said = f"the processes of {crew.spec.name} cannot begin: {error.strerror}"
+            raise CannotRun(said, help="ask for fewer `processes`") from error
+        for channel in channels:
+            await _hear(crew, channel)
+        with crew.told():
+            return await _lead(crew, channels, until)
+
+
+def _parted(crew: Crew, parts: int) -> Iterator[Crew]:
+    values, processes = crew.values.lend(parts), crew.processes.lend(parts)
+    for part in range(parts):
+        yield replace(
+            crew,
+            spec=replace(crew.spec, part=part, parts=parts),
+            members=crew.members[part::parts],
+            values=values[part],
+            processes=processes[part],
+        )
+
+
+async def _lead(
+    crew: Crew, channels: Sequence[Channel], until: asyncio.Future[float] | None
+) -> Load:
+    def say(*message: object) -> None:
+        for channel in channels:
+            channel.say(message)
+
+    async def tell_leaders() -> None:
+        told = None
+        while True:
+            leading = {each.node for each in crew.endpoints if each.leads and each.leads()}
+            if leading != told:
+                say("leaders", told := leading)
+            await crew.stage.observed()
+
+    if until is not None:
+        until.add_done_callback(
+            lambda done: None if done.cancelled() else say("until", done.result())
+        )
+    telling = asyncio.create_task(tell_leaders())
+    hearing = [asyncio.create_task(_hear(crew, channel)) for channel in channels]
+    whole = Load(crew.spec.name)
+    try:
+        for part in await asyncio.shield(asyncio.gather(*hearing)):
+            assert part is not None
+            whole.add(part)
+    finally:
+        telling.cancel()
+        # What was done until a scenario broke off is its evidence.
+        say("break off")
+        await asyncio.wait([telling, *hearing], timeout=_PATIENCE)
+    return whole
+
+
+async def _hear(crew: Crew, channel: Channel) -> Load | None:
+    """Wait until a process is ready, or take what it hands in; raises what has ended it."""
+    try:
+        handed: _Handed | None = await channel.hear()
+    except EOFError:
+        raise CannotRun(
+            f"a process of the workload {crew.spec.name} was ended from outside",
+            help="its operations are lost; see whether the machine ran out of memory",
+        ) from None
+    if handed is None:
+        return None
+    crew.stage.apart.append(handed.columns)
+    crew.stage.strain.spans += handed.strained
+    crew.values.take_back(handed.values)
+    crew.processes.take_back(handed.processes)
+    if handed.trouble is not None:
+        kind, fields = handed.trouble
+        trouble = kind.__new__(kind, fields["message"])
+        vars(trouble).update(fields)
+        raise trouble
+    return handed.load
+
+
+# --- in a fork ----------------------------------------------------------------------------------
+
+
+async def _work(crew: Crew, seconds: float | None, channel: Channel) -> None:
+    history, strain = History(), Strain(crew.stage.world.now)
+    handed = _Handed(history.columns, crew.values, crew.processes, strain.spans)
+    leading: set[str] = set()
+    known = [replace(each, leads=partial(leading.__contains__, each.node))
+             for each in crew.endpoints]  # fmt: skip
+    go, until = asyncio.Event(), asyncio.get_running_loop().create_future()
+
+    async def drive() -> None:
+        async with replace(crew, endpoints=known).connected() as connections:
+            channel.say(None)
+            await go.wait()
+            strain.begin()
+            handed.load = await crew.drive(connections, history, seconds, until)
+
+    async def listen() -> None:
+        while True:
+            match await channel.hear():
+                case "leaders", nodes:
+                    leading.clear()
+                    leading.update(nodes)
+                    go.set()
+                case "until", moment:
+                    until.set_result(moment)
+                case _:
+                    return
+
+    driving, listening = asyncio.create_task(drive()), asyncio.create_task(listen())
+    await asyncio.wait((driving, listening), return_when=asyncio.FIRST_COMPLETED)
+    if driving.done() and (trouble := driving.exception()):
+        trouble = first_of(trouble) if isinstance(trouble, BaseExceptionGroup) else trouble
+        if not isinstance(trouble, PlancError):
+            trouble = CannotRun(f"a process of the workload {crew.spec.name} met {trouble!r}")
+        handed.trouble = type(trouble), vars(trouble)
+    driving.cancel()
+    channel.say(handed)
+    # Were it gone before the last word is said to it, what it said could be lost in a reset.
+    await listening

@@ -1,0 +1,76 @@
+"""Run a workload against its cluster, each of its clients on a machine of its own."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.engine.crew import Crew, Member
+from planc_runtime.engine.load import client_spec, endpoints, load_spec, served_by
+from planc_runtime.engine.nodes.named import named_nodes
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.texts import number
+from planc_runtime.errors import StepFailed
+from planc_runtime.plan.expr import describe
+from planc_runtime.plan.nouns import Client, Workload
+from planc_runtime.protocols.backend import RunsErrands
+from planc_runtime.workloads.client import Load
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+
+async def drive_workload(
+    workload: Workload,
+    stage: Stage,
+    *,
+    seconds: float | None,
+    rate: Any = None,
+    until: asyncio.Future[float] | None = None,
+) -> Load:
+    """Return what a workload did; see `workloads.drive` for `seconds` and `until`."""
+    spec, client = load_spec(workload, stage, rate), workload.client
+    nodes = await asked(workload, stage)
+    parts = _processes(workload, spec.clients, stage)
+    clients = [client_spec(client, stage, workload.timeout, part) for part in range(parts)]
+    where = endpoints(client, served_by(client, nodes) or nodes, stage)
+    members = []
+    for position in range(spec.clients):
+        name = f"client-{workload.name}-{position + 1}"
+        stage.hosts[name] = None
+        members.append(Member(position, clients[position % parts], stage.world.host(name)))
+    crew = Crew(stage, spec, members, where, stage.values, stage.processes)
+    await stage.ledger.reach()
+    if parts > 1 and not _works_elsewhere(client, stage):
+        from planc_runtime.engine.crews import drive_apart
+
+        return await drive_apart(crew, parts, seconds, until)
+    async with crew.connected() as connections:
+        with crew.told():
+            return await crew.drive(connections, stage.history, seconds, until)
+
+
+def _processes(workload: Workload, clients: int, stage: Stage) -> int:
+    """Return how many share a load. A simulation has all the time it needs, and one order."""
+    if not isinstance(asyncio.get_running_loop(), asyncio.SelectorEventLoop):
+        return 1
+    return max(1, min(int(number(workload.processes, stage.scope())), clients))
+
+
+def _works_elsewhere(client: Client, stage: Stage) -> bool:
+    """Say whether a client's Python has processes of its own: then those share the work."""
+    in_python = client.python or (client.token and client.token.client.python)
+    return bool(in_python) and isinstance(stage.world, RunsErrands)
+
+
+async def asked(workload: Workload, stage: Stage) -> Sequence[ClusterNode]:
+    """Return the nodes that a workload goes to."""
+    nodes = stage.nodes_of(workload.on.name)
+    if workload.nodes is None:
+        return nodes
+    named = await named_nodes(workload.nodes, stage)
+    if found := [node for node in nodes if node in named]:
+        return found
+    said = f"nobody is asked: no node of {workload.on.name} is one of {describe(workload.nodes)}"
+    raise StepFailed(said)

@@ -1,0 +1,36 @@
+"""Numbers that never repeat in a scenario, whichever of its processes draws them."""
+
+from __future__ import annotations
+
+
+class Numbers:
+    """Counts up. While others count along, each has its own remainder, and nobody has to ask."""
+
+    __slots__ = ("_lent", "_reached", "_step", "following")
+
+    def __init__(self, first: int = 0, step: int = 1) -> None:
+        self.following = first
+        self._step = step
+        self._lent = 0
+        self._reached = first
+
+    def __iter__(self) -> Numbers:
+        return self
+
+    def __next__(self) -> int:
+        number = self.following
+        self.following = number + self._step
+        return number
+
+    def lend(self, parts: int) -> list[Numbers]:
+        """Return so many others, which share with this one what is left of its numbers."""
+        step, self._step = self._step, self._step * (parts + 1)
+        self._lent += parts
+        return [Numbers(self.following + step * (part + 1), self._step) for part in range(parts)]
+
+    def take_back(self, other: Numbers) -> None:
+        """Count by one again when all are back: numbers stay small enough for any column."""
+        self._reached = max(self._reached, other.following)
+        self._lent -= 1
+        if not self._lent:
+            self.following, self._step = max(self.following, self._reached), 1
