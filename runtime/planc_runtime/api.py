@@ -217,6 +217,7 @@ from planc_runtime.plan.scenario import (
 from planc_runtime.plan.targets import (
     all_of,
     any_of,
+    changed,
     each,
     followers,
     group,
@@ -279,6 +280,7 @@ __all__ = [
     "both",
     "bridge",
     "cases",
+    "changed",
     "client",
     "cluster",
     "command",

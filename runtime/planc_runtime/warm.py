@@ -25,6 +25,7 @@ import socket
 import sys
 from typing import Any
 
+from planc_runtime import bare
 from planc_runtime.clusters.sim.compiled import COMPILED
 from planc_runtime.clusters.sim.patches.patching import install
 from planc_runtime.report.html import compile_templates
@@ -34,6 +35,7 @@ NEEDED = (
     "planc_runtime.api",
     "planc_runtime.checkers",
     "planc_runtime.clients.connect",
+    "planc_runtime.clients.http",
     "planc_runtime.clusters.sim",
     "planc_runtime.clusters.sim.patches.patching",
     "planc_runtime.engine.options",
@@ -185,6 +187,8 @@ def main() -> None:
     if arguments is not None:
         import pytest
 
+        if bare.WANTED in os.environ:
+            bare.run(arguments)
         gc.unfreeze()
         sys.argv[:] = ["pytest", *arguments]
         sys.exit(pytest.console_main())

@@ -1,133 +1,137 @@
-"""How soon `planc hunt` meets each planted bug, without being told which: runs and processor time.
+"""How soon `planc hunt` meets each bug planted in the Raft store: runs and processor time.
 
-    python tests/benchmarks/hunt.py [PLANS] [--runs 25] [--seed 1] [--bug NAME] [--healthy N]
+    python tests/benchmarks/hunt.py [--way tactics|chance|guided] [--seconds 600] [--bug NAME]
 
-Each bug that the plans' services can plant is hunted until a guarantee breaks, or for so many runs.
-A failure is not made smaller: that comes after it was met. What was measured is kept in a file of
-JSON; a bug that stands there with the same seed is not hunted again, so that a measurement can be
-stopped and go on. `--healthy N` hunts N runs without a bug: each failure is a false find.
+It hunts from hunted/raft.plan, which names no bug and has no schedule, until something breaks or
+the processor time is spent. `--shrink` makes that failure a find, outside of the time. `--bug none`
+hunts the healthy store: each failure is a false find. What was measured is kept in a folder, a file
+for each hunt, so that a measurement can be stopped, go on, and be shared by several processes.
 """
 
 from __future__ import annotations
 
 import argparse
 import json
-import resource
-import statistics
+import os
+import shutil
 import tempfile
 import time
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from guiding import Guide, Guided, states_in
+from guiding import Guide
 from tables import put
 
 from planc.cli.hunting.finds import Finds
-from planc.cli.hunting.starts import Start, starts_of
-from planc.cli.hunting.trying import Trying
+from planc.cli.hunting.reading import starts_of
+from planc.cli.hunting.search import Hunt
+from planc.cli.hunting.starts import Start
+from planc.cli.hunting.tactics import scatter
+from planc.cli.hunting.trying import Trying, trying_here
+from planc.cli.hunting.tuning import ranges
 from planc.cli.project import Project
-from planc.cli.running.session import Settings
-from planc.cli.running.warm import Warm
 
+HERE = Path(__file__).absolute().parent
 HEALTHY = "none"
+HARMLESS = {"waits_for_all"}
+"""It is slow, and breaks no guarantee."""
+WAYS = ("tactics", "chance", "guided")
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.partition("\n")[0])
-    parser.add_argument("plans", nargs="*", type=Path, default=[Path("plans/consensus")])
-    parser.add_argument("--runs", type=int, default=25, help="for each bug, at most")
+    parser.add_argument("--way", choices=WAYS, default=WAYS[0])
+    parser.add_argument("--seconds", type=float, default=600, help="of processor time a bug")
     parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--bug", action="append", help="only this one; may be repeated")
-    parser.add_argument("--guided", action="store_true", help="by what was new")
-    parser.add_argument("--healthy", type=int, default=0, help="runs without a bug, instead")
-    parser.add_argument("--into", type=Path, default=Path("build/hunt.json"))
+    parser.add_argument("--bug", nargs="*", help="only these")
+    parser.add_argument("--shrink", action="store_true")
+    parser.add_argument("--into", type=Path, default=Path("build/hunts"))
     parser.add_argument("--write", action="store_true", help="the table of docs/performance.md")
     options = parser.parse_args()
-    project = Project.of(options.plans)
-    compiled = project.compile(options.plans, "full")
-    if compiled is None:
-        raise SystemExit(1)
-    starts = starts_of(project, [plan.source for plan in compiled.plans])
-    known = sorted({bug for each in starts for bug in each.bugs})
-    kept: dict[str, Any] = json.loads(options.into.read_text()) if options.into.exists() else {}
-    options.into.parent.mkdir(parents=True, exist_ok=True)
-    for bug in [HEALTHY] if options.healthy else options.bug or known:
-        name = f"{bug}/{options.seed}"
-        if name not in kept:
-            runs = options.healthy or options.runs
-            kept[name] = hunted(
-                project, starts, None if bug == HEALTHY else bug, options.seed, runs, options.guided
-            )
-            options.into.write_text(json.dumps(kept, indent=1))
-        print(f"{name:34} {kept[name]}", flush=True)
-    table = list(rows(kept, options.runs))
+    options.into.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(prefix="planc-bench-") as folder:
+        project = generic(Path(folder))
+        starts = starts_of(project, ["plans/raft.plan"])
+        for bug in sorted(starts[0].bugs - HARMLESS) if options.bug is None else options.bug:
+            if not (path := options.into / f"{bug}-{options.way}-{options.seed}.json").exists():
+                told = hunted(project, starts, bug, options)
+                path.write_text(json.dumps(told, indent=1))
+                print(*(value for name, value in told.items() if name != "plans"), flush=True)
+    table = list(rows([json.loads(each.read_text()) for each in options.into.glob("*.json")]))
     print("\n".join(table))
     if options.write:
         put("tests/benchmarks/hunt.py", table)
 
 
-def hunted(
-    project: Project, starts: list[Start], bug: str | None, seed: int, most: int, guided: bool
-) -> dict[str, Any]:
+def generic(root: Path) -> Project:
+    shutil.copytree(HERE.parents[1] / "plans/consensus/systems", root / "plans/systems")
+    shutil.copy(HERE / "hunted/raft.plan", root / "plans")
+    shutil.copy(HERE / "hunted/planc.yaml", root)
+    project = Project.find(root)
+    if project.compile([], "full") is None:
+        raise SystemExit(1)
+    return project
+
+
+def hunted(project: Project, starts: list[Start], bug: str, options: Any) -> dict[str, Any]:
     """Hunt one bug until it is met; without one, count what breaks."""
-    guide = Guide(0.5 if guided else 0.0)
-    finds = Finds(project, None, "")
-    usable = [each for each in starts if bug is None or bug in each.bugs]
-    before, began = spent(), time.monotonic()
-    broken: list[object] = []
-    unproven: list[str] = []
-    reports = project.reports(None)
-    reports.mkdir(parents=True, exist_ok=True)
-    environment = Settings((), project.root, "sim", project.root).environment()
-    with (
-        tempfile.TemporaryDirectory(prefix="hunt-", dir=reports) as folder,
-        Warm(project.root, environment) as warm,
-    ):
-        hunt = Guided(usable, Trying(project, warm, Path(folder)), finds, seed, bug)
-        hunt.guide = guide
-        number = 0
-        while number < most and not (broken and bug):
-            number += 1
-            case, tried = hunt.attempt(number)
-            for events in Path(folder).rglob("events.jsonl"):
-                guide.learn(case, states_in(events.parent))
-            if tried is not None and tried.broken:
-                broken.append(
-                    [number, f"{case.start.plan}:{case.start.line}", tried.broken[0].text]
-                )
-            elif tried is not None and tried.verdict != "passed":
-                unproven.append(f"{number}: {tried.verdict}: {tried.because}")
-    return {
-        "runs": number,
-        "found": broken,
-        "processor": round(spent() - before, 1),
-        "wall": round(time.monotonic() - began, 1),
-        "states": len(guide.states),
-        "unproven": unproven,
-    }
+    shutil.rmtree(project.root / "plans/found", ignore_errors=True)
+    varied, planted = (
+        list(ranges(project.config.hunt["vary"], starts)),
+        None if bug == HEALTHY else bug,
+    )
+    with trying_here(project) as trying:
+        hunt = Hunt(starts, trying, Finds(project, None, ""), options.seed, planted, varied)
+        guide = Guide(hunt.drawer.draw)
+        if options.way == "guided":
+            hunt.drawer.draw = guide.draw
+        elif options.way == "chance":
+            hunt.drawer.tactic = lambda random, tactics: scatter
+        before, failures = spent(trying), []
+        while spent(trying) - before < options.seconds and not (failures and planted):
+            case, tried = hunt.attempt()
+            guide.learn(case, tried.visited.states)
+            failures += [(case, tried)] if tried.broken else []
+        told = {
+            "bug": bug,
+            "way": options.way,
+            "runs": hunt.score.runs,
+            "processor": round(spent(trying) - before, 1),
+            "simulated": round(hunt.score.simulated),
+            "states": len(guide.states),
+            "verdicts": dict(hunt.score.verdicts),
+            "broken": [tried.broken[0].text for _, tried in failures],
+        }
+        finds = [found for each in failures if options.shrink and (found := hunt.follow(*each))]
+        left = [len(each.case.strikes) - len(each.case.steps) for each in finds]
+        return {
+            **told,
+            "faults": left,
+            "in all": round(spent(trying) - before),
+            "plans": [each.text for each in finds],
+        }
 
 
-def spent() -> float:
-    """Return the processor time of this process and of all that have ended below it."""
-    used = [resource.getrusage(who) for who in (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN)]
-    return sum(each.ru_utime + each.ru_stime for each in used)
+def spent(trying: Trying) -> float:
+    """Return the processor time of this process, of the one that forks, and of its runs."""
+    ticks = Path(f"/proc/{trying._warm._process.pid}/stat").read_text().split()[13:17]
+    return time.process_time() + sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK")
 
 
-def rows(kept: dict[str, Any], runs: int) -> list[str]:
-    """Return a table of the bugs, each with the median over its seeds."""
-    bugs = sorted({name.partition("/")[0] for name in kept} - {HEALTHY})
-    lines = ["| bug | found | runs | processor time, s |", "| --- | ---: | ---: | ---: |"]
-    for bug in bugs:
-        tries = [each for name, each in kept.items() if name.partition("/")[0] == bug]
-        found = [each for each in tries if each["found"]]
-        share = f"{len(found)} of {len(tries)}"
-        if found:
-            count = statistics.median(each["runs"] for each in found)
-            time_taken = statistics.median(each["processor"] for each in found)
-            lines.append(f"| `{bug}` | {share} | {count:g} | {time_taken:.0f} |")
-        else:
-            lines.append(f"| `{bug}` | {share} | > {runs} | |")
-    return lines
+def rows(hunts: list[dict[str, Any]]) -> Iterator[str]:
+    """Yield a table of the bugs: seconds of processor time until it was met, for each seed."""
+    yield "| bug | runs | s | faults in the find | by plain chance, s | guided, s |"
+    yield "| --- |" + " ---: |" * 5
+    for bug in sorted({each["bug"] for each in hunts} - {HEALTHY}):
+        ways = [
+            [each for each in hunts if (each["bug"], each["way"]) == (bug, way)] for way in WAYS
+        ]
+        times = [", ".join(f"{'' if each['broken'] else '> '}{each['processor']:.0f}"
+                           for each in way) for way in ways]  # fmt: skip
+        runs = ", ".join(str(each["runs"]) for each in ways[0])
+        faults = ", ".join(str(count) for each in ways[0] for count in each["faults"])
+        yield f"| `{bug}` | {runs} | {times[0]} | {faults} | {times[1]} | {times[2]} |"
 
 
 if __name__ == "__main__":

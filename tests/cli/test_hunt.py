@@ -10,14 +10,17 @@ from random import Random
 import pytest
 
 from planc.cli.errors import UsageError
-from planc.cli.hunting import search
+from planc.cli.hunting import confirming
+from planc.cli.hunting.arenas import Arena, bearable
 from planc.cli.hunting.corpus import Corpus
+from planc.cli.hunting.reading import starts_of
 from planc.cli.hunting.recorded import recorded
 from planc.cli.hunting.search import Score
 from planc.cli.hunting.shrinking import shrink
-from planc.cli.hunting.starts import Start, starts_of
-from planc.cli.hunting.strikes import Arena, Strike, bearable, draw
-from planc.cli.hunting.visited import Visited, visited
+from planc.cli.hunting.starts import Start
+from planc.cli.hunting.strikes import Strike
+from planc.cli.hunting.tactics import deal, scatter, tactics_for
+from planc.cli.hunting.visited import Visited, events_in, visited
 from planc.cli.hunting.writing import Case, write
 from planc.cli.project import Project
 from planc.cli.verbs.hunt import _seconds
@@ -46,9 +49,9 @@ def starts(project: Path) -> list[Start]:
 def test_a_crash_that_nobody_wrote_is_found_and_kept_as_a_plan(
     started: Path, planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(search, "REPLAYS", 2)
+    monkeypatch.setattr(confirming, "REPLAYS", 2)
     monkeypatch.setattr("planc.cli.hunting.shrinking.SEEDS", 1)
-    monkeypatch.setattr("planc.cli.hunting.starts._LONGEST", 3.0)
+    monkeypatch.setattr("planc.cli.hunting.drawing._LONGEST", 3000)
     plan = started / "plans/first.plan"
     without_faults = plan.read_text().partition('scenario "an acknowledged')[0]
     plan.write_text(without_faults)
@@ -62,6 +65,8 @@ def test_a_crash_that_nobody_wrote_is_found_and_kept_as_a_plan(
     assert text.startswith("# `expect history is linearizable` did not hold: client ")
     assert "--plant memory_only --runs 2 --seed 3" in text
     assert text.count("\n    at ") == 1
+    assert (started / "reports/hunted" / found.stem / "index.html").is_file()
+    assert "| crash |" in (started / "reports/hunt.md").read_text()
     assert planc("lint").status == 0
     assert planc("fmt", "--check", "plans/found").status == 0
 
@@ -133,7 +138,9 @@ def test_times_are_those_of_plans_and_m_is_a_minute(text: str, seconds: float) -
 
 def test_never_more_than_a_minority_is_down() -> None:
     for seed in range(300):
-        strikes = draw(Random(seed), [STORE], 12_000)
+        strikes = deal(
+            random := Random(seed), STORE, random.choice(tactics_for(STORE)), 800, 12_000
+        )
         assert strikes
         assert all(each.end <= 12_000 for each in strikes)
         for moment in {each.at for each in strikes}:
@@ -147,7 +154,7 @@ def test_a_hunt_knows_what_never_happened(tmp_path: Path) -> None:
     torn = '{"kind": "sta'
     (tmp_path / "events.jsonl").write_text(f"{json.dumps(status)}\n{json.dumps(fault)}\n{torn}")
 
-    seen = visited(tmp_path)
+    seen = visited(list(events_in(tmp_path)))
 
     drawn = frozenset({"crash", "lose_unsynced"})
     assert list(seen.never({"leader": drawn, "candidate": drawn})) == [
@@ -236,5 +243,5 @@ def test_shrinking_leaves_the_faults_that_matter(started: Path) -> None:
 
 def test_what_is_written_is_in_the_one_style(started: Path) -> None:
     for start in starts(started):
-        case = Case(start, draw(Random(1), start.arenas, 9000), 9000, 1)
+        case = Case(start, deal(Random(1), start.arenas[0], scatter, 600, 9000), 9000, 1)
         assert format_source(write(case)) == write(case)

@@ -63,6 +63,11 @@ class Parser(argparse.ArgumentParser):
         action = argparse.BooleanOptionalAction
         self.add_argument(name, action=action, default=default, help=help)
 
+    def dask(self) -> None:
+        self.add_argument(
+            "--dask", metavar="ADDRESS", help="run on the workers of this scheduler of Dask"
+        )
+
     def backend(self, help: str = "the backend (default: planc.yaml's, else sim)") -> None:
         from planc.vocabulary.backends import BACKENDS
 

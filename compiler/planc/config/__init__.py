@@ -59,7 +59,7 @@ class Config:
         self.removed = removed or {}
         """Plans and folders of plans that are gone, each with its line and the reason."""
         self.hunt = hunt or {}
-        """`faults`, `without` and `down`: what hunts may do to nodes."""
+        """`faults`, `without`, `down` and `vary`: what hunts may do to nodes."""
         self.lint = lint or {}
         """`select`, `ignore`, `plugins`: names of rules, and of entry points with more of them."""
 

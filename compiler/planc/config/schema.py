@@ -133,6 +133,8 @@ class Hunting(Section):
     without: list[Word] = Field(default_factory=list)
     down: Annotated[int, Field(ge=0, le=1000)] | None = None
     """How many nodes of a cluster at the same time, at most."""
+    vary: dict[Word, Word] = Field(default_factory=dict)
+    """Parameters of services, or `nodes`, each with a range such as `1..64`."""
 
 
 class File(Running):

@@ -45,6 +45,7 @@ FUNCTIONS: dict[str, FunctionWord] = {
         ),
         _function("nodes", "nodes", "nodes"),
         _function("spares", "nodes", "nodes"),
+        _function("changed", "nodes text", "nodes", needs="world"),
         _function("count", "any", "number", by=True),
         _function("sum", "list", "any"),
         _function("min", "any", "any", variadic=True),

@@ -26,6 +26,8 @@ class Options:
     progress: Progress | None = None
     debug: bool = False
     """Whether a debugger stops where an expectation fails."""
+    verdict_only: bool = False
+    """Whether nobody will read more than summary and events: no power, history or messages."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -173,6 +173,8 @@ async def check(stage: Stage, script: Script) -> None:
 def store(stage: Stage) -> None:
     """Write the history; the event log has been written all along."""
     outcome.fill_in(stage)
+    if stage.options.verdict_only:
+        return
     path = stage.folder / "history.jsonl"
     with writing(path):
         stage.history.write_jsonl(path)

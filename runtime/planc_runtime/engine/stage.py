@@ -136,7 +136,7 @@ class Stage:
         self.strain = Strain(self.world.now)
         self.scraper = Scraper(self)
         self.arrivals = Arrivals(self.folder / "arrivals.jsonl", self.world.now)
-        if isinstance(self.world, TimesOutput):
+        if isinstance(self.world, TimesOutput) and not self.options.verdict_only:
             self.lines = Arrivals(self.folder / NOTES, self.world.now)
             self.world.on_output = self.lines.grew
 

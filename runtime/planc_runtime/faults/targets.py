@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from random import Random
 from typing import Any
 
@@ -41,19 +41,19 @@ async def find_victims(fault: Fault, site: Site, rng: Random) -> Victims:
 
     Raises Missing when there is still nobody.
     """
-    deadline = site.world.now() + PATIENCE
+    began = site.world.now()
     state = rng.getstate()
     while True:
         try:
-            return _victims(fault, site, rng)
+            return _victims(fault, site, rng, began)
         except Missing:
-            if site.world.now() >= deadline:
+            if site.world.now() >= began + PATIENCE:
                 raise
         rng.setstate(state)
         await site.observed()
 
 
-def _victims(fault: Fault, site: Site, rng: Random) -> Victims:
+def _victims(fault: Fault, site: Site, rng: Random, began: float) -> Victims:
     targets = list(fault.targets)
     if fault.links is not None:
         targets = [t for t in (fault.links.first, fault.links.second) if t is not None]
@@ -64,7 +64,7 @@ def _victims(fault: Fault, site: Site, rng: Random) -> Victims:
             found[position] = (target.value(site.scope(rng)),)
             continue
         taken = [node for side in found.values() for node in side if not node.stands_in]
-        found[position] = patients_in(target, site, rng, taken)
+        found[position] = patients_in(target, site, rng, taken, began)
     sides = tuple(found[position] for position in range(len(targets)))
     for target, side in zip(targets, sides, strict=True):
         if not side:
@@ -75,10 +75,15 @@ def _victims(fault: Fault, site: Site, rng: Random) -> Victims:
 
 
 def patients_in(
-    target: Expr, site: Site, rng: Random | None = None, taken: Sequence[Patient] = ()
+    target: Expr,
+    site: Site,
+    rng: Random | None = None,
+    taken: Sequence[Patient] = (),
+    began: float | None = None,
 ) -> tuple[Patient, ...]:
-    """Return the nodes of a target as patients."""
-    named = nodes_in(target, site.scope(rng, taken))
+    """Return the nodes of a target as patients, for a statement that `began` before now."""
+    scope = site.scope(rng, taken)
+    named = nodes_in(target, scope if began is None else replace(scope, since=began))
     known = {(p.cluster, p.name): p for p in site.patients()}
     return tuple(known[node.cluster, node.name] for node in named)
 

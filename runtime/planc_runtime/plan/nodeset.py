@@ -41,6 +41,10 @@ class NodeView(Protocol):
     def status(self) -> Any:
         """The last status; Missing when it is not known."""
 
+    @property
+    def changes(self) -> Mapping[str, float]:
+        """When its role, and each field of its status, was last seen to differ from before."""
+
     def field(self, name: str) -> Any:
         """name, ip, port, zone, running, ...; Missing for anything else."""
 

@@ -8,7 +8,7 @@ from typing import Any
 
 from planc_runtime.plan.expr import Expr, describe, only_expressions, value_of
 from planc_runtime.plan.nodeset import NodeSet, NodeView
-from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.scope import Missing, Scope, Unseen
 
 Target = Expr
 
@@ -148,6 +148,27 @@ class Among(Expr):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
+class Changed(Expr):
+    """`changed(T, "term")`: who has shown another value since the statement began."""
+
+    target: Expr
+    what: Any
+
+    def value(self, scope: Scope) -> NodeSet:
+        what, among = str(value_of(self.what, scope)), nodes_in(self.target, scope)
+        moments = [(node, node.changes[what]) for node in among if what in node.changes]
+        if among.nodes and not moments:
+            raise Unseen(f"no status of {describe(self.target)} has shown a field {what!r}")
+        return NodeSet(tuple(node for node, moment in moments if moment > scope.since))
+
+    def describe(self) -> str:
+        return f"changed({describe(self.target)}, {describe(self.what)})"
+
+    def parts(self) -> Iterable[Expr]:
+        return only_expressions(self.target, self.what)
+
+
+@dataclass(frozen=True, eq=False, slots=True)
 class AnyOf(Expr):
     """`any 2 of T`: drawn from the seed, running ones first."""
 
@@ -238,6 +259,11 @@ def running(cluster: Expr) -> Expr:
 def nodes_of(cluster: Expr) -> Expr:
     """Name every node of a cluster; spare ones once they run."""
     return Among(cluster, "nodes")
+
+
+def changed(target: Expr, what: Any) -> Expr:
+    """Those whose role, or a field of whose status, has changed since the statement began."""
+    return Changed(target, what)
 
 
 def spares(cluster: Expr) -> Expr:

@@ -40,22 +40,28 @@ class GeneratedModule(pytest.Module):
     """
 
     def _getobj(self) -> ModuleType:
-        digest = sha256(str(self.path).encode("utf-8", "surrogateescape")).hexdigest()[:12]
-        name = f"planc_generated.{self.path.stem}_{digest}"
-        spec = spec_from_file_location(name, self.path)
-        assert spec is not None
-        assert spec.loader is not None
-        module = module_from_spec(spec)
-        sys.modules[name] = module
         try:
-            spec.loader.exec_module(module)
+            return imported(self.path)
         except TooNew as trouble:
-            del sys.modules[name]
             raise self.CollectError(str(trouble)) from None
         except Exception:
-            del sys.modules[name]
             raise self.CollectError(traceback.format_exc()) from None
-        return module
+
+
+def imported(path: Path) -> ModuleType:
+    """Return a generated module; raises what it raises."""
+    digest = sha256(str(path).encode("utf-8", "surrogateescape")).hexdigest()[:12]
+    name = f"planc_generated.{path.stem}_{digest}"
+    spec = spec_from_file_location(name, path)
+    assert spec is not None
+    assert spec.loader is not None
+    module = sys.modules[name] = module_from_spec(spec)
+    try:
+        spec.loader.exec_module(module)
+    except Exception:
+        del sys.modules[name]
+        raise
+    return module
 
 
 @pytest.fixture

@@ -79,7 +79,7 @@ def pytest_runtest_makereport(
     if call.when != "call" or _SUMMARY not in item.stash:
         return report
     summary, folder = item.stash[_SUMMARY]
-    vars(report)["planc"] = _outcome(item.nodeid, summary, folder)
+    vars(report)["planc"] = end_line(item.nodeid, summary, folder)
     if report.failed and call.excinfo is not None and _is_verdict(call.excinfo.value):
         from planc_runtime.debugger import Lender
 
@@ -116,7 +116,7 @@ def _representation(item: pytest.Item, summary: ScenarioSummary) -> Any:
     )
 
 
-def _outcome(node_id: str, summary: ScenarioSummary, folder: str) -> dict[str, Any]:
+def end_line(node_id: str, summary: ScenarioSummary, folder: str) -> dict[str, Any]:
     return {
         "kind": "end",
         "id": node_id,

@@ -25,7 +25,11 @@ def main(argv: list[str] | None = None) -> int:
     )
     parser.add_argument("--never-began", metavar="WHY", help="say that a run did not begin")
     parser.add_argument(
-        "--replace-by", type=Path, metavar="FOLDER", help="take in the reports of a run, the last"
+        "--replace-by",
+        type=Path,
+        nargs="+",
+        metavar="FOLDER",
+        help="take in the reports of a run, the last",
     )
     parser.add_argument(
         "--add-others", action="store_true", help="take in what runs at the same time have left"
@@ -47,7 +51,7 @@ def main(argv: list[str] | None = None) -> int:
             joining.add_others(reports)
             return 0
         if options.replace_by:
-            joining.replace(reports, options.replace_by)
+            joining.replace(reports, *options.replace_by)
             return 0
         assembled = assemble(reports)
     except PlancError as error:

@@ -29,16 +29,26 @@ def settle(place: Place) -> Assembled | None:
     return replace(place.reports, folder) if place.move_in() else None
 
 
-def replace(reports: Path, folder: Path) -> Assembled:
-    """Let the reports of the run that ended last take the place of earlier ones."""
-    told = extent.read(folder)
-    if told is not None:
-        begin(reports, told.plans)
+def replace(reports: Path, folder: Path, *more: Path) -> Assembled:
+    """Let the reports of the run that ended last take the place of earlier ones.
+
+    Where its plans ran on several machines, it has `more` folders.
+    """
+    parts = {each: told for each in (folder, *more) if (told := extent.read(each)) is not None}
+    if parts:
+        whole = extent.Extent(
+            plans=sorted(plan for told in parts.values() for plan in told.plans),
+            did_not_run=[each for told in parts.values() for each in told.did_not_run],
+            because=max(told.because for told in parts.values()),
+        )
+        begin(reports, whole.plans)
         with reporting(reports):
-            for plan in told.plans:
-                _copy(folder, reports, plan)
-            extent.write(reports, told)
-    shutil.rmtree(folder, ignore_errors=True)
+            for each, told in parts.items():
+                for plan in told.plans:
+                    _copy(each, reports, plan)
+            extent.write(reports, whole)
+    for each in (folder, *more):
+        shutil.rmtree(each, ignore_errors=True)
     return assemble(reports)
 
 

@@ -3,20 +3,18 @@
 from __future__ import annotations
 
 import os
-import tempfile
 from collections.abc import Sequence
-from pathlib import Path
 
+from planc.cli.hunting.confirming import Confirmer
 from planc.cli.hunting.finds import Finds
+from planc.cli.hunting.reading import starts_of
 from planc.cli.hunting.recorded import recorded
-from planc.cli.hunting.search import Hunt
-from planc.cli.hunting.starts import Start, starts_of
-from planc.cli.hunting.trying import Trying, Unusable
+from planc.cli.hunting.starts import Start
+from planc.cli.hunting.trying import Unusable, trying_here
 from planc.cli.project import Project
 from planc.cli.running.catches import catches_in
 from planc.cli.running.events import Outcome
 from planc.cli.running.session import Settings, stopping
-from planc.cli.running.warm import Warm
 
 
 def make_smaller(
@@ -28,20 +26,13 @@ def make_smaller(
         return
     finds = Finds(project, None, command)
     plans = sorted({_plan(each) for each in failed.values()})
-    starts = {(each.plan, each.line): each for each in starts_of(project, plans, finds.is_find)}
-    reports = settings.reports
-    with (
-        tempfile.TemporaryDirectory(prefix="shrink-", dir=reports) as folder,
-        Warm(project.root, Settings((), project.root, "sim", project.root).environment()) as warm,
-    ):
-        trying = Trying(project, warm, Path(folder))
-        hunt = Hunt([], trying, finds, 0, settings.plant)
-        with stopping(trying.stop):
-            for each in failed.values():
-                start = starts.get((_plan(each), int(each.line.rpartition(":")[2] or 0)))
-                print(
-                    f"{each.line}: {_smaller(hunt, start, reports / each.folder, each)}", flush=True
-                )
+    starts = starts_of(project, plans, finds.is_find)
+    with trying_here(project) as trying, stopping(trying.stop):
+        confirmer = Confirmer(trying.run, finds, exact=True)
+        for each in failed.values():
+            place = f"{_plan(each)}:{each.line.rpartition(':')[2]}"
+            own = [start for start in starts if start.place == place]
+            print(f"{each.line}: {_smaller(confirmer, own, settings, each)}", flush=True)
 
 
 def _plan(outcome: Outcome) -> str:
@@ -49,21 +40,25 @@ def _plan(outcome: Outcome) -> str:
     return os.path.normpath(outcome.replay.split("::")[0].split()[-1]).replace(os.sep, "/")
 
 
-def _smaller(hunt: Hunt, start: Start | None, folder: Path, outcome: Outcome) -> str:
-    broken = next((each for each in catches_in(folder) if each.is_safety), None)
-    if broken is None:
+def _smaller(
+    confirmer: Confirmer, starts: Sequence[Start], settings: Settings, outcome: Outcome
+) -> str:
+    """Make a failure smaller; its scenario has a start for each of its cases."""
+    folder = settings.reports / outcome.folder
+    if not starts:
+        return "not made smaller: that needs a load and a guarantee"
+    if all(each.concern in ("service", "step") for each in catches_in(folder)):
         return "not made smaller: no guarantee was broken"
-    if start is None:
-        return "not made smaller: that needs a load and a guarantee, and no cases"
-    case = recorded(start, folder, outcome.seed, hunt.bug)
-    if case is None:
-        return "not made smaller: its faults struck before there was a load"
-    try:
-        if hunt.is_kept(case, broken):
-            return f"found before: {', '.join(hunt.score.kept)}"
-        found = hunt.confirmed(case, broken) if hunt.fails(case, broken) else None
-    except Unusable as trouble:
-        return f"not made smaller: {trouble}"
-    if found is None:
-        return f"not made smaller: with its faults at fixed times `{broken.text}` holds"
-    return f"made smaller: {found.path}"
+    for start in starts:
+        if (case := recorded(start, folder, outcome.seed, settings.plant)) is None:
+            return "not made smaller: its faults struck before there was a load"
+        try:
+            broken = confirmer.run(case).broken
+        except Unusable as trouble:
+            return f"not made smaller: {trouble}"
+        for each in broken[:1]:
+            if path := confirmer.found_before(case, each):
+                return f"found before: {path}"
+            if found := confirmer.confirmed(case, each):
+                return f"made smaller: {found.path}"
+    return "not made smaller: with its faults at fixed times its guarantees hold"

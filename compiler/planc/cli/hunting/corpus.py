@@ -39,6 +39,7 @@ class Corpus:
             "simulated": round(score.simulated, 1),
             "strikes": [[*what, count] for what, count in sorted(score.visited.strikes.items())],
             "roles": dict(sorted(score.visited.roles.items())),
+            "states": sorted(score.visited.states),
         }
         number = 1
         while (path := self._folder / f"hunt-{seed}-{number}.json").exists():
@@ -64,7 +65,7 @@ class Corpus:
     def _count(self, told: dict[str, Any]) -> None:
         strikes = Counter({(str(kind), str(role)): int(count)
                            for kind, role, count in told["strikes"]})  # fmt: skip
-        seen = Visited(strikes, Counter(told["roles"]))
+        seen = Visited(strikes, Counter(told["roles"]), set(told.get("states", ())))
         self.seeds.add(int(told["seed"]))
         self.runs += int(told["runs"])
         self.simulated += float(told["simulated"])

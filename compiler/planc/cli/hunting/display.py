@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import sys
 import time
+from pathlib import Path
 
 from planc.cli.console import colored
 from planc.cli.hunting.finds import Found
@@ -28,9 +29,11 @@ class Display:
             else:
                 print(line(score), flush=True)
 
-    def tell(self, found: Found) -> None:
+    def tell(self, found: Found, page: Path | None) -> None:
         self.clear()
         print(f"found {found.path}: `{found.broken.text}` does not hold", flush=True)
+        if page is not None:
+            print(f"  report: {os.path.relpath(page)}", flush=True)
 
     def clear(self) -> None:
         if self._moving:
@@ -42,6 +45,8 @@ def line(score: Score) -> str:
     simulated = score.simulated
     lived = f"{simulated / 3600:.1f} h" if simulated >= 3600 else f"{simulated / 60:.1f} min"
     finds = f"{len(score.finds)} find{'' if len(score.finds) == 1 else 's'}"
+    new = sum(each > time.monotonic() - 60 for each in score.news.copy())
     return (
-        f"{score.runs} runs, {lived} simulated, {score.runs / minutes:.0f} runs a minute, {finds}"
+        f"{score.runs} runs, {lived} simulated, {score.runs / minutes:.0f} runs a minute, "
+        f"{new} new states in the last, {finds}"
     )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 import textwrap
 from collections.abc import Iterator, Sequence
@@ -9,10 +10,11 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from planc.cli.errors import UsageError
-from planc.cli.hunting.writing import Case, write
+from planc.cli.hunting.writing import FOUND, Case, write
 from planc.cli.project import Project
 from planc.cli.running.catches import Catch
 from planc.cli.verbs.lint import selection_of
+from planc.files import write_whole
 from planc.pipeline.linting import lint_files
 
 FOLDER = "found"
@@ -26,42 +28,54 @@ class Found:
     path: str
     text: str
     broken: Catch
+    case: Case
 
 
 class Finds:
     """Names finds, words them and writes them."""
 
-    def __init__(self, project: Project, save: Path | None, command: str) -> None:
+    def __init__(
+        self, project: Project, save: Path | None, command: str, backend: str = "sim"
+    ) -> None:
+        self._backend = backend
         self._project = project
         self._root = project.root.absolute()
-        self._save = save.absolute() if save else self._root / project.config.plans / FOLDER
+        self._save = (
+            Path(os.path.abspath(save)) if save else self._root / project.config.plans / FOLDER
+        )
         self._command = command
         self._taken: set[Path] = set()
         if not self._save.is_relative_to(self._root):
             raise UsageError(f"`{save}` lies outside the project", "a plan is found from its root")
 
-    def kept(self, broken: Catch) -> Iterator[tuple[str, str]]:
+    def kept(self, case: Case, broken: Catch) -> Iterator[tuple[str, str]]:
         """Yield the finds of earlier hunts that broke the same, each with its text."""
-        for path in sorted(self._save.glob("*.plan")):
-            text = path.read_text(encoding="utf-8", errors="replace")
-            head = " ".join(text.partition("\nplan ")[0].replace("\n#", "").split())
-            if head.startswith(f"# {_told(broken)}"):
+        for path in sorted(self._folder(case).glob("*.plan")):
+            text = path.read_text(encoding="utf-8-sig", errors="replace")
+            head = "".join(text.partition("\nplan ")[0].replace("\n#", "").split())
+            same = all(each in text for each in case.start.uses[:1])
+            if same and head.startswith("#" + "".join(_told(broken).split())):
                 yield path.relative_to(self._root).as_posix(), text
 
     def is_find(self, plan: str) -> bool:
-        return (self._root / plan).is_relative_to(self._save)
+        return f'plan "{FOUND}' in (self._root / plan).read_text("utf-8", "replace")
+
+    def _folder(self, case: Case) -> Path:
+        return (self._root / case.start.plan).parent if case.start.bound else self._save
 
     def draft(self, case: Case, broken: Catch) -> Found:
         """Return the plan of a find: formatted, and with nothing that lint would ask about."""
         path = self._place(case, broken).relative_to(self._root).as_posix()
-        return Found(path, self.worded(case, broken, path), broken)
+        return Found(path, self.worded(case, broken, path), broken, case)
 
-    def worded(self, case: Case, broken: Catch, path: str) -> str:
+    def worded(self, case: Case, broken: Catch, path: str, story: Sequence[str] = ()) -> str:
+        on = "" if self._backend == self._project.config.backend else f" --on {self._backend}"
         plant = f" --plant {case.bug}" if case.bug else ""
         notes = [
             *textwrap.wrap(f"{_told(broken)} {broken.measured}", _WIDTH),
+            *story,
             f"Found by: {self._command}",
-            f"Seen again by: planc run {path}{plant}",
+            f"Seen again by: planc run {path}{on}{plant}",
         ]
         allowed = [("fixed-seed", "a schedule that was found, kept as it was")]
         title = _title(case, broken)
@@ -73,13 +87,12 @@ class Finds:
         path = self._root / found.path
         try:
             path.parent.mkdir(parents=True, exist_ok=True)
-            path.write_text(found.text, encoding="utf-8", newline="\n")
+            write_whole(path, found.text)
         except OSError as error:
             raise UsageError(f"cannot write `{found.path}`: {error.strerror}") from error
 
     def _place(self, case: Case, broken: Catch) -> Path:
-        start = case.start
-        folder = (self._root / start.plan).parent if start.bound else self._save
+        folder = self._folder(case)
         kinds = dict.fromkeys(each.words.split()[0] for each in case.strikes)
         words = " ".join(
             (broken.text.removeprefix("expect "), *(["after", *kinds] if kinds else []))

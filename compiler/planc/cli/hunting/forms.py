@@ -84,5 +84,6 @@ def elsewhere(start: Start, forms: Iterable[Form]) -> Iterator[Start]:
                 steps=tuple(re.sub(r"within \w+$", "within 60s", each) if isinstance(each, str)
                             and each.startswith("wait until") else each for each in start.steps),
                 declarations=tuple(declarations),
+                own=tuple(each for each in start.own if each.is_step),
                 arenas=(replace(arena, nodes=form.nodes),),
             )  # fmt: skip

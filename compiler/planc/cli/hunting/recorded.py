@@ -61,4 +61,4 @@ def _strike(fault: Mapping[str, Any], begins: float, length: int) -> Strike:
     words = re.sub(r" for (?:\S+|good)$", "", str(fault["name"]))
     if len(_DRAWN.findall(words)) == 1:
         words = _DRAWN.sub(", ".join(struck), words)
-    return Strike(at, max(0, min(end, length) - at), words, frozenset(struck), len(struck))
+    return Strike(at, max(0, min(end, length) - at), words, own=True)

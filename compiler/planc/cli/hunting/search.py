@@ -4,29 +4,28 @@ from __future__ import annotations
 
 import threading
 import time
-from collections import Counter
+from collections import Counter, deque
 from collections.abc import Callable, Sequence
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import FIRST_EXCEPTION, ThreadPoolExecutor, wait
 from dataclasses import dataclass, field, replace
 from random import Random
 from typing import Protocol
 
+from planc.cli.hunting.confirming import Confirmer
+from planc.cli.hunting.drawing import Drawer
 from planc.cli.hunting.finds import Finds, Found
-from planc.cli.hunting.shrinking import SEEDS, shrink
-from planc.cli.hunting.starts import Load, Start
-from planc.cli.hunting.strikes import draw
-from planc.cli.hunting.trying import Tried, Unusable
+from planc.cli.hunting.starts import Start
+from planc.cli.hunting.tried import Tried
+from planc.cli.hunting.trying import Unusable
+from planc.cli.hunting.tuning import Range
 from planc.cli.hunting.visited import Visited
 from planc.cli.hunting.writing import Case
 from planc.cli.running.catches import Catch
 
-REPLAYS = 10
-"""All of them must fail, or a find is none."""
-_SEED = 10_000
 _ROAMING = 3
 """How often a load whose clients ask any node has its turn while others have one."""
-_ELSEWHERE = 0.7
-"""The share of runs with a cluster of another plan."""
+_IN_VAIN = 5
+"""Runs of a start that come to no verdict, one after the other, before it is left out."""
 CONCLUSIVE = ("passed", "failed")
 
 
@@ -42,23 +41,40 @@ class Score:
     """Finds of earlier hunts that still fail, with what they break."""
     again: int = 0
     """Runs that broke a guarantee of which there is a find already."""
-    unsteady: int = 0
+    unsteady: list[Catch] = field(default_factory=list)
     """Failures that did not come again."""
     unusable: dict[str, str] = field(default_factory=dict)
     """Scenarios that cannot be tried without what was left out, with the reason."""
     reasons: dict[str, str] = field(default_factory=dict)
     """Why the last run was an error, or inconclusive."""
     visited: Visited = field(default_factory=Visited)
+    known: frozenset[str] = frozenset()
+    """States that earlier hunts have been through."""
+    news: deque[float] = field(default_factory=lambda: deque(maxlen=10_000))
+    """When states were seen for the first time."""
 
     @property
     def runs(self) -> int:
         return sum(self.verdicts.values())
+
+    def count(self, tried: Tried) -> None:
+        self.verdicts[tried.verdict] += 1
+        self.simulated += tried.simulated
+        self.news += [time.monotonic()] * len(
+            tried.visited.states - self.visited.states - self.known
+        )
+        self.visited.add(tried.visited)
+        if tried.because:
+            self.reasons[tried.verdict] = tried.because
 
 
 class Tries(Protocol):
     """Where plans run: `Trying`, or `Scattered` over many machines."""
 
     stops: int
+    backend: str
+
+    def stop(self) -> None: ...
 
     def run(self, case: Case, text: str | None = None, path: str | None = None) -> Tried: ...
 
@@ -71,17 +87,22 @@ class Hunt:
         finds: Finds,
         seed: int,
         bug: str | None,
+        ranges: Sequence[Range] = (),
     ) -> None:
         self.score = Score()
+        self.drawer = Drawer(bug, ranges, self._run)
+        self._confirmer = Confirmer(self._run, finds, exact=trying.backend == "sim")
         self._starts = [each for each in starts for _ in range(_ROAMING if each.roams else 1)]
         Random(seed).shuffle(self._starts)
         self._trying = trying
-        self._finds = finds
         self._seed = seed
-        self.bug = bug
         self._begun = 0
         self._lock = threading.Lock()
+        self._drawing = threading.Lock()
+        self._in_vain: Counter[str] = Counter()
         self._known: set[tuple[frozenset[str], str]] = set()
+        self._misread: set[tuple[str, str]] = set()
+        """Steps of starts that are no guarantees, after all."""
 
     def go(
         self,
@@ -94,139 +115,96 @@ class Hunt:
         """Hunt until so many runs have begun, or until a time on the monotonic clock."""
 
         def hunt() -> None:
-            while (number := self._next(most, until)) is not None:
-                found = self._one(number)
-                if found is not None:
+            while (attempt := self.attempt(most, until)) is not None:
+                if (found := self.follow(*attempt)) is not None:
                     tell(found)
 
         with ThreadPoolExecutor(workers, "worker") as pool:
-            waiting = [pool.submit(hunt) for _ in range(workers)]
-            while not all(each.done() for each in waiting):
-                tick(self.score)
-                time.sleep(0.2)
-            for each in waiting:
-                each.result()
+            waiting = {pool.submit(hunt) for _ in range(workers)}
+            try:
+                while waiting:
+                    tick(self.score)
+                    done, waiting = wait(waiting, 0.2, FIRST_EXCEPTION)
+                    for each in done:
+                        each.result()
+            except BaseException:
+                self._trying.stop()
+                raise
         return self.score
 
-    def _next(self, most: int | None, until: float | None) -> int | None:
+    def attempt(
+        self, most: int | None = None, until: float | None = None
+    ) -> tuple[Case, Tried] | None:
+        """Try the next schedule; None when the hunt is over."""
+        while True:
+            try:
+                # One after the other: a schedule depends on seed and number, not on who is faster.
+                with self._drawing:
+                    over = until is not None and time.monotonic() >= until
+                    starts = [
+                        each for each in self._starts if each.place not in self.score.unusable
+                    ]
+                    if over or self._begun == most or self._trying.stops or not starts:
+                        return None
+                    self._begun += 1
+                    start = starts[self._begun % len(starts)]
+                    case = self.drawer.draw(start, Random(f"{self._seed}/{self._begun}"))
+                tried = self._run(case)
+            except Unusable as trouble:
+                self._note(start, Tried("error", because=str(trouble)))
+                self.score.reasons["error"] = str(trouble)
+            else:
+                self._note(start, tried)
+                return case, tried
+
+    def _note(self, start: Start, tried: Tried) -> None:
         with self._lock:
-            over = until is not None and time.monotonic() >= until
-            if over or self._begun == most or self._trying.stops or not self._starts:
-                return None
-            self._begun += 1
-            return self._begun
+            in_vain = tried.verdict in ("error", "skipped")
+            self._in_vain[start.place] = self._in_vain[start.place] + 1 if in_vain else 0
+            if self._in_vain[start.place] >= _IN_VAIN:
+                self.score.unusable[start.place] = tried.because
 
-    def attempt(self, number: int) -> tuple[Case, Tried | None]:
-        """Try one schedule; None where its start cannot be used."""
-        # The schedule depends on the hunt's seed and its number, not on who is faster.
-        random = Random(f"{self._seed}/{number}")
+    def follow(self, case: Case, tried: Tried) -> Found | None:
+        """Return the find that a run leads to, where it broke something new.
+
+        What breaks together is taken to break for one reason.
+        """
+        broken = [
+            each for each in tried.broken if (case.start.place, each.text) not in self._misread
+        ]
+        keys = {(case.start.services, each.text) for each in broken}
         with self._lock:
-            start = self._starts[number % len(self._starts)]
-        case = self.draw(start, random)
-        try:
-            return case, self._run(case)
-        except Unusable as trouble:
-            with self._lock:
-                if case.start is start:
-                    self.score.unusable[f"{start.plan}:{start.line}"] = str(trouble)
-                # Where only the cluster of another plan does not fit, its own remains.
-                rest = [replace(start, elsewhere=())] if case.start is not start else []
-                self._starts = [part for each in self._starts
-                                for part in (rest if each is start else [each])]  # fmt: skip
-            return case, None
-
-    def draw(self, start: Start, random: Random) -> Case:
-        """Draw a schedule, and the cluster that it strikes."""
-        if start.elsewhere and random.random() < _ELSEWHERE:
-            # Small clusters are cheap, and of few nodes the wrong one comes soon.
-            sizes = [1 / len(each.arenas[0].nodes) ** 2 for each in start.elsewhere]
-            [start] = random.choices(start.elsewhere, sizes)
-        load = start.steps[start.struck]
-        assert isinstance(load, Load)
-        length = int(start.length * 1000)
-        strikes = draw(random, start.arenas, length)
-        return Case(
-            start=start,
-            strikes=strikes,
-            length=None if load.length is None else length,
-            seed=random.randrange(_SEED),
-            promises=start.promises,
-            bug=self.bug,
-        )
-
-    def _one(self, number: int) -> Found | None:
-        """Try one schedule; return what came of it where that is new."""
-        case, tried = self.attempt(number)
-        if tried is None:
-            return None
-        for broken in tried.broken[:1]:
-            key = case.start.services, broken.text
-            with self._lock:
-                if key in self._known:
-                    self.score.again += 1
-                    return None
-                self._known.add(key)
-            if self.is_kept(case, broken):
+            if not keys or keys & self._known:
+                self.score.again += bool(keys)
                 return None
-            found = self.confirmed(case, broken)
-            if found is None:
-                with self._lock:
-                    self._known.discard(key)
-                    self.score.unsteady += not self._trying.stops
-            return found
+            self._known |= keys
+        if not self._is_misread(case, broken[0]):
+            if path := self._confirmer.found_before(case, broken[0]):
+                self.score.kept[path] = broken[0].text
+                return None
+            if (found := self._confirmer.confirmed(case, broken[0])) is not None:
+                self.score.finds.append(found)
+                return found
+            self.score.unsteady += [] if self._trying.stops else [broken[0]]
+        with self._lock:
+            self._known -= keys
         return None
 
-    def is_kept(self, case: Case, broken: Catch) -> bool:
-        """Say whether an earlier hunt has found it: its plan is there, and fails today."""
-        for path, text in self._finds.kept(broken):
-            tried = self._trying.run(case, text, path)
-            self._count(tried)
-            if any(each.text == broken.text for each in tried.broken):
-                with self._lock:
-                    self.score.kept[path] = broken.text
-                return True
+    def _is_misread(self, case: Case, broken: Catch) -> bool:
+        """Say whether what was guessed to hold under any faults needs the scenario's own."""
+        if case.start.guesses(broken.text) and self._run(
+            replace(case, strikes=case.steps, bug=None)
+        ).breaks(broken):
+            self._misread.add((case.start.place, broken.text))
+            self.score.unusable[f"{case.start.place}: `{broken.text}`"] = (
+                "it fails without any fault"
+            )
+            return True
         return False
 
-    def _run(self, case: Case) -> Tried:
-        tried = self._trying.run(case)
-        self._count(tried)
-        return tried
-
-    def _count(self, tried: Tried) -> None:
+    def _run(self, case: Case, text: str | None = None, path: str | None = None) -> Tried:
+        tried = self._trying.run(case, text, path)
         if tried.verdict != "interrupted":
             with self._lock:
-                self.score.verdicts[tried.verdict] += 1
-                self.score.simulated += tried.simulated
-                self.score.visited.add(tried.visited)
-                if tried.because:
-                    self.score.reasons[tried.verdict] = tried.because
-
-    def fails(self, case: Case, broken: Catch) -> bool:
-        """Say whether a case breaks the same."""
-        return any(each.text == broken.text for each in self._run(case).broken)
-
-    def confirmed(self, case: Case, broken: Catch) -> Found | None:
-        """Make a failure small, write it down, and see it fail again and again."""
-        small = shrink(case, lambda smaller: self.fails(smaller, broken))
-        for smallest in (small, case):
-            for seed in range(smallest.seed, smallest.seed + SEEDS):
-                found = self._replayed(replace(smallest, seed=seed), broken)
-                if found is not None:
-                    return found
-        return None
-
-    def _replayed(self, case: Case, broken: Catch) -> Found | None:
-        found = self._finds.draft(case, broken)
-        for number in range(REPLAYS):
-            tried = self._trying.run(case, found.text, found.path)
-            self._count(tried)
-            again = [each for each in tried.broken if each.text == broken.text]
-            if not again:
-                return None
-            if number == 0 and again[0].measured != broken.measured:
-                # What is told is what this schedule does, not the one that it was made of.
-                found = replace(found, text=self._finds.worded(case, again[0], found.path))
-        with self._lock:
-            self._finds.keep(found)
-            self.score.finds.append(found)
-        return found
+                self.score.count(tried)
+        return tried

@@ -2,90 +2,151 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
+from random import Random
 
-from planc.cli.hunting.strikes import Strike
+from planc.cli.hunting.strikes import Strike, end_of
+from planc.cli.hunting.tuning import scaled, with_nodes
 from planc.cli.hunting.writing import Case
 
 Fails = Callable[[Case], bool]
 
 SEEDS = 2
 """Seeds that a smaller case is tried with: what is drawn from one changes with the case."""
-_TAIL = 2000
+FEW = 3
+"""Faults that a reader takes in at a glance."""
+_EXCERPTS = 150
+"""Runs in which a failure that hangs on its timing may come again of fewer faults."""
+_TAIL = 1000
 """Milliseconds of load behind the last fault in which harm may show."""
 
 
-def shrink(case: Case, fails: Fails) -> Case:
-    """Return a smaller case that fails; `case` itself does."""
+def shrink(case: Case, fails: Fails, broken: str = "") -> Case:
+    """Return a smaller case that fails; `case` itself does. `broken` is what it breaks."""
+    case = _beginning(case, fails)
+    case = _first(_shorter(case), fails, 1) or case
     case = _fewer(case, fails)
-    if case.promises:
-        alone = [replace(case, promises=each) for each in ((), *((one,) for one in case.promises))]
-        case = _first(alone, fails) or case
-    case = _first(_shorter(case), fails) or case
-    case = _first(_earlier(case), fails) or case
+    random, left = Random(case.seed), _EXCERPTS
+    while len(case.strikes) > FEW and (left := left - 1):
+        if fails(excerpt := _excerpt(case, random)):
+            case = _fewer(excerpt, fails)
+    for smaller in (_unchained, _earlier, _fewer_nodes):
+        case = _first(smaller(case), fails) or case
     for at in range(len(case.strikes)):
-        case = _first(_rounder(case, at), fails) or case
-    return case
+        case = _first(_briefer(case, at), fails, 1) or case
+    case = _first(_shorter(case), fails) or case
+    for word in ("keys", "clients", "rate", "operations"):
+        case = _first(_less(case, word), fails, 1) or case
+    return _first(_asking_less(case, broken), fails, 1) or case
 
 
-def _fewer(case: Case, fails: Fails) -> Case:
-    """Leave out faults: all, all but one, halves, and at last each."""
-    alone = [(), *((each,) for each in case.strikes)] if case.strikes else []
-    found = _first((replace(case, strikes=each) for each in alone), fails)
-    if found is not None:
-        return found
-    size = len(case.strikes) // 2
-    while size:
-        parts = range(0, len(case.strikes), size)
-        less = (replace(case, strikes=case.strikes[:at] + case.strikes[at + size :])
-                for at in parts)  # fmt: skip
-        found = _first(less, fails)
-        if found is None:
-            size //= 2
-        else:
-            case, size = found, min(size, len(found.strikes) // 2)
-    return case
-
-
-def _first(cases: Iterator[Case] | Sequence[Case], fails: Fails) -> Case | None:
+def _first(cases: Iterable[Case], fails: Fails, seeds: int | None = None) -> Case | None:
     for case in cases:
-        for seed in range(case.seed, case.seed + SEEDS):
+        for seed in range(case.seed, case.seed + (seeds or SEEDS)):
             if fails(tried := replace(case, seed=seed)):
                 return tried
     return None
 
 
+def _beginning(case: Case, fails: Fails) -> Case:
+    """Leave out what comes after the harm is done, by halving: all before stays as it was."""
+    low, high = 0, len(case.strikes)
+    while low < high:
+        middle = (low + high) // 2
+        if fails(replace(case, strikes=case.strikes[:middle])):
+            high = middle
+        else:
+            low = middle + 1
+    return replace(case, strikes=case.strikes[:high])
+
+
+def _fewer(case: Case, fails: Fails) -> Case:
+    """Leave out faults: all but the last, which did the harm; then halves, and at last each."""
+    if len(case.strikes) > 1 and (
+        alone := _first([replace(case, strikes=case.strikes[-1:])], fails)
+    ):
+        return alone
+    size = len(case.strikes) // 2
+    while size:
+        at = len(case.strikes) - 1
+        while at > 0:
+            less = case.strikes[: max(0, at - size)] + case.strikes[at:]
+            case, at = _first([replace(case, strikes=less)], fails) or case, at - size
+        size //= 2
+    return _first([replace(case, strikes=case.strikes[:-1])][: len(case.strikes)], fails, 1) or case
+
+
+def _excerpt(case: Case, random: Random) -> Case:
+    """Return the last few faults as a short run of their own, with a new seed."""
+    stay = [each for each in case.strikes if not each.lasts and (each.own or "links" in each.words)]
+    stay = stay if len(stay) < len(case.strikes) - 1 else []
+    rest = [each for each in case.strikes if each not in stay]
+    few = rest[-min(random.choice((2, 2, 3, 3, 4, 5)), len(rest) - 1) :]
+    moved = [replace(each, at=each.at - few[0].at + rest[0].at) for each in few]
+    return replace(_with(case, [*stay, *moved]), seed=random.randrange(10_000))
+
+
+def _with(case: Case, strikes: Sequence[Strike]) -> Case:
+    """Return a case with other faults, and as much load behind them."""
+    saved = (end_of(case.strikes) - end_of(strikes)) // 1000 * 1000
+    length = case.length and max(case.length - saved, _whole(max(each.at for each in strikes) + 1))
+    return replace(case, strikes=tuple(strikes), length=length)
+
+
+def _whole(milliseconds: int) -> int:
+    return -(-milliseconds // 1000) * 1000
+
+
 def _shorter(case: Case) -> Iterator[Case]:
     """End the load earlier, in whole seconds."""
-    if case.length is not None:
-        last = max((each.end for each in case.strikes), default=0)
-        for length in (last + _TAIL, last + 2 * _TAIL):
-            if (whole := -(-length // 1000) * 1000) < case.length:
-                yield replace(case, length=whole)
+    for tail in (_TAIL, 3 * _TAIL):
+        if (length := _whole(end_of(case.strikes) + tail)) < (case.length or 0):
+            yield replace(case, length=length)
+
+
+def _unchained(case: Case) -> Iterator[Case]:
+    if any(each.chained for each in case.strikes) and not any(each.waits for each in case.strikes):
+        yield replace(case, strikes=tuple(replace(each, chained=False) for each in case.strikes))
 
 
 def _earlier(case: Case) -> Iterator[Case]:
-    """Let the faults begin in the first or second second."""
-    begins = min((each.at for each in case.strikes), default=0)
-    if case.length is not None and (early := begins // 1000 * 1000):
-        for less in dict.fromkeys((early, early - 1000)):
-            if less:
-                moved = tuple(replace(each, at=max(each.at - less, 1)) for each in case.strikes)
-                yield replace(case, strikes=moved, length=case.length - less)
+    """Let the faults begin after one second, or two."""
+    begins = min((each.at for each in case.strikes if each.at), default=0)
+    for first in (1000, 2000):
+        if begins and (begins > first or begins < first == 1000):
+            moved = [
+                replace(each, at=each.at and each.at - begins + first) for each in case.strikes
+            ]
+            yield _with(case, moved)
 
 
-def _rounder(case: Case, at: int) -> Iterator[Case]:
-    """Give a fault times that are easier to read."""
+def _briefer(case: Case, at: int) -> Iterator[Case]:
+    """Let a fault last less long, or for a time that is easier to read."""
     strike = case.strikes[at]
-    for to in (1000, 500):
-        begins, lasts = (max(to, round(each / to) * to) for each in (strike.at, strike.lasts))
-        new = replace(strike, at=begins, lasts=lasts)
-        if new != strike and _has_room(case, new, at):
+    unit = next(each for each in (500, 100, 10, 1, 0) if each <= strike.lasts)
+    for lasts in dict.fromkeys(strike.lasts // part // unit * unit for part in (4, 2, 1) if unit):
+        if 0 < lasts < strike.lasts:
+            new = replace(strike, lasts=lasts)
             yield replace(case, strikes=(*case.strikes[:at], new, *case.strikes[at + 1 :]))
 
 
-def _has_room(case: Case, new: Strike, at: int) -> bool:
-    others = [*case.strikes[:at], *case.strikes[at + 1 :]]
-    in_time = case.length is None or new.end < case.length
-    return in_time and not any(each.at <= new.end and new.at <= each.end for each in others)
+def _fewer_nodes(case: Case) -> Iterator[Case]:
+    """Take three nodes of an odd number: even ones are sized by other rules than majorities."""
+    count = len(case.start.arenas[0].nodes)
+    if count > FEW and count % 2 and (start := with_nodes(case.start, FEW)) != case.start:
+        yield replace(case, start=start)
+
+
+def _less(case: Case, word: str) -> Iterator[Case]:
+    for part in (8, 2):
+        start = scaled(case.start, word, lambda count: max(min(count, 2), count // part))  # noqa: B023
+        if start != case.start:
+            yield replace(case, start=start)
+
+
+def _asking_less(case: Case, broken: str) -> Iterator[Case]:
+    """Leave out the promises of other scenarios that hold."""
+    promises = tuple(each for each in case.promises if each == broken)
+    if promises != case.promises:
+        yield replace(case, promises=promises)

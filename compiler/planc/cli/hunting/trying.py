@@ -2,20 +2,20 @@
 
 from __future__ import annotations
 
-import json
 import os
 import shutil
 import threading
-from collections.abc import Mapping
-from dataclasses import dataclass, field
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from planc.cli.hunting.visited import Visited, visited
+from planc.cli.hunting.finds import Found
+from planc.cli.hunting.tried import Tried, tried
 from planc.cli.hunting.writing import Case, write
 from planc.cli.project import Project
-from planc.cli.running.catches import Catch, catches_in
-from planc.cli.running.place import opened_log
+from planc.cli.running.place import opened_log, scratch
 from planc.cli.running.session import Session, Settings, Silent
 from planc.cli.running.warm import Warm
 from planc.diagnostics import Severity
@@ -25,21 +25,12 @@ from planc.pipeline.linting import Edited
 
 PLAN = "hunt.plan"
 """What a plan is called that nobody may see."""
+_FOR_A_REPORT = 5
+"""Runs in which a find on real servers is to fail once more."""
 
 
 class Unusable(Exception):
     """A plan that was made of a start has mistakes: the start needs what was left out."""
-
-
-@dataclass(frozen=True)
-class Tried:
-    verdict: str
-    broken: tuple[Catch, ...] = ()
-    """The guarantees that did not hold."""
-    because: str = ""
-    simulated: float = 0.0
-    """Seconds of cluster life."""
-    visited: Visited = field(default_factory=Visited)
 
 
 class Trying:
@@ -49,7 +40,9 @@ class Trying:
     runs nothing.
     """
 
-    def __init__(self, project: Project, warm: Warm, folder: Path) -> None:
+    def __init__(self, project: Project, warm: Warm, folder: Path, backend: str = "sim") -> None:
+        self.backend = backend
+        self._bare = backend == "sim" and not (project.root / "conftest.py").exists()
         self._project = project
         self._root = project.root.absolute()
         self._warm = warm
@@ -69,22 +62,46 @@ class Trying:
         """Run a case, or the text that was made of it; raises Unusable."""
         again = text is not None
         path = path or f"{case.start.plan.rpartition('/')[0]}/{PLAN}".lstrip("/")
-        place = self._folder / threading.current_thread().name
+        place = self._folder / f"run-{threading.get_native_id()}"
         shutil.rmtree(place, ignore_errors=True)
-        place.mkdir(parents=True)
+        settings = self._settings(path, text := text or write(case), place, case.bug)
+        found = self._run(case, text, replace(settings, bare=self._bare), again)
+        if self._bare and found.verdict == "error":
+            # It may need what the project tells pytest: a `pythonpath`, a conftest.py.
+            found = self._run(case, text, settings, again)
+            self._bare = found.verdict == "error"
+        return found
+
+    def report(self, found: Found) -> Path | None:
+        """Run a find as `planc run` would, until it fails; return its page."""
+        reports = self._project.reports(None) / "hunted" / Path(found.path).stem
+        settings = self._settings(
+            found.path, found.text, self._folder / reports.name, found.case.bug
+        )
+        settings = replace(settings, reports=reports, phase=0)
+        for _ in range(1 if self.backend == "sim" else _FOR_A_REPORT):
+            if self._run(found.case, found.text, settings, True).broken:
+                return reports / "index.html"
+        shutil.rmtree(reports, ignore_errors=True)
+        return None
+
+    def _settings(self, path: str, text: str, place: Path, bug: str | None) -> Settings:
+        place.mkdir(parents=True, exist_ok=True)
         module = place / "test_hunt.py"
-        module.write_text(self._module(path, text or write(case), module), encoding="utf-8")
-        settings = Settings(
+        module.write_text(self._module(path, text, module), encoding="utf-8")
+        return Settings(
             modules=[module],
             reports=place / "reports",
-            backend="sim",
+            backend=self.backend,
             root=self._root,
-            plant=case.bug,
+            plant=bug,
             # The first of several phases makes no report, which nobody would read.
             phase=1,
             alone=True,
             warm=self._warm,
         )
+
+    def _run(self, case: Case, text: str, settings: Settings, again: bool) -> Tried:
         with opened_log(settings.reports) as log:
             session = Session(settings, Silent(), log)
             self._running[session] = again
@@ -98,11 +115,8 @@ class Trying:
             return Tried("interrupted")
         if not ended.outcomes:
             return Tried("error", because=ended.progress.trouble or "pytest could not run")
-        [outcome] = ended.outcomes
-        folder = settings.reports / outcome.folder
-        broken = tuple(each for each in catches_in(folder) if each.is_safety)
-        return Tried(outcome.verdict, broken if outcome.verdict == "failed" else (),
-                     outcome.because, _duration(folder), visited(folder))  # fmt: skip
+        outcome = ended.outcomes[-1]
+        return tried(case, text, outcome, settings.reports / outcome.folder)
 
     def _module(self, path: str, text: str, module: Path) -> str:
         """Compile a plan that is in no file; only one at a time gains anything."""
@@ -116,9 +130,11 @@ class Trying:
             return emit(plan, partial(build.place, os.path.relpath(module, self._root))).text
 
 
-def _duration(folder: Path) -> float:
-    try:
-        summary: Mapping[str, object] = json.loads((folder / "summary.json").read_text("utf-8"))
-        return float(str(summary.get("duration") or 0.0))
-    except (OSError, ValueError):
-        return 0.0
+@contextmanager
+def trying_here(project: Project, backend: str = "sim") -> Iterator[Trying]:
+    """Yield what runs plans on this machine; nothing is left of them afterwards."""
+    reports = project.reports(None)
+    environment = Settings((), project.root, backend, project.root).environment()
+    # Inside of the project, where pytest finds the project's settings.
+    with scratch(reports, "hunt-") as folder, Warm(project.root, environment) as warm:
+        yield Trying(project, warm, folder, backend)

@@ -4,10 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from itertools import pairwise
 
 from planc.cli.hunting.starts import Load, Start
 from planc.cli.hunting.strikes import Strike, duration
 from planc.format import format_source
+
+FOUND = "Found by a hunt: "
 
 
 @dataclass(frozen=True)
@@ -24,6 +27,10 @@ class Case:
     bug: str | None = None
     """The planted bug that is switched on."""
 
+    @property
+    def steps(self) -> tuple[Strike, ...]:
+        return tuple(each for each in self.strikes if each.is_step)
+
 
 def write(
     case: Case,
@@ -38,14 +45,15 @@ def write(
     start = case.start
     covers, title = ("", title) if title else (start.covers, start.title)
     lines = [f"# {note}" for note in notes]
-    lines += [f'plan "Found by a hunt: {title}" {{', *start.head, "}", ""]
+    head = "\n".join((" {", *start.head, "}")) if start.head else ""
+    lines += [f'plan "{FOUND}{title}"{head}', ""]
     lines += [*start.uses, ""]
     lines += [part for text in start.declarations for part in (text, "")]
-    lines += [f'scenario "{title}" {{']
-    lines += [covers, f"catches {case.bug}" if case.bug else "", *start.settings]
-    lines += [f"seed {case.seed}"]
-    lines += [f'allow {rule} "{reason}"' for rule, reason in allowed]
-    lines += ["", *case.promises, *_steps(case), "}", ""]
+    body = [covers, f"catches {case.bug}" if case.bug else "", *start.settings, f"seed {case.seed}"]
+    body += [f'allow {rule} "{reason}"' for rule, reason in allowed]
+    body += ["", *case.promises, *_steps(case)]
+    # At the beginning of a line a cluster would be the plan's next declaration.
+    lines += [f'scenario "{title}" {{', *(f"  {each}" for each in body), "}", ""]
     return format_source("\n".join(lines))
 
 
@@ -63,8 +71,28 @@ def _steps(case: Case) -> Iterator[str]:
 def _load(load: Load, length: int | None, strikes: Sequence[Strike]) -> Iterator[str]:
     lasts = "" if length is None else f" for {duration(length)}"
     rate = f" at {load.rate}" if load.rate else ""
-    inside = [*(each.text for each in strikes), *load.checks]
+    inside = [*_timeline(strikes), *load.checks]
     yield f"run {load.names}{lasts}{rate}" + (" {" if inside else "")
     if inside:
         yield from inside
         yield "}"
+
+
+def _timeline(strikes: Sequence[Strike]) -> Iterator[str]:
+    chain = [each for each in strikes if each.chained]
+    for each in strikes:
+        if each.chained and each is not chain[0]:
+            continue
+        text = "\n".join(_chain(chain)) if each.chained else each.text
+        if "\n" in text:
+            yield f"at {duration(each.at)} {{\n{text}\n}}"
+        else:
+            yield text if each.is_background else f"at {duration(each.at)} {text}"
+
+
+def _chain(strikes: Sequence[Strike]) -> Iterator[str]:
+    yield strikes[0].text
+    for before, each in pairwise(strikes):
+        if each.at > before.at:
+            yield f"wait {duration(each.at - before.at)}"
+        yield each.text

@@ -41,10 +41,11 @@ def in_phases(
         failed = any(each.verdict not in _GOES_ON for each in last.outcomes)
         if failed or last.interrupted or last.status not in (0, 1, _NOTHING):
             break
-    return _joined(ended)
+    return joined(ended)
 
 
-def _joined(ended: Sequence[Ended]) -> Ended:
+def joined(ended: Sequence[Ended]) -> Ended:
+    """Return the parts of a run as one."""
     told = [each for each in ended if each.status != _NOTHING] or list(ended)
     expected = [each.progress.expected for each in told if each.progress.expected is not None]
     last = told[-1].progress
@@ -58,6 +59,7 @@ def _joined(ended: Sequence[Ended]) -> Ended:
         help=last.help,
         finished=last.finished,
     )
-    status = next((each.status for each in reversed(told) if each.status), 0)
+    # That a part could not run says more than that another one failed.
+    status = max((each.status for each in told), key=lambda each: (each not in (0, 1), each))
     wall = sum(each.wall for each in ended)
     return Ended(status, progress, wall, any(each.interrupted for each in ended))

@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
+import fcntl
 import os
+import shutil
 import subprocess
 import sys
+import tempfile
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import IO
@@ -14,6 +19,7 @@ from planc.cli.running.session import Ended, Settings
 from planc_vocabulary.places import Place, ended_aside
 
 LOG = "pytest.log"
+_HELD = ".planc-scratch"
 
 
 def taken(reports: Path) -> Place:
@@ -71,6 +77,12 @@ def settle(place: Place, settings: Settings, ended: Ended) -> None:
         ]
 
 
+def gather(reports: Path, parts: Sequence[Path]) -> None:
+    """Make one report of what the parts of a run have left in folders of their own."""
+    if parts:
+        _report(reports, "--replace-by", *map(str, parts))
+
+
 def _report(reports: Path, *options: str) -> None:
     command = [sys.executable, "-m", "planc_runtime.report", str(reports), *options]
     subprocess.run(command, check=False, capture_output=True)
@@ -80,3 +92,21 @@ def shown(path: Path) -> str:
     """Return a path as the user would type it: relative where that is shorter."""
     relative = os.path.relpath(path)
     return relative if len(relative) < len(str(path)) else str(path)
+
+
+@contextmanager
+def scratch(reports: Path, prefix: str) -> Iterator[Path]:
+    """Yield a folder that is gone afterwards; so are those whose owners were killed."""
+    try:
+        reports.mkdir(parents=True, exist_ok=True)
+        for mark in reports.glob(f"{prefix}*/{_HELD}"):
+            with suppress(OSError), mark.open() as left:
+                fcntl.flock(left, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                shutil.rmtree(mark.parent)
+        made = tempfile.TemporaryDirectory(prefix=prefix, dir=reports, ignore_cleanup_errors=True)
+    except OSError as error:
+        raise _unwritable(error, reports) from error
+    with made as folder, (mark := Path(folder, "new")).open("w") as held:
+        fcntl.flock(held, fcntl.LOCK_EX)
+        mark.rename(mark.with_name(_HELD))
+        yield Path(folder)

@@ -79,6 +79,8 @@ class Settings:
     """What runs it without loading everything once more."""
     alone: bool = False
     """Whether plug-ins of others stay out: to load them takes longer than a short scenario."""
+    bare: bool = False
+    """Whether a warm process may run its one scenario without pytest, for the verdict alone."""
     extra: Sequence[str] = ()
     """More arguments for pytest: -k, -m, -x, -n and whatever followed `--`."""
 
@@ -86,6 +88,7 @@ class Settings:
         own = {"PYTHONHASHSEED": str(self.hash_seed), "PYTHONUNBUFFERED": "1"}
         own |= {"PLANC_TRACE": "1"} if self.traced else {}
         own |= {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"} if self.alone else {}
+        own |= {"PLANC_BARE": "1"} if self.bare else {}
         if self.python_path:
             before = os.environ.get("PYTHONPATH", "")
             own["PYTHONPATH"] = os.pathsep.join(filter(None, (*self.python_path, before)))

@@ -4,30 +4,33 @@ from __future__ import annotations
 
 import os
 import shlex
-import tempfile
 import time
-from collections.abc import Collection, Iterable, Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Callable, Collection, Sequence
+from contextlib import ExitStack, closing
 from pathlib import Path
 from random import SystemRandom
 from typing import TYPE_CHECKING
 
-from planc.cli import CLEAN, FINDINGS, INCONCLUSIVE
+from planc.cli import CANNOT_RUN
 from planc.cli.errors import UsageError, suggestion
+from planc.cli.hunting import account
 from planc.cli.hunting.corpus import Corpus
-from planc.cli.hunting.display import Display, line
+from planc.cli.hunting.display import Display
 from planc.cli.hunting.finds import Finds
-from planc.cli.hunting.search import CONCLUSIVE, Hunt, Score
-from planc.cli.hunting.starts import Start, starts_of
-from planc.cli.hunting.trying import Trying
+from planc.cli.hunting.reading import starts_of
+from planc.cli.hunting.search import Hunt, Score, Tries
+from planc.cli.hunting.starts import Start
+from planc.cli.hunting.trying import trying_here
+from planc.cli.hunting.tuning import ranges
+from planc.cli.machine import require
 from planc.cli.parser import Parser, whole_number
 from planc.cli.project import Project
-from planc.cli.running.session import Settings, stopping
-from planc.cli.running.warm import Warm
+from planc.cli.running.session import stopping
+from planc.files import write_whole
 from planc.vocabulary.units import UNITS
 
 if TYPE_CHECKING:
-    from planc.cli.hunting.remote import Scattered
+    import argparse
 
 USUAL = 600.0
 """Seconds of a hunt that is told neither a time nor a number."""
@@ -35,38 +38,43 @@ USUAL = 600.0
 
 def main(arguments: Sequence[str]) -> int:
     options = _parser().read(arguments)
+    require(options.on)
     project = Project.of(options.paths)
     compiled = project.compile(options.paths, "full")
     if compiled is None:
-        return FINDINGS
+        return CANNOT_RUN
     corpus = Corpus(options.corpus) if options.corpus else None
     seed = options.seed if options.seed is not None else _new_seed(corpus.seeds if corpus else ())
     given = [each for each in arguments if each]
     if options.seed is None:
         given += ["--seed", str(seed)]
-    finds = Finds(project, options.save, f"planc hunt {shlex.join(given)}")
-    plans = [plan.source for plan in compiled.plans if not finds.is_find(plan.source)]
-    starts = _starts(starts_of(project, plans, finds.is_find), options.plant)
+    command = f"planc hunt {shlex.join(given)}"
+    finds = Finds(project, options.save, command, options.on)
+    plans = [plan.source for plan in compiled.plans]
+    plans = [each for each in plans if not finds.is_find(each)] or plans
+    starts = _starts(
+        starts_of(project, plans, finds.is_find, options.on), options.plant, options.on
+    )
+    varied = list(ranges(project.config.hunt.get("vary", {}), starts))
     count = f"{len(starts)} scenario{'' if len(starts) == 1 else 's'}"
-    print(f"hunting from {count}, seed {seed}; Ctrl-C ends", flush=True)
-    until = None
-    if options.lasts is not None or options.runs is None:
-        until = time.monotonic() + (options.lasts or USUAL)
-    display = Display()
-    with _trying(project, options.dask) as (trying, workers):
-        hunt = Hunt(starts, trying, finds, seed, options.plant)
-        with stopping(trying.stop):
-            score = hunt.go(options.n or workers, options.runs, until, display.tick, display.tell)
-        display.clear()
+    print(f"hunting from {count} on {options.on}, seed {seed}; Ctrl-C ends", flush=True)
+
+    def made(trying: Tries) -> Hunt:
+        hunt = Hunt(starts, trying, finds, seed, options.plant, varied)
+        hunt.score.known = frozenset(corpus.visited.states if corpus else ())
+        return hunt
+
+    score = _go(options, project, made)
     visited = score.visited
     if corpus is not None:
         corpus.add(seed, score)
         visited = corpus.visited
         print(f"{corpus.hunts} hunts in {options.corpus}: {corpus.runs} runs, "
               f"{corpus.simulated / 3600:.1f} h simulated")  # fmt: skip
-    for each in visited.never(_roles(starts)):
-        print(f"never: {each}")
-    return _conclude(score)
+    page = project.reports(None) / "hunt.md"
+    write_whole(page, "\n".join([*account.page(score, visited, starts, command), ""]))
+    print(*account.lines(score, visited, starts), f"visited: {os.path.relpath(page)}", sep="\n")
+    return account.status(score)
 
 
 def _new_seed(known: Collection[int]) -> int:
@@ -75,32 +83,40 @@ def _new_seed(known: Collection[int]) -> int:
     return random.choice([each for each in range(most) if each not in known])
 
 
-@contextmanager
-def _trying(project: Project, address: str | None) -> Iterator[tuple[Trying | Scattered, int]]:
-    """Yield where plans run, and how many at the same time."""
-    if address is not None:
-        from planc.cli.hunting.remote import Scattered
+def _go(options: argparse.Namespace, project: Project, made: Callable[[Tries], Hunt]) -> Score:
+    """Hunt here, or on the workers of Dask; the pages of finds are made here."""
+    display = Display()
+    with ExitStack() as stack:
+        here = stack.enter_context(trying_here(project, options.on))
+        trying: Tries = here
+        # Real servers need cores of their own.
+        workers = max(1, (os.cpu_count() or 1) // (1 if options.on == "sim" else 2))
+        if options.dask is not None:
+            from planc.cli.hunting.remote import Scattered
 
-        scattered = Scattered(project, address)
-        try:
-            yield scattered, scattered.threads
-        finally:
-            scattered.close()
-        return
-    reports = project.reports(None)
-    reports.mkdir(parents=True, exist_ok=True)
-    environment = Settings((), project.root, "sim", project.root).environment()
-    with (
-        # Inside of the project, where pytest finds the project's settings.
-        tempfile.TemporaryDirectory(prefix="hunt-", dir=reports) as folder,
-        Warm(project.root, environment) as warm,
-    ):
-        yield Trying(project, warm, Path(folder)), os.cpu_count() or 1
+            trying = far = stack.enter_context(
+                closing(Scattered(project, options.dask, options.on))
+            )
+            workers = far.threads
+        until = None
+        if options.lasts is not None or options.runs is None:
+            until = time.monotonic() + (options.lasts or USUAL)
+        stack.callback(display.clear)
+        stack.enter_context(stopping(trying.stop))
+        return made(trying).go(
+            options.n or workers,
+            options.runs,
+            until,
+            display.tick,
+            lambda found: display.tell(found, here.report(found)),
+        )
 
 
 def _parser() -> Parser:
     parser = Parser("hunt", "Look for schedules of faults that break what plans promise.")
     parser.paths()
+    parser.backend("the backend (default: sim)")
+    parser.set_defaults(on="sim")
     parser.add_argument("--for", dest="lasts", type=_seconds, metavar="TIME",
                         help="how long, as 10m, 90s or 8h (default: 10m)")  # fmt: skip
     parser.add_argument("--runs", type=whole_number(1), metavar="N", help="how many schedules")
@@ -108,9 +124,7 @@ def _parser() -> Parser:
     parser.add_argument(
         "-n", type=whole_number(1), metavar="N", help="runs at the same time (default: all cores)"
     )
-    parser.add_argument(
-        "--dask", metavar="ADDRESS", help="runs on the workers of this scheduler of Dask"
-    )
+    parser.dask()
     parser.add_argument("--plant", metavar="BUG", help="switch a planted bug on")
     parser.add_argument("--corpus", type=Path, metavar="DIR", help="a folder in which hunts add up")
     parser.add_argument(
@@ -133,12 +147,12 @@ def _seconds(text: str) -> float:
     return value
 
 
-def _starts(starts: list[Start], bug: str | None) -> list[Start]:
+def _starts(starts: list[Start], bug: str | None, backend: str) -> list[Start]:
     """Return the starts whose services have the bug; raises UsageError where there are none."""
     if not starts:
         raise UsageError(
-            "no scenario of these plans can be hunted from",
-            "one is needed with a load and an expectation on its history, and without cases",
+            f"no scenario of these plans can be hunted from on {backend}",
+            "one is needed with a load and a guarantee; for real servers say `--on local`",
         )
     if bug is None:
         return starts
@@ -149,38 +163,3 @@ def _starts(starts: list[Start], bug: str | None) -> list[Start]:
             suggestion(bug, known, f"they plant: {', '.join(known) or 'nothing'}"),
         )
     return [each for each in starts if bug in each.bugs]
-
-
-def _roles(starts: Iterable[Start]) -> dict[str, frozenset[str]]:
-    """Return the roles that nodes can be in, with the faults that may meet them."""
-    found: dict[str, frozenset[str]] = {}
-    for arena in (arena for start in starts for arena in start.arenas):
-        for role in arena.roles:
-            found[role] = found.get(role, frozenset()) | arena.drawn
-    return found
-
-
-def _conclude(score: Score) -> int:
-    print(line(score))
-    for place, reason in score.unusable.items():
-        print(f"left out: {place}: {reason}")
-    others = {"inconclusive": "inconclusive", "error": "that could not run"}
-    told = [f"{score.verdicts[each]} {words}" for each, words in others.items()
-            if score.verdicts[each]]  # fmt: skip
-    told += [f"{score.again} broke again what a find breaks"] if score.again else []
-    told += [f"{score.unsteady} failures did not come again"] if score.unsteady else []
-    if told:
-        print(", ".join(told))
-    for verdict, words in others.items():
-        if verdict in score.reasons:
-            # Where several things were in the way, the first says enough.
-            print(f"the last {words}: {score.reasons[verdict].partition('; ')[0]}")
-    for path, broken in score.kept.items():
-        print(f"found before: {path}: `{broken}` does not hold")
-    if score.finds or score.kept:
-        return FINDINGS
-    if not any(score.verdicts[each] for each in CONCLUSIVE):
-        print("nothing was proved")
-        return INCONCLUSIVE
-    print("nothing was found")
-    return CLEAN

@@ -36,6 +36,8 @@ from planc_vocabulary.severities import SEVERITIES
 if TYPE_CHECKING:
     import argparse
 
+_ONLY_HERE = ("watch", "pdb", "check_determinism", "phases", "coverage", "new_baseline")
+
 
 def main(arguments: Sequence[str]) -> int:
     own, extra = split(arguments)
@@ -54,6 +56,12 @@ def main(arguments: Sequence[str]) -> int:
         )
     if options.shrink and options.on != "sim":
         raise UsageError(f"on {options.on} no run is the same twice", "`--shrink` is for --on sim")
+    for name in _ONLY_HERE if options.dask else ():
+        if getattr(options, name):
+            flag = f"--{name.replace('_', '-')}"
+            raise UsageError(
+                f"`{flag}` needs the whole run on this machine", f"leave out `--dask` or `{flag}`"
+            )
     if options.n:
         require_xdist()
         if options.pdb:
@@ -79,7 +87,7 @@ def main(arguments: Sequence[str]) -> int:
         settings.reports, settings.held = place.folder, place.lock
         if options.check_determinism:
             return _run_twice(settings, project, place, selection.compiled)
-        ended = _run(settings, project, place, options.phases, options.m)
+        ended = _run(settings, project, place, options.phases, options.m, options.dask)
         status = conclude(ended, settings, selection.compiled, repeat=options.repeat)
         if options.plant:
             verdicts.show_missed(options.plant, ended.outcomes)
@@ -136,9 +144,14 @@ def _run(
     place: Place,
     phases: Sequence[str] | None = None,
     tags: str | None = None,
+    dask: str | None = None,
 ) -> Ended:
     forget(settings.reports, project.root)
-    if phases:
+    if dask:
+        from planc.cli.running.spread import spread
+
+        ended = spread(project, settings, dask)
+    elif phases:
         ended = in_phases(settings, phases, tags, _run_once)
         assemble(settings)
     else:
@@ -163,6 +176,7 @@ def _run_twice(settings: Settings, project: Project, place: Place, compiled: Com
             return conclude(first, settings, compiled, repeat=settings.repeat)
         determinism.keep(first.outcomes, settings.reports, Path(folder))
         settings.hash_seed = 1
+        print("once more, with another order of hashes:", flush=True)
         ended = _run(settings, project, place)
         status = conclude(ended, settings, compiled, repeat=settings.repeat)
         found = list(determinism.differences(ended.outcomes, settings.reports, Path(folder)))
@@ -214,6 +228,7 @@ def _parser() -> Parser:
     )
     parser.add_argument("-x", action="store_true", help="stop at the first failure")
     parser.add_argument("-n", metavar="N", help="run in N processes (needs pytest-xdist)")
+    parser.dask()
     parser.add_argument(
         "--repeat", type=whole_number(1), metavar="N", help="N times; shows flake rates"
     )

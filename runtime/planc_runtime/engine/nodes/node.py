@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import math
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import Any
@@ -72,6 +73,9 @@ class ClusterNode:
         """Why there is no status, where it was asked for one."""
         self.spoke = False
         """Whether it has ever shown a status."""
+        self.changes: dict[str, float] = {}
+        """See `NodeView`."""
+        self._shown: dict[str, Any] = {}
         self.doubted: Callable[[ClusterNode], str | None] = lambda node: None
         """Says why its state is not known although it should be."""
         self._askers: dict[int, Asker] = {}
@@ -166,6 +170,16 @@ class ClusterNode:
         changed = self._status is UNKNOWN or status != self._status or role != self._role
         self._status, self._role = status, role
         return changed
+
+    def note_changes(self, now: float) -> None:
+        """Note what differs from the last status that it showed, in this life or an earlier one."""
+        shown = dict(self._status) if isinstance(self._status, dict) else {}
+        if self.service.roles:
+            shown["role"] = self._role
+        for name, value in shown.items():
+            if name not in self._shown or self._shown[name] != value:
+                self.changes[name] = now if self._shown else -math.inf
+        self._shown |= shown
 
     def forget(self, why: str = "") -> None:
         """Know nothing of it any more; `why` is what became of the last question."""

@@ -21,5 +21,7 @@ def checked(name: str, history: History, options: Mapping[str, Any], stage: Stag
     if not len(history):
         return Verdict(Result.INCONCLUSIVE, "no operation was attempted", name)
     verdict = HISTORY_CHECKS[name](history, options=options, budget=Budget())
+    if stage.options.verdict_only:
+        return verdict
     rng = stage.rng("power", name)
     return with_power(name, verdict, history, options=options, rng=rng)

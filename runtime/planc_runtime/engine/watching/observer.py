@@ -170,6 +170,7 @@ class Observer:
         changed = node.learn(status, role)
         self.sights.answered(node, unclear)
         if changed:
+            node.note_changes(self._stage.world.now())
             self._stage.tell("status", node=node.name, role=node.role, fields=status)
             self.bell.ring()
         self._sight(node)

@@ -1,0 +1,88 @@
+"""`planc run --dask`: each plan runs on a worker, and its folders come back for one report."""
+
+from __future__ import annotations
+
+import json
+import os
+import queue
+import time
+from concurrent.futures import CancelledError
+from contextlib import closing
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+from planc.cli.errors import UsageError
+from planc.cli.project import Project
+from planc.cli.running.afar import Workers, pack, unpack
+from planc.cli.running.display import watching
+from planc.cli.running.events import Progress
+from planc.cli.running.phases import joined
+from planc.cli.running.place import LOG, gather, opened_log, scratch
+from planc.cli.running.session import Ended, Session, Settings, Silent, stopping
+
+
+def spread(project: Project, settings: Settings, address: str) -> Ended:
+    """Run on the workers of a scheduler; what has come back is reported, however it ends."""
+    began, parts = time.monotonic(), list[Ended]()
+    with (
+        closing(Workers(project, address)) as workers,
+        scratch(settings.reports, "afar-") as folder,
+    ):
+        try:
+            interrupted = _collect(workers, settings, folder, parts)
+        finally:
+            gather(
+                settings.reports,
+                [folder / f"{folder.name}-{number}" for number in range(len(parts))],
+            )
+    ended = joined(parts) if parts else Ended(0, Progress(), 0.0, True)
+    return replace(ended, wall=time.monotonic() - began, interrupted=interrupted)
+
+
+def _collect(workers: Workers, settings: Settings, folder: Path, parts: list[Ended]) -> bool:
+    """Take in one plan after the other, as they end; return whether somebody stopped it."""
+    done: queue.SimpleQueue[Any] = queue.SimpleQueue()
+    portable = replace(settings, terminal=None, held=None, phase=1)
+    modules = [os.path.relpath(each, settings.root) for each in settings.modules]
+    tasks = {workers.submit(_run_here, portable, each): each for each in modules}
+    for task in tasks:
+        task.add_done_callback(done.put)
+    with (
+        opened_log(settings.reports) as log,
+        watching() as watcher,
+        stopping(lambda: done.put(None)),
+    ):
+        while tasks:
+            if (task := done.get()) is None:
+                return True
+            module = tasks.pop(task)
+            try:
+                ended, archive = task.result()
+            except (workers.deadly, CancelledError) as error:
+                raise UsageError(
+                    f"`{module}` did not come back: several workers died, or their scheduler",
+                    "their logs say why; what has come back is in the report",
+                ) from error
+            unpack(archive, place := folder / f"{folder.name}-{len(parts)}")
+            log.write((place / LOG).read_bytes())
+            parts.append(ended)
+            for outcome in ended.outcomes:
+                watcher.ended(outcome)
+            watcher.tick(replace(joined(parts).progress, expected=None))
+    return False
+
+
+def _run_here(project: Project, settings: Settings, module: str) -> tuple[Ended, bytes]:
+    with scratch(project.reports(None), "run-") as folder:
+        reports = folder / "reports"
+        here = replace(
+            settings, modules=[project.root / module], reports=reports, root=project.root
+        )
+        with opened_log(reports) as log:
+            ended = Session(here, Silent(), log).run()
+        # Verdicts name logs, which are going to lie elsewhere.
+        old, new = os.fsencode(reports), json.dumps(str(settings.reports))[1:-1].encode()
+        for path in reports.glob("**/scenarios/*/summary.json"):
+            path.write_bytes(path.read_bytes().replace(old, new))
+        return ended, pack(reports, sorted(reports.rglob("*")))
