@@ -132,10 +132,10 @@ def p99(seconds: list[float]) -> float:
     return sorted(seconds)[int(len(seconds) * 0.99)] * 1000
 
 
-def by_wrk(port: int, seconds: float) -> Speed:
+def by_wrk(port: int, seconds: float, *options: str) -> Speed:
     address = f"http://{HOST}:{port}/kv/w-1"
     many = ["-t1", f"-c{CONNECTIONS}", f"-d{max(1, round(seconds))}", "--latency"]
-    said, spent = run("wrk", *many, address)
+    said, spent = run("wrk", *many, *options, address)
     rate = re.search(r"Requests/sec:\s+([\d.]+)", said)
     slow = re.search(r"99%\s+([\d.]+)(us|ms|s)", said)
     sent = re.search(r"(\d+) requests in", said)
@@ -144,6 +144,11 @@ def by_wrk(port: int, seconds: float) -> Speed:
     assert sent is not None
     late = float(slow[1]) * {"us": 0.001, "ms": 1, "s": 1000}[slow[2]]
     return Speed(float(rate[1]), late, spent / int(sent[1]) * 1e6)
+
+
+def by_wrk_alike(port: int, seconds: float) -> Speed:
+    """Let it send what planc sends, made beforehand: a PUT costs the server more than a GET."""
+    return by_wrk(port, seconds, "-s", str(Path(__file__).parent / "servers" / "mix.lua"))
 
 
 def by_redis_benchmark(port: int, seconds: float) -> Speed:
@@ -256,8 +261,13 @@ def main() -> None:
         server = f"{folder}/kv"
         subprocess.run(["go", "build", "-o", server, str(source)], check=True)
         with serving(server, f"{HOST}:8123", port=8123) as port:
-            others = {"wrk": by_wrk, "k6": by_k6, "locust": by_locust}
-            found = {name: other for name, other in others.items() if shutil.which(name)}
+            others = {
+                "wrk with the same requests": by_wrk_alike,
+                "wrk with one GET": by_wrk,
+                "k6": by_k6,
+                "locust": by_locust,
+            }
+            found = {name: other for name, other in others.items() if shutil.which(name.split()[0])}
             asked = [
                 (
                     by_planc("http", HTTP, port, options.seconds),

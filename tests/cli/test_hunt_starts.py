@@ -57,6 +57,7 @@ def read(project):
         ("eventually within 2s n1.status.applied > 20", None),
         ('expect n1.role == "follower"', None),
         ("expect n1.status.term == before", None),
+        ("expect n1.status.term == 0", None),
         ("expect error rate == 0%", None),
         ('crash n2\nlet a = call kv.read("a")\nexpect a == []', None),
     ],

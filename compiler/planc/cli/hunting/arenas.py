@@ -15,15 +15,24 @@ RELATED = (
     ("crash", "restart", "stop"),
     ("lose_unsynced",),
     ("skew", "jump", "drift"),
-    ("slow_disk",),
     ("duplicate", "reorder"),
 )
 """Who must bear one fault of a row must bear the others."""
 DELAYS = frozenset(
-    {"pause", "partition", "partition_one_way", "isolate", "bridge", "slow", "drop", "cut"}
+    {
+        "pause",
+        "partition",
+        "partition_one_way",
+        "isolate",
+        "bridge",
+        "slow",
+        "drop",
+        "cut",
+        "slow_disk",
+    }
 )
-"""What any network and any scheduler does. It takes nothing from a node: all must bear it."""
-DRAWN = DELAYS | {"crash", "restart", "lose_unsynced", "skew", "slow_disk", "duplicate", "reorder"}
+"""What any network, disk and scheduler does. It takes nothing from a node: all must bear it."""
+DRAWN = DELAYS | {"crash", "restart", "lose_unsynced", "skew", "duplicate", "reorder"}
 ALL = "all"
 """Stands behind the name of a fault that strikes all nodes at the same time."""
 DOWN = ("crash", "restart", "lose_unsynced", "stop")
@@ -82,7 +91,8 @@ def arenas_of(
 ) -> Iterator[Arena]:
     """Yield the clusters of a scenario; `seen` is what `endured` says, `limits` planc.yaml."""
     clusters = clusters_of(plan, scenario)
-    names = {each.name: tuple(f"{each.name}.{node}" if len(clusters) > 1 else node
+    every = [node for each in clusters for node in each.node_names]
+    names = {each.name: tuple(f"{each.name}.{node}" if every.count(node) > 1 else node
                               for node in each.node_names) for each in clusters}  # fmt: skip
     times = _times(plan, scenario, clusters)
     for cluster in clusters:

@@ -66,6 +66,7 @@ def elsewhere(start: Start, forms: Iterable[Form]) -> Iterator[Start]:
     steps = (each if isinstance(each, str) else " ".join((each.names, each.rate, *each.checks))
              for each in start.steps)  # fmt: skip
     words = set(re.findall(r"\w+", " ".join((*steps, *start.declarations[: own[0] if own else 0]))))
+    words.update(re.findall(r"\w+", " ".join(each.words for each in start.own if each.is_step)))
     if len(own) != 1 or words & {*arena.nodes, "spares", "zone"}:
         return
     text = start.declarations[own[0]]

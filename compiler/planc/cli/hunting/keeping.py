@@ -71,16 +71,20 @@ def _without_idle(steps: list[n.Node]) -> list[n.Node]:
 
 def lasts(step: n.Node, stale: Collection[str], troubled: bool) -> bool:
     """Say whether what a step asks after the load must be so whatever struck during it."""
-    if any(isinstance(each, n.Measure) for each in walk(step)) or set(stale) & set(names(step)):
+    if any(isinstance(each, n.Measure) for each in walk(step)) or {*stale, "metric"} & set(
+        names(step)
+    ):
+        # What a node has counted begins anew with it.
         return False
     match step:
         case n.Expect(expectation=n.ExpectPython()):
             return troubled
-        case (
-            n.Expect(expectation=n.ExpectCondition(condition=condition, window=None))
-            | n.Eventually(condition=condition)
-            | n.WaitUntil(condition=condition)
-        ):
+        case n.Expect(expectation=n.ExpectCondition(condition=condition, window=None)):
+            # A status that comes to be 0 is work that is done; one that still is, such as a term,
+            # says that the scenario's own faults were mild.
+            of_status = any(getattr(each, "name", "") == "status" for each in walk(condition))
+            return _is_invariant(condition, troubled and not of_status)
+        case n.Eventually(condition=condition) | n.WaitUntil(condition=condition):
             return _is_invariant(condition, troubled)
     return False
 
