@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from pathlib import Path
 
 from planc_runtime.errors import CannotRun
 from planc_runtime.protocols.node import Launch, Placement
@@ -18,10 +19,20 @@ def write_files(launch: Launch, placement: Placement) -> None:
         try:
             target.parent.mkdir(parents=True, exist_ok=True)
             _write(str(target), text, launch.modes.get(name))
+            _hand_over(target, data)
         except OSError as trouble:
             raise CannotRun(
                 f"cannot write file {name!r} of node {placement.name!r}: {trouble.strerror}"
             ) from None
+
+
+def _hand_over(file: Path, data: Path) -> None:
+    """Give a file, and the folders to it, to the user whom root has given the data directory."""
+    if os.geteuid() != 0 or (owner := data.stat()).st_uid == 0:
+        return
+    while file != data:
+        os.chown(file, owner.st_uid, owner.st_gid, follow_symlinks=False)
+        file = file.parent
 
 
 def _write(path: str, text: str, mode: int | None) -> None:

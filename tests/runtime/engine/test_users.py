@@ -5,9 +5,12 @@ from __future__ import annotations
 import os
 import subprocess
 from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
 
 import pytest
 
+from planc_runtime.clusters.placing import write_files
 from planc_runtime.engine.nodes.users import as_user
 from planc_runtime.errors import CannotRun
 
@@ -37,3 +40,12 @@ def test_who_is_not_root_stays_who_they_are(
 ) -> None:
     monkeypatch.setattr(os, "geteuid", lambda: 1000)
     assert as_user("nobody", ("true",), tmp_path) == ("true",)
+
+
+@only_root
+def test_a_user_owns_the_files_of_its_node(tmp_path: Path) -> None:
+    as_user("nobody", ("true",), tmp_path)
+    launch: Any = SimpleNamespace(files={"a/b/key": "secret"}, modes={"a/b/key": 0o600})
+    placement: Any = SimpleNamespace(name="n1", data=tmp_path)
+    write_files(launch, placement)
+    assert [each.owner() for each in tmp_path.rglob("*")] == ["nobody"] * 3
