@@ -7,9 +7,10 @@ from typing import Any
 HEAD_END = "\n\n@planc.scenario"
 
 
-def run(project: Any, loads: str, body: str) -> Any:
+def run(project: Any, loads: str, body: str, **options: Any) -> Any:
     text = project.scenario(body).read_text()
-    return project.run(project_module(project, text.replace(HEAD_END, f"\n{loads}{HEAD_END}", 1)))
+    text = text.replace(HEAD_END, f"\n{loads}{HEAD_END}", 1)
+    return project.run(project_module(project, text), **options)
 
 
 def project_module(project: Any, text: str) -> Any:
@@ -114,3 +115,22 @@ def test_a_load_whose_end_never_comes_fails_with_what_was_seen(project: Any) -> 
     summary = run(project, READS, body)
     assert "it did not come true within 2 s" in summary.because
     assert "n1" in summary.because
+
+
+def test_reads_are_stale_by_the_writes_of_another_load(project: Any) -> None:
+    loads = """
+shared = planc.keys(1, name="accounts")
+writes = planc.workload("writes", on=store, client=kv, mix={"write": 1}, operations=2, keys=shared)
+reads = planc.workload("reads", on=store, client=kv, mix={"read": 1}, operations=3, keys=shared)
+"""
+    body = """
+    async with s.run(writes):
+        pass
+    await s.do(planc.crash(planc.node(store, "n1"), seconds=1.0))
+    async with s.run(reads):
+        pass
+    await s.expect(planc.staleness("max", on=reads) < 0.5)
+    await s.expect(planc.staleness("max", on=writes) < 0.5)
+    """
+    summary = run(project, loads, body, plant="forgets")
+    assert [each.result.value for each in summary.expectations] == ["failed", "inconclusive"]

@@ -67,11 +67,13 @@ def measure(
     stat: str | None = None,
     window: Window | None = None,
     readings: Mapping[str, Sequence[Reading]] | None = None,
+    shared: History | None = None,
 ) -> Measurement:
     """Measure one of MEASURES over a window of the run.
 
     `of` is an operation's name, or for "share of requests" a node's. `stat` belongs to "latency",
-    "staleness" and "send lag" ("p99", "mean", "max").
+    "staleness" and "send lag" ("p99", "mean", "max"). `shared` is the history with what others
+    did to the same keys: their writes make a read stale, too.
     `readings` are what probes saw, node by node, for "memory growth" and its like. The
     engine's own final reads never count. Raises ValueError for an unknown name or stat, KeyError
     for a mark that was never set.
@@ -96,6 +98,8 @@ def measure(
             return availability_over_time(whole, spans)
         case "staleness":
             chosen = {operation.index for operation in operations}
+            if shared is not None:
+                history = History(with_absences(shared.operations))
             return staleness(judged_form(history).operations, chosen, stat or "max")
         case "memory growth":
             return growth(readings or {}, spans)

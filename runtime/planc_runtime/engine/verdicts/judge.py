@@ -161,6 +161,7 @@ def measured(
     of = None if wanted.of is None else str(value_of(wanted.of, scope))
     # What nodes hold is measured at all times, what a load got while it was at work.
     served = timeline_of(None if wanted.on is None else wanted.on.name, stage)
+    stale = wanted.name == "staleness"
     return measure(
         wanted.name,
         lens.history(_of(wanted.on, stage)),
@@ -169,6 +170,7 @@ def measured(
         stat=wanted.stat,
         window=wanted.window or window,
         readings=_readings(wanted, stage),
+        shared=lens.history(_of_all_who_share(wanted.on, stage)) if stale else None,
     )
 
 
