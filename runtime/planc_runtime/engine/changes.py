@@ -2,6 +2,8 @@
 
 A value that a step wrote is read by the load, and would be one that nobody wrote. Such a call
 carries no workload's name, as the engine's own reads, and belongs to every load with that key.
+
+Where a scenario judges its history and runs no load, its calls are the history: reads as well.
 """
 
 from __future__ import annotations
@@ -26,8 +28,8 @@ _CHANGES = frozenset(VERBS) - {"read", "contains"}
 async def recorded(
     stage: Stage, client: Client, name: str, args: Sequence[Any], call: Awaitable[Reply]
 ) -> Reply:
-    """Await a call, and keep it in the history where it changes a key of a load."""
-    if not _concerns_a_load(stage, client, name, args):
+    """Await a call, and keep it in the history where judges have to know it."""
+    if not (_concerns_a_load(stage, client, name, args) or _is_the_history(stage, client, name)):
         return await call
     meaning = client.operations[name].meaning
     now = stage.world.now()
@@ -49,6 +51,13 @@ def close(operation: Recorded, reply: Reply, stage: Stage) -> None:
     operation.error = reply.error
     operation.node = reply.node
     stage.history.end(operation)
+
+
+def _is_the_history(stage: Stage, client: Client, name: str) -> bool:
+    words = stage.declaration.body.__code__.co_names
+    operation = client.operations.get(name)
+    known = operation is not None and operation.meaning.verb in VERBS
+    return known and "history" in words and "run" not in words
 
 
 def _concerns_a_load(stage: Stage, client: Client, name: str, args: Sequence[Any]) -> bool:

@@ -5,6 +5,8 @@ from __future__ import annotations
 import textwrap
 from typing import Any
 
+import pytest
+
 from planc_runtime.history.summary import ScenarioVerdict
 
 
@@ -222,3 +224,14 @@ def test_a_value_that_a_step_wrote_is_none_that_nobody_wrote(play: Any) -> None:
     summary = play(body)
     assert summary.verdict is ScenarioVerdict.PASSED, summary.because
     assert summary.expectations[1].data["samples"] == 100
+
+
+@pytest.mark.parametrize(("plant", "verdict"), [(None, "passed"), ("forgets", "failed")])
+def test_without_a_load_the_calls_are_the_history(play: Any, plant: Any, verdict: str) -> None:
+    body = """
+    await s.call(kv, "write", "k", "v")
+    await s.do(planc.crash(planc.node(store, "n1"), seconds=0.1))
+    await s.call(kv, "read", "k")
+    await s.expect(planc.history().is_("linearizable"))
+    """
+    assert play(body, {"plant": plant}).verdict.value == verdict
