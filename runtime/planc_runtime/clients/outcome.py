@@ -17,6 +17,7 @@ from planc_runtime.protocols.outcome import Outcome
 
 CALLED_UNKNOWN, CALLED_FAILED = "the plan calls it unknown", "the plan calls it failed"
 PLANS_WORDS = frozenset({CALLED_UNKNOWN, CALLED_FAILED})
+_LAST_WORDS = 200
 _SAYS_NOTHING: Mapping[str, Any] = {
     "status": 200,
     "code": 200,
@@ -121,13 +122,21 @@ def judged(
         ):
             return Reply(Outcome.FAIL, error=CALLED_FAILED, fields=fields)
         if outcome is not Outcome.OK:
-            return Reply(outcome, error=str(fields.get("status", "refused")), fields=fields)
+            return Reply(outcome, error=_refusal(fields), fields=fields)
         value = operation.returns(scope) if operation.returns else None
     except (KeyError, IndexError, TypeError, ValueError, LookupError) as problem:
         error = f"cannot read the answer: {problem}"
         worst = Outcome.UNKNOWN if outcome is Outcome.OK else outcome
         return Reply(worst, error=error, fields=fields)
     return Reply(Outcome.OK, value=value, fields=fields)
+
+
+def _refusal(fields: Mapping[str, Any]) -> str:
+    """Return a server's status, or a program's with its last words."""
+    if "exit" not in fields:
+        return str(fields.get("status", "refused"))
+    said = fields.get("errors", "").strip().rpartition("\n")[2][:_LAST_WORDS]
+    return f"exit {fields['exit']}" + (f": {said}" if said else "")
 
 
 def _told(

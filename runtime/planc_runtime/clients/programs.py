@@ -22,7 +22,7 @@ LIMIT = 1 << 20
 
 class ProgramWire:
     """An exit status other than 0 is unknown unless the plan says `fails when exit == 1`: a tool
-    that gave up waiting may have done its work."""
+    that gave up waiting may have done its work. One that `returns` asks for is an answer."""
 
     def __init__(self, spec: ClientSpec) -> None:
         self._spec = spec
@@ -30,11 +30,12 @@ class ProgramWire:
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
         assert operation.build is not None
-        request = operation.build({"node": target(endpoint), "tls": _files(endpoint), **scope})
+        request = operation.build({"node": target(endpoint), "tls": tls_files(endpoint), **scope})
         assert isinstance(request, Command)
         self.sent = False
         fields = await run(request.argv, self)
-        outcome = Outcome.OK if fields["exit"] == 0 else Outcome.UNKNOWN
+        good = fields["exit"] == 0 or fields["exit"] in operation.answers
+        outcome = Outcome.OK if good else Outcome.UNKNOWN
         return judged(operation, outcome, {**fields, **scope}, fields)
 
     async def drop(self, endpoint: Endpoint) -> None:
@@ -55,8 +56,8 @@ def target(endpoint: Endpoint) -> dict[str, Any]:
     }
 
 
-def _files(endpoint: Endpoint) -> dict[str, str]:
-    """Return the paths that a command may name to speak TLS."""
+def tls_files(endpoint: Endpoint) -> dict[str, str]:
+    """Return the paths that a command or a driver may name to speak TLS."""
     terms = endpoint.tls
     found = {"ca": terms.ca, "cert": terms.cert, "key": terms.key} if terms else {}
     return {word: path for word, path in found.items() if path}

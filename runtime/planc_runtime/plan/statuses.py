@@ -8,7 +8,7 @@ from typing import Any
 
 from planc_runtime.plan.expr import Binary, Var
 
-_NAMES = frozenset({"code", "status"})
+_NAMES = frozenset({"code", "status", "exit"})
 
 
 def statuses_in(expression: Any) -> frozenset[int]:

@@ -1,0 +1,38 @@
+"""What the exit status of a client's program means."""
+
+from __future__ import annotations
+
+import asyncio
+
+import planc_runtime.api as planc
+from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec
+from planc_runtime.clients.programs import ProgramWire
+from planc_runtime.clients.spec import Command
+from planc_runtime.plan.quick import bound
+from planc_runtime.plan.statuses import statuses_in
+from planc_runtime.protocols.client import Reply
+from planc_runtime.protocols.outcome import Outcome
+
+RETURNS = planc.if_else(planc.var("exit") == 27, "empty", planc.var("output"))
+
+
+def ended(script: str) -> Reply:
+    read = OperationSpec(
+        "read",
+        (),
+        lambda _: Command(("sh", "-c", script)),
+        returns=bound(RETURNS, None)[0],
+        answers=statuses_in(RETURNS),
+    )
+    wire = ProgramWire(ClientSpec("tool", "exec", {"read": read}))
+    return asyncio.run(wire.ask(Endpoint("n1", "127.0.0.1", 1), read, {}))
+
+
+def test_a_status_that_returns_asks_for_is_an_answer() -> None:
+    reply = ended("exit 27")
+    assert (reply.outcome, reply.value) == (Outcome.OK, "empty")
+
+
+def test_another_is_told_with_the_last_words_of_the_program() -> None:
+    reply = ended("echo connecting >&2; echo not authorised >&2; exit 5")
+    assert (reply.outcome, reply.error) == (Outcome.UNKNOWN, "exit 5: not authorised")
