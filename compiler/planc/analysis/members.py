@@ -83,8 +83,14 @@ def _of_cluster(of: Expressions, node: n.Attribute, owner: m.Reference) -> m.Exp
 
 def _known(of: Expressions, node: n.Attribute, what: str, fields: tuple[str, ...]) -> None:
     if node.name not in fields:
+        help = "write `ready(NODE)`" if (what, node.name) == ("node", "ready") else ""
         of.problems.unknown(
-            "unknown-field", name_span(node), f"a {what} has no `{node.name}`", node.name, fields
+            "unknown-field",
+            name_span(node),
+            f"a {what} has no `{node.name}`",
+            node.name,
+            fields,
+            help,
         )
 
 

@@ -24,6 +24,7 @@ from planc.emit.names import Names
 RENAMED = {
     "nodes": "nodes_of",
     "status": "status_of",
+    "ready": "is_ready",
     "log": "log_of",
     "text": "text_of",
     **{

@@ -68,6 +68,7 @@ FUNCTIONS: dict[str, FunctionWord] = {
         _function("text", "any", "text"),
         _function("lower", "text", "text"),
         _function("upper", "text", "text"),
+        _function("ready", "nodes", "bool", needs="world"),
         _function("role", "nodes", "text", needs="world"),
         _function("status", "nodes", "any", needs="world"),
         _function("log", "nodes", "text", needs="world"),

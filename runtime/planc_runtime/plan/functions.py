@@ -298,6 +298,11 @@ def metric(target: Any, name: Any) -> Expr:
     return Probe("metric", (target, name))
 
 
+def is_ready(target: Any) -> Expr:
+    """Ask whether all of some nodes run, and answer the `ready` of their service now."""
+    return Probe("ready", (target,))
+
+
 def memory(target: Any) -> Expr:
     """Return the bytes of memory that a node holds."""
     return Probe("memory", (target,))

@@ -47,3 +47,25 @@ def test_what_was_asked_and_answered(project: Any, probe: str, told: str) -> Non
     first = summary.because.splitlines()[0]
     assert first.startswith("node n1 was not ready within 0.5 s: "), first
     assert told in first
+
+
+@pytest.mark.parametrize("probe", ['planc.tcp_open("http")', 'planc.log_line("serves")'])
+def test_a_node_is_waited_for_until_it_is_ready_again(project: Any, probe: str) -> None:
+    service = project.plans / "systems/tiny.py"
+    first = "    tiny = Tiny(node)\n"
+    service.write_text(service.read_text().replace(first, f"{first}    await asyncio.sleep(1)\n"))
+    module = project.scenario(
+        """
+        await s.expect(planc.is_ready(store))
+        await s.do(planc.crash(planc.node(store, "n1")))
+        await s.expect(planc.negate(planc.is_ready(store)))
+        await s.do(planc.start(planc.node(store, "n1")))
+        await s.eventually(planc.is_ready(planc.node(store, "n1")), within=2.0)
+        await s.expect(planc.is_ready(store))
+        """
+    )
+    usual = 'planc.http("GET", "/health", port="http")'
+    module.write_text(module.read_text().replace(usual, probe))
+    summary = project.run(module)
+    assert summary.verdict.value == "passed", summary
+    assert summary.expectations[2].data["value"] > 0.9

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import math
 from collections.abc import Callable, Mapping
 from dataclasses import replace
@@ -65,6 +66,8 @@ class ClusterNode:
         self.usable = asyncio.Event()
         """Set when it is ready for the first time."""
         self.starts = 0
+        self.logged_before = 0
+        """Bytes of its log that earlier incarnations have written."""
         self.killed = False
         """Whether it is down because we wanted it."""
         self._status: Any = UNKNOWN
@@ -225,6 +228,9 @@ class ClusterNode:
         self.forget()
         # What the service's files have become since is the node's own: an operator may change them.
         launch = replace(self.launch, files={}) if self.starts else self.launch
+        if self.starts and self.state not in (NodeState.RUNNING, NodeState.PAUSED):
+            with contextlib.suppress(OSError):
+                self.logged_before = self.placement.log.stat().st_size
         evidence = await self.node.start(launch)
         # Until now whoever looks sees the life that was ended, which did not end by itself.
         self.killed = False

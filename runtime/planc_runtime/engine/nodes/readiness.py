@@ -81,6 +81,18 @@ async def wait_ready(node: ClusterNode, stage: Stage) -> None:
         await asyncio.gather(dies, probing, return_exceptions=True)
 
 
+async def is_ready(node: ClusterNode, stage: Stage) -> bool:
+    """Say whether a node runs and passes its probe now."""
+    ready = node.service.ready or _default(node)
+    if node.running and ready is not None:
+        try:
+            async with asyncio.timeout(number(ready.within, stage.scope())):
+                await probe(node, ready, stage)
+        except (NotYet, TimeoutError):
+            return False
+    return node.running
+
+
 def _line(node: ClusterNode, stage: Stage) -> str:
     """Return where the plan says how the node is started."""
     return str(stage.line(node.service.spot))
@@ -216,7 +228,9 @@ async def _connects(host: str, port: int) -> bool:
 
 def _has_printed(node: ClusterNode, pattern: str) -> None:
     try:
-        text = node.placement.log.read_text(encoding="utf-8", errors="replace")
+        with node.placement.log.open(encoding="utf-8", errors="replace") as log:
+            log.seek(node.logged_before)
+            text = log.read()
     except OSError:
         text = ""
     if re.search(pattern, text, re.MULTILINE) is None:

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.nodes.ask import NoAnswer
 from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.readiness import is_ready
 from planc_runtime.engine.watching.prometheus import Unreadable, figure
 from planc_runtime.errors import NotSupported
 from planc_runtime.plan.nodeset import Each, NodeSet, field_of
@@ -62,10 +63,21 @@ class StageView:
         target, *rest = arguments
         if not isinstance(target, NodeSet):
             raise Missing(f"{what} is asked of nodes")
+        if what == "ready":
+            return await self._ready(target)
         found = [await self._of_node(what, node, rest) for node in target]
         if len(found) == 1:
             return found[0]
         return Each(found)
+
+    async def _ready(self, target: NodeSet) -> bool:
+        """Of several nodes, spare ones count once they have been started."""
+        nodes = [self._stage.machine(node.placement.name) for node in target]
+        nodes = [node for node in nodes if node.starts]
+        for node in nodes:
+            if not await is_ready(node, self._stage):
+                return False
+        return bool(nodes)
 
     async def _of_node(self, what: str, node: Any, rest: list[Any]) -> Any:
         match what:
