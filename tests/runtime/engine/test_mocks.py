@@ -2,7 +2,12 @@
 
 from __future__ import annotations
 
+import asyncio
 from typing import Any
+
+import pytest
+
+from planc_runtime.engine.nodes.mocks import read_request
 
 MOCK = """
 shop = planc.mock(
@@ -13,6 +18,8 @@ shop = planc.mock(
             "/orders/:id",
             planc.reply(200, json=planc.record({"id": planc.var("id")})),
         ),
+        planc.route("GET", "/files/:path", planc.reply(200, text=planc.var("path"))),
+        planc.route("GET", "/echo", planc.reply(200, text=planc.var("json")["word"])),
         planc.route("GET", "/gone", planc.reply(None)),
         planc.route("GET", "/half", planc.reply(200, text="0123456789", cut=0.5)),
     ],
@@ -62,3 +69,23 @@ def test_faults_lie_on_the_way_to_a_mock(project: Any) -> None:
     assert [each.result.value for each in summary.expectations] == ["passed"] * 2
     assert summary.faults[0].targets == ["shop"]
     assert summary.verdict.value == "passed", summary.because
+
+
+@pytest.mark.parametrize(
+    ("path", "said"),
+    [("/orders/a%20b", "a b"), ("/files/x", "^x$"), ("/echo", "shop cannot answer GET.*word")],
+)
+def test_answers_that_are_made_of_the_request(project: Any, path: str, said: str) -> None:
+    has = f'planc.matches(planc.var("text"), {said!r})'
+    summary = run(project, f"await s.expect(planc.answers({asked(path)}, {has}))")
+    assert summary.verdict.value == "passed", summary.expectations
+
+
+def test_a_body_may_come_in_chunks() -> None:
+    async def two() -> list[Any]:
+        reader = asyncio.StreamReader()
+        head = b"POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n"
+        reader.feed_data(2 * (head + b"3;x=y\r\n[1,\r\n2\r\n2]\r\n0\r\nsum: 3\r\n\r\n"))
+        return [(await read_request(reader))[0]["json"] for _ in range(2)]
+
+    assert asyncio.run(two()) == [[1, 2], [1, 2]]

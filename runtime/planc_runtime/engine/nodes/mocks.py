@@ -14,6 +14,7 @@ import socket
 from collections.abc import Mapping, Sequence
 from random import Random
 from typing import TYPE_CHECKING, Any
+from urllib.parse import unquote
 
 from planc_runtime.engine.nodes.texts import filled, filled_all, number, plain
 from planc_runtime.engine.workshop.seen import MockSeen
@@ -116,7 +117,13 @@ class RunningMock:
             return False
         request["at"] = self._stage.world.now()
         self.requests.append(request)
-        answer = await self._answer(request)
+        try:
+            answer = await self._answer(request)
+        except Missing as missing:
+            asked = f"{request['method']} {request['path']}"
+            said = f"the mock {self.name} cannot answer {asked}: {missing.message}"
+            self._stage.note(said)
+            answer = _refusal(500, said)
         if answer is None:
             writer.transport.abort()
             return False
@@ -139,7 +146,7 @@ class RunningMock:
         for route in self._mock.routes:
             names = matched(route, request)
             if names is not None:
-                inner = scope.with_names(**request, **names)
+                inner = scope.with_names(**{**request, **names})
                 reply = self._choose(route.replies, inner)
                 if (after := number(reply.after, inner)) > 0:
                     await asyncio.sleep(after)
@@ -150,7 +157,7 @@ class RunningMock:
                 end = None if reply.cut is None else min(int(len(body) * reply.cut), len(body) - 1)
                 return status, headers, body[:end], len(body)
         said = f"the mock {self._mock.name} has no {request['method']} {request['path']}"
-        return 404, {"content-type": "text/plain"}, said.encode(), len(said.encode())
+        return _refusal(404, said)
 
     def _choose(self, replies: Sequence[MockReply], scope: Scope) -> MockReply:
         """Draw among the replies with a probability; the others share what is left in turn."""
@@ -166,6 +173,11 @@ class RunningMock:
         return certain[min(turn, len(certain) - 1)]
 
 
+def _refusal(status: int, said: str) -> tuple[int, dict[str, str], bytes, int]:
+    body = said.encode()
+    return status, {"content-type": "text/plain"}, body, len(body)
+
+
 def matched(route: MockRoute, request: Mapping[str, Any]) -> dict[str, str] | None:
     """Return the names in a route's path (`/price/:id`, `*`) with their values, or None."""
     if route.method.upper() not in (request["method"], "ANY"):
@@ -173,7 +185,9 @@ def matched(route: MockRoute, request: Mapping[str, Any]) -> dict[str, str] | No
     pattern = re.escape(route.path).replace(r"\*", ".*")
     pattern = re.sub(r":([A-Za-z_]\w*)", r"(?P<\1>[^/]+)", pattern)
     found = re.fullmatch(pattern, request["path"])
-    return None if found is None else found.groupdict()
+    if found is None:
+        return None
+    return {name: unquote(value) for name, value in found.groupdict().items()}
 
 
 def rendered(reply: MockReply, scope: Scope) -> tuple[int, dict[str, str], bytes]:
@@ -194,7 +208,7 @@ async def read_request(reader: asyncio.StreamReader) -> tuple[dict[str, Any], bo
     method, target, version = head[0].split(" ")
     pairs = (line.partition(":") for line in head[1:] if line)
     headers = {name.strip().lower(): value.strip() for name, _, value in pairs}
-    body = await reader.readexactly(int(headers.get("content-length", 0)))
+    body = await _read_body(reader, headers)
     path, _, query = target.partition("?")
     text = body.decode("utf-8", "replace")
     try:
@@ -210,3 +224,14 @@ async def read_request(reader: asyncio.StreamReader) -> tuple[dict[str, Any], bo
         "json": parsed,
     }
     return request, version == "HTTP/1.1" and headers.get("connection", "").lower() != "close"
+
+
+async def _read_body(reader: asyncio.StreamReader, headers: Mapping[str, str]) -> bytes:
+    if "chunked" not in headers.get("transfer-encoding", "").lower():
+        return await reader.readexactly(int(headers.get("content-length", 0)))
+    chunks = []
+    while size := int((await reader.readline()).partition(b";")[0], 16):
+        chunks.append((await reader.readexactly(size + 2))[:size])
+    while (await reader.readline()).strip():
+        pass  # Trailers.
+    return b"".join(chunks)
