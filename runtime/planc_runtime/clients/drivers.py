@@ -29,6 +29,8 @@ _DOUBTFUL = ("08", "40003", "57P", "58", "XX")
 """States by which a server does not say that it did nothing: it shuts down, or is in trouble."""
 _MISTAKE_OF_SQLITE = "SQLITE_ERROR"
 """A query that cannot be understood, which `sqlite3` does not call a mistake of the program."""
+_BY_LEVEL = -1
+"""`autocommit` of `sqlite3` since Python 3.12. Set to True, it makes `rollback()` do nothing."""
 _FIRST = 200
 ISOLATION = "isolation"
 """What a trouble with the level begins with."""
@@ -155,7 +157,7 @@ def _commit_each(connection: Any) -> None:
     """Let each query be a transaction of its own: PEP 249 has no word for it, drivers have."""
     if callable(getattr(connection, "autocommit", None)):
         connection.autocommit(True)
-    elif hasattr(connection, "autocommit"):
+    elif getattr(connection, "autocommit", _BY_LEVEL) != _BY_LEVEL:
         connection.autocommit = True
     else:
         connection.isolation_level = None
