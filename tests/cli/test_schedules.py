@@ -61,6 +61,16 @@ schedule nonsense {
     early "select pieces from shelv"
   }
 }
+
+scenario "nor do rows that no query returns" {
+  play flat over sessions
+}
+
+schedule flat {
+  "a row without its brackets" {
+    early "select 100" returns [100]
+  }
+}
 """
 
 
@@ -73,3 +83,4 @@ def test_exactly_the_anomalies_that_are_named_may_happen(project: Path, planc: P
     assert "late: select pieces from shelf -> [[100]]" in done.out
     assert "small.plan:48  play nonsense over sessions" in done.out
     assert "no such table: shelv" in done.out
+    assert "can never return [100]" in " ".join(done.out.split())

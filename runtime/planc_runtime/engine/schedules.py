@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients.connect import wire_class
-from planc_runtime.clients.drivers import Trouble
+from planc_runtime.clients.drivers import Rows, Trouble
 from planc_runtime.clients.outcome import NoAnswer, NotSent
 from planc_runtime.clients.sessions import Sessions, Turn
 from planc_runtime.clients.spec import ClientSpec, Endpoint, Statement
@@ -85,7 +85,14 @@ class _Player:
             if isinstance(turn.answer, Trouble) and turn.answer.lasting:
                 raise StepFailed(f'"{each.title}" cannot be played: {turn.describe()}')
         wanted = [plain(turn.returns, self._scope) for turn in each.turns]
-        pairs = zip(turns, wanted, strict=True)
+        pairs = list(zip(turns, wanted, strict=True))
+        for turn, value in pairs:
+            if not _could_return(turn, value):
+                raise StepFailed(
+                    f'"{each.title}" cannot be played: {turn.describe()} can never return {value}',
+                    help="`returns` takes rows with a value for each column, [[1, 2]]; "
+                    "of a change, how many it touched",
+                )
         return all(_fits(turn, value) for turn, value in pairs), turns
 
     async def _take(self, turns: Sequence[Turn], patience: float) -> None:
@@ -105,6 +112,17 @@ class _Player:
 
     def _statement(self, query: Any) -> Statement:
         return statement(query, self._scope, {})
+
+
+def _could_return(turn: Turn, wanted: Any) -> bool:
+    """Whether `returns` has the shape of the answer: else no database could show the anomaly."""
+    if wanted is None or not isinstance(turn.answer, Rows):
+        return True
+    if not (width := len(turn.answer.columns)):
+        return isinstance(wanted, int | float)
+    return isinstance(wanted, list) and all(
+        isinstance(row, list) and len(row) == width for row in wanted
+    )
 
 
 def _fits(turn: Turn, wanted: Any) -> bool:
