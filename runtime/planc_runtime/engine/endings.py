@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from planc_runtime.clients.ways_out import way_out
 from planc_runtime.engine.steps import Steps, Unanswered
 from planc_runtime.errors import StepFailed
 from planc_runtime.plan.actions import Step
@@ -31,7 +32,7 @@ async def ending_of(steps: Steps, step: Step) -> Ending:
         return Ending(done["exit"] == 0, f"ended with {done['exit']}", names=done)
     except StepFailed as trouble:
         late = isinstance(trouble, Unanswered) and trouble.late
-        return Ending(False, trouble.message, late)
+        return Ending(False, trouble.message, late, help=trouble.help)
 
 
 def _of_client(reply: Reply) -> Ending:
@@ -40,7 +41,7 @@ def _of_client(reply: Reply) -> Ending:
     if ok:
         names["value"] = reply.value
     told = f"ended {reply.outcome.value}" + (f": {reply.error}" if reply.error else "")
-    return Ending(ok, told, reply.error in _LATE, names)
+    return Ending(ok, told, reply.error in _LATE, names, way_out(reply.error))
 
 
 async def _of_request(steps: Steps, method: Any, url: Any, options: Any) -> Ending:

@@ -234,6 +234,7 @@ def client(
         isolation,
         tls,
         token,
+        spot=here(),
     )
 
 

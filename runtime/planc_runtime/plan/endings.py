@@ -24,6 +24,8 @@ class Ending:
     """Whether nobody answered in time."""
     names: Mapping[str, Any] = field(default_factory=dict)
     """What may be asked of the answer."""
+    help: str = ""
+    """What to do about it, where it was to succeed."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -64,6 +66,8 @@ class Ends(Reading):
             yield f"{self.step.describe()}: {missing.message}"
             return
         yield f"{self.step.describe()} {ending.told}"
+        if ending.help and self.wanted == "ok":
+            yield ending.help
         if isinstance(self.has, Expr):
             yield from self.has.witness(self._inside(scope, ending))
 

@@ -210,6 +210,7 @@ class Client:
     isolation: Any = None
     tls: ClientTls | None = None
     token: Token | None = None
+    spot: Spot | None = None
 
 
 @dataclass(frozen=True, eq=False, slots=True)

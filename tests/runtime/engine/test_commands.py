@@ -93,3 +93,14 @@ def test_network_and_names_are_the_nodes(project: Any) -> None:
         ready=LISTENING,
     )
     assert summary.verdict is ScenarioVerdict.PASSED, summary.because
+
+
+def test_a_setup_that_wants_a_file_is_told_when_that_is_written(project: Any) -> None:
+    head = HEAD.replace("READY", PREPARED).replace("echo setup $COLOUR > made", "cat conf/limits")
+    body = """
+    @planc.scenario(PLAN, "it works", clusters=[store])  # tiny.plan:10
+    async def test_it_works(s: planc.Scenario) -> None:
+        pass
+    """
+    summary = project.run(project.module(body, head), backend="local")
+    assert "conf/limits is written after `setup`" in summary.because

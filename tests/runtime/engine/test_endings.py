@@ -2,9 +2,16 @@
 
 from __future__ import annotations
 
+import asyncio
 from typing import Any
 
 import pytest
+
+import planc_runtime.api as planc
+from planc_runtime.engine.endings import ending_of
+from planc_runtime.plan.scope import Scope
+from planc_runtime.protocols.client import Reply
+from planc_runtime.protocols.outcome import Outcome
 
 CALL = 'planc.do_call(kv, "read", "k", on=planc.node(store, "n1"))'
 GONE = 'planc.do_http("GET", planc.text(planc.url(planc.node(store, "n1"), "http"), "/nowhere"))'
@@ -70,3 +77,16 @@ def test_a_node_that_sleeps_does_not_answer_in_time(play: Any) -> None:
 def test_what_never_succeeds_ends_the_wait_with_the_last_answer(play: Any) -> None:
     summary = play(f"await s.wait_until(planc.succeeds({GONE}), within=1.0)")
     assert "answered 404" in summary.because
+
+
+def test_a_way_out_is_told_where_the_call_was_to_succeed() -> None:
+    class Refusing:
+        async def reply(self, *asked: Any) -> Reply:
+            return Reply(Outcome.FAIL, error="no TLS: the server's certificate is for another name")
+
+    steps: Any = Refusing()
+    call: Any = planc.do_call(planc.client("kv", over="http"), "read", "k")
+    ending = asyncio.run(ending_of(steps, call))
+    for wanted, told in ((planc.succeeds(call), True), (planc.fails(call), False)):
+        seen = wanted.witness(Scope(readings={id(wanted): ending}))
+        assert ("{tls.cert}" in " ".join(seen)) is told

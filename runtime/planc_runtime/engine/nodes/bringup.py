@@ -277,7 +277,13 @@ async def _set_up(node: ClusterNode, stage: Stage) -> None:
         raise CannotRun(f"the setup command of node {node.name}: {trouble.message}") from None
     if done["exit"] != 0:
         said = (done["errors"] or done["output"]).strip()
-        raise CannotRun(f"the setup command of node {node.name} ended with {done['exit']}: {said}")
+        early = next((name for name in node.launch.files if name in said), "")
+        raise CannotRun(
+            f"the setup command of node {node.name} ended with {done['exit']}: {said}",
+            help=early
+            and f"{stage.line(node.service.spot)}: {early} is written after `setup`; "
+            "work on it in `command`: sh -c 'PREPARE && exec SERVER'",
+        )
 
 
 async def lay_normal_links(cluster: Cluster, nodes: Sequence[ClusterNode], stage: Stage) -> None:

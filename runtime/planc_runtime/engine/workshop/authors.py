@@ -67,6 +67,7 @@ class Authors:
             except CannotRun as missing:
                 if client.over == "sql":
                     driver = client.python.partition(":")[0].partition(".")[0]
+                    missing.spot = client.spot
                     missing.help = f"client {client.name!r} needs it: pip install {driver}"
                 raise
         for reference in named.functions:
