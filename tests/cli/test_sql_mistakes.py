@@ -98,5 +98,52 @@ def test_a_driver_that_is_missing_is_named_with_what_brings_it(project: Path, pl
     (project / "plans/guarded.py").write_text(DRIVER)
     done = planc("run", "--on", "local")
     said = " ".join(done.out.split())
-    assert "there is no module 'no_such_driver'" in said, done.out + done.err
+    assert "small.plan:32: there is no module 'no_such_driver'" in said, done.out + done.err
     assert "client 'strange' needs it: pip install no_such_driver" in said
+
+
+SECURED = """plan "A driver that is given certificates"
+service server {
+  command "sleep 1000"
+  ports   sql 5432 tls
+  ready   exec "true" within 10s
+}
+cluster db { nodes 1 of server }
+client known over sql "secured" on port sql {
+  tls     as "alice"
+  connect ca tls.ca, cert tls.cert
+  read(k) query "select 1 as v" returns rows[0].val or none
+}
+client nameless over sql "secured" on port sql {
+  connect ca tls.ca, cert tls.cert
+  read(k) query "select 1"
+}
+workload load on db {
+  client     known
+  operations 2
+}
+scenario "a misspelt column" { run load }
+scenario "no certificate" { call nameless.read("a") }
+"""
+SECURED_DRIVER = """
+import pathlib
+import sqlite3
+
+from sqlite3 import ProgrammingError, paramstyle
+
+
+def connect(**files):
+    assert all("CERTIFICATE" in pathlib.Path(each).read_text() for each in files.values())
+    return sqlite3.connect(":memory:")
+"""
+
+
+def test_certificates_and_columns_that_are_not_there(project: Path, planc: Planc) -> None:
+    (project / "plans/small.plan").write_text(SECURED)
+    (project / "plans/secured.py").write_text(SECURED_DRIVER)
+    done = planc("run", "--on", "local")
+    said = " ".join(done.out.split())
+    assert "inconclusive: `read` of the workload load" in said, done.out + done.err
+    assert "no column 'val'; there is v" in said
+    assert "small.plan:22: `connect` of client 'nameless'" in said
+    assert "`tls mutual`" in said

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from planc import model as m
 from planc.analysis.bodies import Body
 from planc.analysis.calls import with_words
+from planc.analysis.certificates import tls_words
 from planc.analysis.expressions import Expressions
 from planc.analysis.scope import Local, Scope
 from planc.analysis.usage import parts
@@ -59,7 +60,7 @@ def connect(body: Body, node: n.Client, scope: Scope) -> tuple[tuple[str, m.Expr
             "give it the arguments of the driver's connect(): "
             'connect host node.ip, port node.port, user "postgres"',
         )
-    inner = scope.inner({"node": _NODE})
+    inner = scope.inner({"node": _NODE}).inner(tls_words(scope.file))
     return tuple((each.name.id, body.of.analyse(each.value, inner)) for each in given)
 
 

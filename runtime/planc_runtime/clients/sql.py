@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 
 from planc_runtime.clients.drivers import ISOLATION, Driver, Rows, Trouble
 from planc_runtime.clients.outcome import NoAnswer, NotSent, judged
-from planc_runtime.clients.programs import target
+from planc_runtime.clients.programs import target, tls_files
 from planc_runtime.clients.python import PythonWire
 from planc_runtime.clients.route import Wire
 from planc_runtime.clients.spec import (
@@ -24,6 +24,7 @@ from planc_runtime.clients.spec import (
 from planc_runtime.errors import CannotRun
 from planc_runtime.protocols.client import Reply
 from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.protocols.rows import Row
 from planc_vocabulary import STEPS
 
 DRIVER = f"{Driver.__module__}:{Driver.__name__}"
@@ -46,16 +47,6 @@ _VERBS = {step: verb for verb, step in STEPS.items()}
 def driver_of(spec: ClientSpec) -> ClientSpec:
     """Return the python client that a client over SQL works through."""
     return replace(spec, over="python", operations=_CALLS)
-
-
-class Row(dict[str, Any]):
-    """A row by the names of its columns, or by their places."""
-
-    def __contains__(self, key: object) -> bool:
-        return 0 <= key < len(self) if isinstance(key, int) else super().__contains__(key)
-
-    def __getitem__(self, key: Any) -> Any:
-        return list(self.values())[key] if isinstance(key, int) else super().__getitem__(key)
 
 
 class Job(NamedTuple):
@@ -131,7 +122,14 @@ class SqlWire:
         if endpoint.node in self._open:
             return
         assert self._spec.connect is not None
-        given = self._spec.connect({"node": target(endpoint)})
+        try:
+            given = self._spec.connect({"node": target(endpoint), "tls": tls_files(endpoint)})
+        except LookupError as missing:
+            raise CannotRun(
+                f"`connect` of client {self._spec.name!r}: {missing}",
+                help="`tls.ca` needs `tls` behind the port; `tls.cert` and `tls.key` need "
+                '`tls mutual` or `tls as "NAME"` in the client',
+            ) from None
         trouble = await self._call(endpoint, "open", self._spec.driver, given, self._spec.isolation)
         if trouble is None:
             self._open.add(endpoint.node)
@@ -209,7 +207,7 @@ class SqlWire:
                 done = done._replace(said=f"{done.said}, in: {query[:_SHOWN]}")
             self._require(done)
             columns, rows, changed = Rows(*done)
-            named = [Row(zip(columns, row, strict=True)) for row in rows]
+            named = [Row.of(columns, row) for row in rows]
             seen = {"rows": named, "changed": changed}
         return judged(job.operation, Outcome.OK, {**seen, **job.names}, seen)
 

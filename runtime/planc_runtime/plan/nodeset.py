@@ -6,8 +6,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, Protocol
 
-from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.scope import Missing, NoColumn
 from planc_runtime.protocols.node import Placement
+from planc_runtime.protocols.rows import NO_COLUMN, Row
 
 
 class NodeView(Protocol):
@@ -120,6 +121,8 @@ def _of_mapping(value: Mapping[Any, Any], key: Any) -> Any:
         return value[key]
     if isinstance(key, str) and key.lower() in value:
         return value[key.lower()]
+    if isinstance(value, Row):
+        raise NoColumn(f"{NO_COLUMN} {key!r}; there is {', '.join(value)}")
     if {"outcome", "error"} <= value.keys():
         # What a call is known by that did not end ok: why is what its author wants to know.
         raise Missing(f"there is no {key!r}; the call ended {value['outcome']}: {value['error']}")

@@ -31,6 +31,10 @@ class Silent(Unseen):
         self.spoke = spoke
 
 
+class NoColumn(Missing):
+    """A column that a query does not have: a mistake, which `or none` does not hide."""
+
+
 class Unlike(Missing):
     """Two values that cannot be compared: whatever was made of it would be true by accident."""
 

@@ -13,10 +13,12 @@ from typing import Any
 
 import pytest
 
+import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, connect
 from planc_runtime.clients.drivers import written
 from planc_runtime.clients.spec import Queries, Scope, Statement, Steps
 from planc_runtime.errors import CannotRun
+from planc_runtime.plan.quick import bound
 from planc_runtime.protocols.client import Reply
 from planc_runtime.protocols.outcome import Outcome
 from planc_vocabulary import read_meaning
@@ -128,6 +130,24 @@ def test_steps_are_done_together(file: str) -> None:
     assert (refused.outcome, read.value) == (Outcome.FAIL, None)
 
 
+def returned(text: str, returns: Any, monkeypatch: pytest.MonkeyPatch) -> Reply:
+    read = operation("read(key)", ("k",), query(text), returns=bound(returns, None)[0])
+    monkeypatch.setitem(OPERATIONS, "read", read)
+    return ask([("read", ("x",))], database=":memory:")[0]
+
+
+def test_columns_of_one_name_keep_their_places(monkeypatch: pytest.MonkeyPatch) -> None:
+    second = planc.var("rows")[0][1]
+    assert returned("select 1 as a, 2 as a, 3 as b", second, monkeypatch).value == 2
+
+
+def test_a_misspelt_column_is_not_an_empty_one(monkeypatch: pytest.MonkeyPatch) -> None:
+    misspelt = planc.or_none(planc.var("rows")[0]["val"])
+    reply = returned("select 1 as v", misspelt, monkeypatch)
+    assert reply.outcome is Outcome.UNKNOWN
+    assert "no column 'val'; there is v" in str(reply.error)
+
+
 # --- a driver that fails as it is told -----------------------------------------------------------
 
 
@@ -222,3 +242,10 @@ def test_every_style_of_parameters(style: str, text: str, bound: tuple[Any, ...]
     found, values = written(("a % ", " b"), (1,), style)
     assert found == text
     assert tuple(each if isinstance(each, dict) else list(each) for each in values) == bound
+
+
+def test_sqlite_of_later_pythons_still_rolls_back(driver: SimpleNamespace) -> None:
+    connection = SimpleNamespace(autocommit=-1, isolation_level="")
+    driver.connect = lambda: connection
+    ask([], driver="broken_driver")
+    assert (connection.autocommit, connection.isolation_level) == (-1, None)

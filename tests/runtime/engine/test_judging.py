@@ -194,6 +194,8 @@ def test_a_generator_that_fell_behind_is_a_doubt(
     """Sooner where it is judged how well the system serves than where only guarantees are."""
 
     class Bare:
+        workloads = ()
+
         class summary:
             expectations = (
                 ExpectationSummary(line="", text="", result=Result.PASSED, concern=concern),

@@ -13,6 +13,7 @@ from planc_runtime.history.verdict import Concern
 from planc_runtime.history.windows import SETTLE
 from planc_runtime.protocols.evidence import Hold
 from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.protocols.rows import NO_COLUMN
 from planc_runtime.workloads import Load
 
 if TYPE_CHECKING:
@@ -35,6 +36,7 @@ def doubts(stage: Stage) -> Iterator[str]:
     yield from _missed_faults(stage)
     yield from _unmet_faults(stage)
     yield from _unreached(stage)
+    yield from _misread(stage)
     yield from slow_generators(stage, [block for block in stage.blocks if not block.judged])
     yield from _idle_faults(stage)
 
@@ -76,6 +78,15 @@ def _unreached(stage: Stage) -> Iterator[str]:
         elif not any(map(_answered, operations)):
             errors = ", ".join(sorted({o.error or o.outcome.value for o in operations}))
             yield f"no operation of the workload {name} ever reached the system: {errors}"
+
+
+def _misread(stage: Stage) -> Iterator[str]:
+    """Where the plan asks for a column that its query lacks, no answer with rows was understood."""
+    loads = {each.name for each in stage.workloads if each.client.over == "sql"}
+    for operation in stage.history if loads else ():
+        if operation.workload in loads and NO_COLUMN in (operation.error or ""):
+            yield f"`{operation.f}` of the workload {operation.workload}: {operation.error}"
+            return
 
 
 def _answered(operation: Operation) -> bool:
