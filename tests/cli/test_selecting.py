@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from planc.cli.project import Compiled, CompiledPlan, CompiledScenario
+from planc.cli.project import Compiled, CompiledPlan, CompiledScenario, Project
 from planc.cli.running.affected import affected
 from planc.cli.running.selecting import Selection, at_least
 from planc_vocabulary.blobs import blob_of
@@ -102,8 +102,6 @@ def test_a_commit_that_is_not_there(committed: Path, planc: Planc) -> None:
     ],
 )
 def test_lines_that_nodes_ran(committed: Path, text: str, known: bool, reason: str) -> None:
-    from planc.cli.project import Project
-
     measured = committed / "reports/small"
     (measured / "coverage").mkdir(parents=True)
     (measured / "coverage.xml").write_text(COVERAGE.format(root=committed))
@@ -126,3 +124,53 @@ def test_what_was_named_is_narrowed() -> None:
     assert found.only == ("a.plan::high[2]", "b.plan::high")
     assert found.count() == 2
     assert named.narrowed(at_least("low")) == named
+
+
+COPYING = """
+service server {
+  command "sleep 1"
+  file "conf" from "server.conf"
+}
+cluster servers { nodes 1 of server }
+scenario "it runs" { expect n1.running }
+"""
+
+
+@pytest.mark.parametrize("place", ["plans/server.conf", "server.conf"])
+def test_a_file_that_nodes_are_given(committed: Path, place: str) -> None:
+    plan = committed / "plans/small.plan"
+    plan.write_text(plan.read_text() + COPYING)
+    (committed / place).write_text("# sync\n")
+    git("add", ".")
+    git("commit", "-m", "y")
+
+    def why() -> str:
+        return affected(Project.find(committed), "main", []).why("plans/small.plan", "it runs")
+
+    (committed / place).write_text("# nosync\n")
+    assert f"the file {place}" in why()
+    git("checkout", place)
+    plan.write_text(plan.read_text().replace("wait 10ms", "wait 20ms"))
+    assert why() == ""
+
+
+@pytest.mark.parametrize(
+    ("changed", "matters"),
+    [("main.go", True), ("go.mod", True), ("new.go", True), ("main_test.go", False)],
+)
+def test_a_module_of_go_that_nodes_ran(
+    committed: Path, changed: str, matters: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    module = committed / "server"
+    module.mkdir()
+    (module / "go.mod").write_text("module server\n")
+    (module / "main.go").write_text("package main\n")
+    git("add", ".")
+    git("commit", "-m", "y")
+    ran = {str(module / "main.go"): {1: True}}
+    monkeypatch.setattr("planc.cli.gaps.go.lines_of_go", lambda root, reports: ran)
+    (module / changed).write_text("module other\n")
+
+    plan = CompiledPlan("small", "", "plans/small.plan", Path("x"), (), ())
+    why = affected(Project.find(committed), "main", [plan]).why(plan.source, "this is so")
+    assert why == (f"server/{changed}, of a module that its nodes ran" if matters else "")

@@ -1,5 +1,5 @@
 """The Python that plans name: services, clients, models, checks, status functions, and what of the
-project they import.
+project they import. Beside it, the files of the project that nodes get a copy of.
 
 It is read as text and never run. Two versions of a file are the same if they are the same program:
 comments and formatting do not count.
@@ -20,6 +20,7 @@ from planc.model.base import Part
 SUFFIX = ".py"
 _NAMED = re.compile(rb'"([A-Za-z_][\w.]*):[\w.]+"')
 _SCRIPT = re.compile(r"[\w./-]+\.py\b")
+_COPIED = re.compile(rb'\bfile\s*"[^"\n]*"\s*from\s*"([^"\n]+)"')
 _IMPORT = re.compile(
     rb"^[ \t]*(?:from[ \t]+([.\w]+)[ \t]+import[ \t]+(\([^)]*\)|[^\n#;]+)|import[ \t]+([^\n#;]+))",
     re.MULTILINE,
@@ -33,6 +34,8 @@ class Place(NamedTuple):
 
     folder: str
     name: str
+    copied: bool = False
+    """Whether it is a file that nodes get as it is; its name is its path from the root."""
 
 
 class Files(Protocol):
@@ -54,6 +57,8 @@ def places(part: Part) -> Iterator[tuple[Place, m.Item]]:
     """Yield the code that a part of a plan names, with the item that does."""
     for item in m.walk(part):
         folder = posixpath.dirname(item.span.path) if isinstance(item, m.Item) else ""
+        if isinstance(item, m.Service):
+            yield from ((Place(folder, path, copied=True), item) for _, path in item.copies)
         match item:
             case m.Service(python=str() as named) | m.Client(python=str() as named):
                 yield Place(item.folder, _module(named)), item
@@ -77,7 +82,15 @@ def mentioned(data: bytes, folder: str) -> set[Place]:
     """Return what the text of a plan seems to name: rather too much than too little."""
     modules = {each.decode() for each in _NAMED.findall(data)}
     scripts = _SCRIPT.findall(data.decode("utf-8", "replace"))
-    return {Place(folder, each) for each in (*modules, *scripts)}
+    copies = {Place(folder, path, copied=True) for path in copied(data, folder)}
+    return {Place(folder, each) for each in (*modules, *scripts)} | copies
+
+
+def copied(data: bytes, folder: str) -> set[str]:
+    """Return where in the project the files may lie that the text of a plan seems to copy."""
+    names = [each.decode("utf-8", "replace") for each in _COPIED.findall(data)]
+    paths = {posixpath.normpath(posixpath.join(at, name)) for name in names for at in (folder, "")}
+    return {path for path in paths if not path.startswith(("/", "../"))}
 
 
 # --- which files it is ----------------------------------------------------------------------------
@@ -85,6 +98,8 @@ def mentioned(data: bytes, folder: str) -> set[Place]:
 
 def files_of(place: Place, files: Files) -> dict[str, str]:
     """Return the files behind a name, with those of the project that they import, by hash."""
+    if place.copied:
+        return {place.name: files.hash(place.name)}
     found: dict[str, str] = {}
     waiting = _look(place.name, (place.folder, posixpath.join(place.folder, _SYSTEMS), ""), files)
     while waiting:
@@ -165,7 +180,7 @@ def told_apart(sides: tuple[Files, Files], wanted: Iterable[Place]) -> tuple[Cod
     for place in wanted:
         old, new = (files_of(place, side) for side in sides)
         for path in {*old} & {*new}:
-            if old[path] != new[path]:
+            if old[path] != new[path] and path.endswith(SUFFIX):
                 old[path], new[path] = (meaning(side.data(path) or b"") for side in sides)
         both[0][place], both[1][place] = old, new
     return both

@@ -35,7 +35,7 @@ def compare(old: Side, new: Side, reach: Reach, files: Mapping[str, str]) -> Ite
     before, after = _uses(old, None), _uses(new, reach)
     for place, use in after.items():
         path = use.item.span.path
-        previous = Place(posixpath.dirname(former.get(path, path)), place.name)
+        previous = place._replace(folder=posixpath.dirname(former.get(path, path)))
         sides = (_inside(old, previous), _inside(new, place))
         if previous not in before or not all(sides) or sides[0] == sides[1]:
             continue
@@ -64,10 +64,14 @@ def _uses(side: Side, reach: Reach | None) -> dict[Place, _Use]:
 def _inside(side: Side, place: Place) -> dict[str, str]:
     """Return the files behind a name as seen from the folder it is named in."""
     code = side.snapshot.code.get(place, {})
+    if place.copied:
+        return dict(code)
     return {posixpath.relpath(path, place.folder or "."): each for path, each in code.items()}
 
 
 def _subject(place: Place, changed: list[str]) -> str:
+    if place.copied:
+        return f"the file {place.name}"
     paths = [posixpath.normpath(posixpath.join(place.folder, each)) for each in changed]
     shown = ", ".join(paths[:_SHOWN])
     more = f" and {len(changed) - _SHOWN} more" if len(changed) > _SHOWN else ""

@@ -8,6 +8,7 @@ neither run nor imported, because nothing but its text ever leaves the store.
 from __future__ import annotations
 
 import os
+import posixpath
 import subprocess
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
@@ -15,7 +16,7 @@ from pathlib import Path, PurePosixPath
 
 from planc.config import CONFIG, ConfigError, load_config
 from planc.diff.code import SUFFIX as PYTHON
-from planc.diff.code import imports, mentioned, parts_of
+from planc.diff.code import copied, imports, mentioned, parts_of
 
 SUFFIX = ".plan"
 _LINK, _FILES = "120000", ("100644", "100755")
@@ -129,6 +130,10 @@ class Repository:
         code = {path: name for path, name in others.items() if path.endswith(PYTHON)}
         for path, held in self._code(code, {path: data[name] for path, name in blobs.items()}):
             _write(folder, path, held)
+        given = {each for path, name in blobs.items()
+                 for each in copied(data[name], posixpath.dirname(path))}  # fmt: skip
+        for path in given & {*others}:
+            _write(folder, path, self.content(others[path]))
         if (rows := _catalogue(folder)) in others:
             _write(folder, rows, next(self._contents([others[rows]])))
 

@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from planc.cli.errors import UsageError
+from planc.cli.gaps import go
 from planc.cli.project import CompiledPlan, Project
 from planc.cli.running.coverage import lines_covered
 from planc_vocabulary.blobs import blob_of
@@ -115,7 +116,33 @@ def _by_coverage(
                 if not any(lines.get(line) for line in _touched(old, new)):
                     continue
             found.setdefault(plan.source, f"{path}, which its nodes ran")
+        try:
+            if other := _changed_go(root, reports / plan.key, before):
+                found.setdefault(plan.source, f"{other}, of a module that its nodes ran")
+        except UsageError as unread:
+            found.setdefault(plan.source, unread.message)
     return found
+
+
+def _changed_go(root: Path, reports: Path, before: Mapping[str, str]) -> str | None:
+    """Return a file that has changed in a module of Go that was measured.
+
+    Lines do not help: nobody knows of which version of them the program was built.
+    """
+    packages = {Path(name).parent for name in go.lines_of_go(root, reports)}
+    if not packages:
+        return None
+    modules = {
+        next((each for each in (package, *package.parents) if (each / "go.mod").is_file()), package)
+        for package in packages
+    }
+    present = {file.relative_to(root).as_posix() for each in packages for file in each.glob("*.go")}
+    for path in sorted({*before, *present}):
+        built = path.endswith((".go", "go.mod", "go.sum")) and not path.endswith("_test.go")
+        file = root / path
+        if built and modules & {*file.parents} and blob_of(file) != before.get(path):
+            return path
+    return None
 
 
 def _versions(path: Path) -> dict[str, str]:
