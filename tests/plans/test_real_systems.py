@@ -38,6 +38,7 @@ HEALTHY = [
     ("redis/failover.plan", "without_a_majority"),
     pytest.param("nats/nats.plan", "all_servers", marks=NIGHTLY),
     pytest.param("beanstalkd/jobs.plan", "server_without_room", marks=NIGHTLY),
+    pytest.param("mosquitto/retained.plan", "outlive", marks=NIGHTLY),
     ("postgres/isolation.plan", "allows_write_skew"),
     pytest.param("postgres/standby.plan", "disagree", marks=NIGHTLY),
     pytest.param("mariadb/durability.plan", "outlive_a_crash", marks=NIGHTLY),
@@ -58,6 +59,7 @@ PLANTED = [
     ("gateway/tls.plan", "shows_a_good_certificate", "certificate_optional"),
     ("haproxy/balancing.plan", "by_weight_shares", "deaf_to_weights"),
     ("models/api.plan", "the_first_version_only", "renames_for_all"),
+    pytest.param("mosquitto/retained.plan", "outlive", "saves_seldom", marks=NIGHTLY),
     pytest.param("nats/power.plan", "power_fails", "lazy_sync", marks=NIGHTLY),
     pytest.param("postgres/failover.plan", "a_synchronous_standby", "hasty_commit", marks=NIGHTLY),
 ]
