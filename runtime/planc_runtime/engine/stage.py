@@ -274,6 +274,7 @@ class Stage:
     ) -> None:
         """Record what became of an expectation."""
         line = self.line(spot)
+        repeats = "; ".join(verdict.evidence) == verdict.measured and not verdict.data
         self.summary.expectations.append(
             ExpectationSummary(
                 line=str(line),
@@ -282,7 +283,7 @@ class Stage:
                 concern=concern,
                 measured=verdict.measured,
                 wanted=verdict.wanted,
-                evidence=list(verdict.evidence),
+                evidence=[] if repeats else list(verdict.evidence),
                 data=verdict.data,
             )
         )

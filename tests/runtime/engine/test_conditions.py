@@ -85,7 +85,7 @@ def test_soft_expectations_are_all_judged(play: Any) -> None:
         """
     )
     assert [e.result.value for e in summary.expectations] == ["failed", "failed", "passed"]
-    assert summary.expectations[1].evidence == [
+    assert summary.expectations[1].measured.split("; ") == [
         "count(leaders(store)) was 1: n1",
         'role(n2) was "follower": n2',
     ]

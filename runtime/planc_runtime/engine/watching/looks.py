@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.watching.supposing import Supposing
+from planc_runtime.plan.differences import witnessed
 from planc_runtime.plan.expr import Binary, Expr, Field, Known, gather, value_of
 from planc_runtime.plan.forms import Both, Call, Either, Negate
 from planc_runtime.plan.functions import CountBy, StatusOf
@@ -114,5 +115,5 @@ def _evaluated(condition: Any, scope: Scope) -> tuple[bool | None, Missing | Non
 def _witness(condition: Any, scope: Scope) -> list[str]:
     if isinstance(condition, Expr):
         with contextlib.suppress(Missing):
-            return list(dict.fromkeys(condition.witness(scope)))
+            return list(dict.fromkeys(witnessed(condition, scope)))
     return [f"the condition is {show(condition)}"]

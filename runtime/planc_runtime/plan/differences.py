@@ -1,0 +1,170 @@
+"""Where compared values differ: long ones are cut in evidence, and their beginnings may agree."""
+
+from __future__ import annotations
+
+import contextlib
+from collections import Counter
+from collections.abc import Hashable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from itertools import zip_longest
+from typing import Any
+
+from planc_runtime.plan.expr import Binary, Expr, Field, Var, describe, value_of
+from planc_runtime.plan.forms import Both, Call, Negate
+from planc_runtime.plan.nodeset import Each, NodeSet
+from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.show import show
+
+_SHORT = 60
+"""Characters of a value that are taken in at a glance."""
+_NAMED = 5
+"""Elements that are named, of those that only one side has."""
+_BEFORE = 10
+"""Characters of a text that are shown before its first difference."""
+_ABSENT = object()
+
+
+def witnessed(condition: Expr, scope: Scope) -> Iterator[str]:
+    """Yield what the parts of a condition were; of long values that it compares, what differs."""
+    if isinstance(condition, Both | Negate):
+        for part in condition.parts():
+            yield from witnessed(part, scope)
+        return
+    lines, told = list(condition.witness(scope)), None
+    if any(len(line) > _SHORT for line in lines):
+        with contextlib.suppress(Missing):
+            match condition:
+                case Binary(symbol="==" | "!="):
+                    told = _of_sides(condition, scope)
+                case Call(name="same", arguments=(listed,)):
+                    told = _of_all(listed, scope)
+    yield from [told] if told else lines
+
+
+def _of_sides(compared: Binary, scope: Scope) -> str | None:
+    left, right = value_of(compared.left, scope), value_of(compared.right, scope)
+    if not _of_one_form(left, right) or not _any_long(left, right):
+        return None
+    one, other = _name(compared.left, "(left side)"), _name(compared.right, "(right side)")
+    if left == right:
+        return f"{one} and {other} were both {show(left)}"
+    return _difference(one, left, other, right)
+
+
+def _of_all(listed: Any, scope: Scope) -> str | None:
+    values = value_of(listed, scope)
+    if not isinstance(values, list | tuple) or not _any_long(values):
+        return None
+    odd = next((at for at, value in enumerate(values) if value != values[0]), None)
+    if odd is None:
+        return None
+    names = _names_in(listed, values, scope)
+    where = _difference(names[0], values[0], names[odd], values[odd])
+    return f"same({describe(listed)}) was false: {where}"
+
+
+def _names_in(listed: Any, values: Sequence[Any], scope: Scope) -> list[str]:
+    """Return a name for each value of a list: `n2.status.log` for that of a node."""
+    root = listed
+    while isinstance(root, Field):
+        root = root.owner
+    nodes = value_of(root, scope) if isinstance(values, Each) else None
+    if isinstance(nodes, NodeSet) and len(nodes) == len(values):
+        return [_of_node(listed, name).describe() for name in nodes.names]
+    whole = _name(listed, "(the list)")
+    return [f"{whole}[{at}]" for at in range(len(values))]
+
+
+def _of_node(path: Expr, name: str) -> Expr:
+    """Return a path into several nodes as that into one of them."""
+    return replace(path, owner=_of_node(path.owner, name)) if isinstance(path, Field) else Var(name)
+
+
+def _name(side: Any, otherwise: str) -> str:
+    """Return what the plan calls a value, unless it writes the value out."""
+    words = describe(side)
+    return otherwise if words.startswith(("[", "{", '"')) else words
+
+
+def _any_long(*values: Any) -> bool:
+    return any(len(show(value)) > _SHORT for value in values)
+
+
+def _of_one_form(left: Any, right: Any) -> bool:
+    forms = (Mapping, list, tuple, str)
+    return any(isinstance(left, form) and isinstance(right, form) for form in forms)
+
+
+def _difference(one: str, left: Any, other: str, right: Any) -> str:
+    """Say where two unequal values differ first, and what only one of them has around there."""
+    notes: list[str] = []
+    while found := next((each for each in _pairs(left, right) if each[1] != each[2]), None):
+        # What an outer list lacks is why all that follows in it differs.
+        notes = notes or _notes(one, left, other, right)
+        key, left, right = found
+        step = f".{key}" if isinstance(key, str) and key.isidentifier() else f"[{show(key)}]"
+        one, other = one + step, other + step
+    if isinstance(left, str) and isinstance(right, str) and _any_long(left, right):
+        letters = enumerate(zip(left, right, strict=False))
+        at = next((at for at, (a, b) in letters if a != b), min(len(left), len(right)))
+        left, right = _around(left, at), _around(right, at)
+        notes.insert(0, f"they differed from character {at + 1:,} on")
+    here, there = ("not there" if each is _ABSENT else show(each) for each in (left, right))
+    if here == there:
+        here, there = repr(left), repr(right)  # Numbers are shown rounded.
+    first = f"{one} was {here}, but {other} was {there}"
+    return "; ".join([first, *notes])
+
+
+def _pairs(left: Any, right: Any) -> Iterator[tuple[Any, Any, Any]]:
+    """Yield each key or index of two records or lists, with what both have there."""
+    if isinstance(left, Mapping) and isinstance(right, Mapping):
+        for key in {**left, **right}:
+            yield key, left.get(key, _ABSENT), right.get(key, _ABSENT)
+    elif isinstance(left, list | tuple) and isinstance(right, list | tuple):
+        for at, (here, there) in enumerate(zip_longest(left, right, fillvalue=_ABSENT)):
+            yield at, here, there
+
+
+def _notes(one: str, left: Any, other: str, right: Any) -> list[str]:
+    """Return lengths; where more than one place differs, the elements or keys of only one."""
+    lists, notes = not isinstance(left, Mapping), []
+    if lists and len(left) != len(right):
+        notes.append(f"{one} had a length of {len(left):,} and {other} of {len(right):,}")
+    if sum(here != there for _, here, there in _pairs(left, right)) == 1:
+        return notes
+    sides = ((one, _surplus(left, right)), (other, _surplus(right, left)))
+    notes += [f"only {name} had {surplus}" for name, surplus in sides if surplus]
+    if lists and not notes:
+        return [f"{one} and {other} had the same elements in another order"]
+    return notes
+
+
+def _surplus(values: Any, others: Any) -> str:
+    """Name what is among some values more often than among others."""
+    left = Counter(map(_frozen, others))
+    found = []
+    for value in values:
+        if left[key := _frozen(value)]:
+            left[key] -= 1
+        else:
+            found.append(("another " if key in left else "", value))
+    more = f" and {len(found) - _NAMED:,} more" if len(found) > _NAMED else ""
+    return ", ".join(word + _around(show(value), 0) for word, value in found[:_NAMED]) + more
+
+
+def _frozen(value: Any) -> Hashable:
+    match value:
+        case Mapping():
+            return frozenset((key, _frozen(each)) for key, each in value.items())
+        case list() | tuple():
+            return tuple(map(_frozen, value))
+        case None | str() | bytes() | int() | float():
+            return value
+    return type(value).__name__, show(value)
+
+
+def _around(text: str, at: int) -> str:
+    start = max(0, at - _BEFORE)
+    end = start + _SHORT
+    return ("…" if start else "") + text[start:end] + ("…" if end < len(text) else "")
