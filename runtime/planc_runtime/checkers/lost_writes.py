@@ -36,7 +36,7 @@ from planc_runtime.checkers.order import (
 )
 from planc_runtime.checkers.results import kept
 from planc_runtime.checkers.values import canonical
-from planc_runtime.checkers.words import describe, plural, value_text
+from planc_runtime.checkers.words import describe, describe_lack, plural, some, value_text
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
 from planc_runtime.history.operation import READS
 
@@ -85,6 +85,15 @@ class _Loss:
     """The acknowledged writes of which nothing is left; at least one."""
     read: Operation
 
+    @property
+    def of_elements(self) -> bool:
+        return self.lost[0].f in _ADDS and isinstance(canonical(self.read.value), tuple | frozenset)
+
+    def describe_read(self) -> str:
+        if not self.of_elements:
+            return describe(self.read)
+        return describe_lack(self.read, (add.args[-1] for add in self.lost), len(self.read.value))
+
 
 def no_acknowledged_write_lost(
     history: History, *, options: Mapping[str, Any], budget: Budget
@@ -101,7 +110,7 @@ def no_acknowledged_write_lost(
     if not acknowledged:
         reason = "no write was acknowledged, so none could be lost"
         return Verdict(Result.INCONCLUSIVE, reason, wanted=_WANTED)
-    losses = [loss for key in keys for loss in _losses(key)]
+    losses = [found for key in keys if (found := _losses(key))]
     if losses:
         return _lost(losses, acknowledged)
     unread = sorted(key.name for key in keys if not key.reads)
@@ -184,12 +193,28 @@ def _left(write: Operation) -> Hashable:
     return None if write.f == "delete" else canonical(write.args[-1])
 
 
-def _lost(losses: Sequence[_Loss], acknowledged: int) -> Verdict:
+def _told(losses: Sequence[_Loss]) -> list[str]:
+    """Return the losses of one key: each write once, and one of the reads that say the same."""
     lost = {write.index: write for loss in losses for write in loss.lost}
-    evidence: list[str] = []
+    lines = [f"acknowledged: {describe(lost[index])}" for index in sorted(lost)]
+    alike: dict[Hashable, list[_Loss]] = defaultdict(list)
     for loss in losses:
-        evidence += [f"acknowledged: {describe(write)}" for write in loss.lost]
-        evidence.append(f"but {describe(loss.read)}")
+        value = canonical(loss.read.value)
+        found = elements(value) if loss.of_elements else value
+        alike[found, *(write.index for write in loss.lost)].append(loss)
+    for first, *others in alike.values():
+        line = f"but {first.describe_read()}"
+        if others:
+            nodes = {loss.read.node for loss in others if loss.read.node}
+            line += f"; so did {len(others):,} more" + (f" on {some(nodes)}" if nodes else "")
+        lines.append(line)
+    return lines
+
+
+def _lost(by_key: Sequence[Sequence[_Loss]], acknowledged: int) -> Verdict:
+    losses = [loss for of_key in by_key for loss in of_key]
+    lost = {write.index: write for loss in losses for write in loss.lost}
+    evidence = [line for of_key in by_key for line in _told(of_key)]
     return Verdict(
         Result.FAILED,
         f"{len(lost):,} of {plural(acknowledged, 'acknowledged write')} lost",

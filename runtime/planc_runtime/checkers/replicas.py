@@ -6,17 +6,14 @@ the same. The engine makes them when this is expected of a history.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Hashable, Mapping
+from collections.abc import Hashable, Mapping
 from typing import Any
 
 from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.results import inconclusive, passed, violated
 from planc_runtime.checkers.values import canonical
-from planc_runtime.checkers.words import plural, value_text
+from planc_runtime.checkers.words import plural, some, value_text
 from planc_runtime.history import History, Operation, Outcome, Verdict
-
-_SHOWN = 5
-"""Elements that are named."""
 
 
 def replicas_equal(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
@@ -57,18 +54,12 @@ def _differ(name: Hashable, one: Operation, other: Operation) -> str:
         return f"{said} is {here} on {one.node}, but {there} on {other.node}"
     where = f"{said} differs on {one.node} and {other.node}"
     missing = ((other, set(held) - set(also)), (one, set(also) - set(held)))
-    lacks = [f"{read.node} lacks {_some(elements)}" for read, elements in missing if elements]
+    lacks = [f"{read.node} lacks {some(elements)}" for read, elements in missing if elements]
     if lacks:
         return f"{where}: {', '.join(lacks)}"
     pairs = enumerate(zip(held, also, strict=False), 1)
     place = next((at for at, (a, b) in pairs if a != b), min(len(held), len(also)) + 1)
     return f"{where} from number {place} on"
-
-
-def _some(elements: Collection[Hashable]) -> str:
-    names = sorted(map(value_text, elements), key=lambda name: (len(name), name))
-    more = f" and {len(names) - _SHOWN:,} more" if len(names) > _SHOWN else ""
-    return ", ".join(names[:_SHOWN]) + more
 
 
 def _last_reads(

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
 from itertools import accumulate
 from math import isnan
@@ -47,14 +47,18 @@ def set_total(history: History, *, options: Mapping[str, Any], budget: Budget) -
     for operation in history:
         if operation.args and (operation.f in _ADDS or operation.f == "remove"):
             objects[_object(operation, 1)].append(operation)
-    wrong: list[_Wrong] = []
+    wrong: dict[Hashable, _Wrong] = {}
     telling: list[Operation] = []
     for final in finals:
         if found := _wrong_elements(final, objects.get(_object(final, 0), ()), known):
-            wrong += found
+            # Once, however many reads show it; long elements may be alike in words.
+            times: Counter[str] = Counter()
+            for what, operation in found:
+                times[what] += 1
+                wrong.setdefault((_object(final, 0), what, times[what]), (what, operation))
             telling.append(final)
     if wrong:
-        return _wrongly_held(wanted, wrong, telling)
+        return _wrongly_held(wanted, list(wrong.values()), telling)
     unread = [name for name, changes in objects.items() if not _read_whole(name, changes, finals)]
     if unread:
         reason = f"{plural(len(unread), 'set')} of {len(objects)} could not be read at the end"

@@ -12,6 +12,9 @@ from planc_vocabulary import verb_called
 
 _LONGEST_VALUE = 60
 _LONGEST_LIST = 4
+_NAMED = 5
+_ASKING = frozenset({"read", "final_read", "read_all", "contains", "dequeue", "pop", "watch"})
+"""Verbs to which nothing is an answer as well."""
 
 
 def seconds(moment: float) -> str:
@@ -32,6 +35,13 @@ def value_text(value: Any) -> str:
     text = "nothing" if value is None else written(value)
     text = text.replace("\n", "\\n") or "''"
     return text if len(text) <= _LONGEST_VALUE else text[: _LONGEST_VALUE - 1] + "…"
+
+
+def some(elements: Iterable[Any]) -> str:
+    """Return the first few of some elements, and how many more there are."""
+    names = sorted(map(value_text, elements), key=lambda name: (len(name), name))
+    more = f" and {len(names) - _NAMED:,} more" if len(names) > _NAMED else ""
+    return ", ".join(names[:_NAMED]) + more
 
 
 def written(value: Any) -> str:
@@ -68,18 +78,17 @@ def action(operation: Operation) -> str:
     named = verb_called(own.f) == meant.f
     args = [value_text(argument) for argument in (meant if named else own).args]
     answer = value_text(operation.value)
-    match own.f, args:
+    match own.f if named or own.f == "final_read" else None, args:
         case (("read" | "final_read" | "get"), [key]):
             return f"read {key} = {answer}" if operation.outcome is Outcome.OK else f"read {key}"
         case (("write" | "put" | "set"), [key, value]):
             return f"wrote {key} = {value}"
         case "cas", [key, old, new]:
             return f"cas {key} {old} -> {new}"
-        case (("dequeue" | "pop"), _) if operation.outcome is Outcome.OK:
-            return f"{own.f}({', '.join(args)}) = {answer}"
         case _:
             call = f"{own.f}({', '.join(args)})"
-            return f"{call} = {answer}" if operation.value is not None else call
+            answered = meant.f in _ASKING and operation.outcome is Outcome.OK
+            return f"{call} = {answer}" if answered or operation.value is not None else call
 
 
 def _steps(operation: Operation) -> list[str]:
@@ -121,6 +130,20 @@ def describe(operation: Operation) -> str:
     what = f"client {operation.process} {action(operation)}"
     if not operation.workload and operation.f == "final_read":
         what = _final_read(operation)
+    return _with_circumstances(what, operation)
+
+
+def describe_lack(read: Operation, lacking: Iterable[Any], size: int) -> str:
+    """Return a read of a collection by what it lacks, where all that it found is too long."""
+    if len(written(read.value)) <= _LONGEST_VALUE:
+        return describe(read)
+    who = "the final read" if read.f == "final_read" else f"client {read.process}"
+    of = value_text(read.key) if read.args else "the collection"
+    what = f"{who} found {of} without {some(lacking)} (it had {plural(size, 'element')})"
+    return _with_circumstances(what, read)
+
+
+def _with_circumstances(what: str, operation: Operation) -> str:
     began, where = seconds(operation.invoked), f" on {operation.node}" if operation.node else ""
     if operation.outcome is Outcome.OK and operation.completed is not None:
         when = f"from {began} to {seconds(operation.completed)} s"

@@ -148,3 +148,26 @@ def test_where_no_final_read_was_made_the_last_one_tells() -> None:
     assert judge(*WRITES, read).result is Result.PASSED
     lost = judge(*WRITES, replace(read, value=1), replace(read, invoked=40, intended=40))
     assert lost.result is Result.FAILED
+
+
+@pytest.mark.parametrize("check", ["no-acknowledged-write-lost", "set-total"])
+def test_a_loss_is_told_once_however_many_reads_show_it(check: str) -> None:
+    adds = [op(0, "add", "x", number, at=(number, number + 0.5)) for number in range(50)]
+    nodes = enumerate(["n1", "n2", "n1"], 100)
+    reads = [replace(final("x", list(range(49)), at), node=node) for at, node in nodes]
+    verdict = HISTORY_CHECKS[check](history(*adds, *reads), options={}, budget=Budget())
+    assert verdict.measured.startswith("1 ")
+    assert sum("add(x, 49)" in line for line in verdict.evidence) == 1
+
+
+def test_reads_are_told_by_what_they_lack() -> None:
+    adds = [op(0, "add", "x", number, at=(number, number + 0.5)) for number in range(50)]
+    left = enumerate([49, 49, 48], 1)
+    reads = [replace(final("x", list(range(count)), 100 + n), node=f"n{n}") for n, count in left]
+    assert judge(*adds, *reads).evidence[2:] == [
+        "but the final read found x without 49 (it had 49 elements) "
+        "from 101.000 to 102.000 s on n1; so did 1 more on n2",
+        "but the final read found x without 48, 49 (it had 48 elements) "
+        "from 103.000 to 104.000 s on n3",
+    ]
+    assert len(judge(*WRITES, final("x", 1), final("x", 1, 102)).evidence) == 2
