@@ -41,7 +41,6 @@ _NEVER_INSIDE: tuple[tuple[type[n.Node], str], ...] = (
     (n.Over, "over"),
     (n.Explore, "explore"),
     (n.Play, "play"),
-    (n.Let, "let"),
 )
 
 
@@ -60,6 +59,8 @@ def misplaced(node: n.Node, place: Place) -> tuple[str, str, str] | None:
     if isinstance(node, n.For) and node.generated:
         message = f"`values {node.generated.form}` cannot stand inside `{place.block}`"
         return "misplaced-step", message, f"put it before or after the {place.block} block"
+    if isinstance(node, n.Let):
+        return "misplaced-step", f"`let` cannot stand inside `{place.block}`", _let_help(node)
     for kind, word in _NEVER_INSIDE:
         if isinstance(node, kind):
             help = _HELP.get(word, f"put it before or after the {place.block} block")
@@ -73,6 +74,16 @@ def misplaced(node: n.Node, place: Place) -> tuple[str, str, str] | None:
     return _endless(node, place)
 
 
+def _let_help(node: n.Let) -> str:
+    before = "name the value before the block"
+    match node.value:
+        case n.Call(function=n.Name(id="leader"), arguments=(cluster,)):
+            of = cluster.id if isinstance(cluster, n.Name) else "..."
+            loop = f"for {node.name.id} in leaders({of}) {{ ... }}"
+            return f"`{loop}` keeps the leader of this moment; or {before}"
+    return before
+
+
 def _endless(node: n.Node, place: Place) -> tuple[str, str, str] | None:
     return ENDLESS if isinstance(node, n.RepeatEvery) and not place.ends else None
 
@@ -84,6 +95,5 @@ ENDLESS = (
 )
 _AT_HELP = "put it directly inside `run ... { }` or `over D { }`; `wait D` waits between steps"
 _HELP = {
-    "let": "name the value before the block",
     "run": "put it before or after the block; `run a, b for 5s` drives two workloads at a time",
 }
