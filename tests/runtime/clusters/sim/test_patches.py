@@ -264,3 +264,20 @@ def test_authorities_that_were_read_before_wait_until_they_are_looked_at(stage: 
     assert int(first) > 100
     assert second == first
     assert last == "none in there"
+
+
+def test_a_node_has_its_own_host_name_however_it_asks(stage: Any) -> None:
+    source = """
+        import os, platform, socket
+
+        async def main(node):
+            print(socket.gethostname(), os.uname().nodename, platform.node(), platform.uname().node)
+    """
+
+    async def scenario() -> list[set[str]]:
+        await stage.start("n1", source)
+        await stage.start("n2", source)
+        await asyncio.sleep(1)
+        return [set(stage.log(name).split()) for name in ("n1", "n2")]
+
+    assert stage.run(scenario) == [{"n1"}, {"n2"}]

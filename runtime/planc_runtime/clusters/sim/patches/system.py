@@ -1,9 +1,10 @@
-"""The system: process ids, signals and child processes."""
+"""The system: process ids, host names, signals and child processes."""
 
 from __future__ import annotations
 
 import asyncio
 import os
+import platform
 import signal
 import subprocess
 from typing import Any
@@ -14,11 +15,14 @@ from planc_runtime.clusters.sim.refusing import refusing
 from planc_runtime.clusters.sim.trouble import ProcessGone
 
 _CHILDREN = "run the plan with --on local, where nodes are real processes"
+_HOST = os.uname()
 
 
 def apply(patches: Patches) -> None:
     for module, name, simulated in (
         (os, "getpid", lambda process: process.pid),
+        (os, "uname", _uname),
+        (platform, "uname", _platform),
         (os, "kill", _kill),
         (os, "_exit", _exit),
         (signal, "signal", _signal),
@@ -41,6 +45,18 @@ def apply(patches: Patches) -> None:
 
 def _keep_inside(process: Process, name: Any, value: Any = None) -> None:
     """Variables of a node are kept by its `os.environ` alone; C code does not see them."""
+
+
+def _uname(process: Process) -> os.uname_result:
+    system, _, release, version, machine = _HOST
+    return os.uname_result((system, process.machine.name, release, version, machine))
+
+
+def _platform(process: Process) -> platform.uname_result:
+    """The real one keeps its first answer for all who ask, and starts a program for `processor`."""
+    found = platform.uname_result(*_uname(process))
+    vars(found)["processor"] = ""
+    return found
 
 
 def _kill(process: Process, pid: int, number: int) -> None:
