@@ -274,7 +274,6 @@ class Stage:
     ) -> None:
         """Record what became of an expectation."""
         line = self.line(spot)
-        repeats = "; ".join(verdict.evidence) == verdict.measured and not verdict.data
         self.summary.expectations.append(
             ExpectationSummary(
                 line=str(line),
@@ -283,7 +282,7 @@ class Stage:
                 concern=concern,
                 measured=verdict.measured,
                 wanted=verdict.wanted,
-                evidence=[] if repeats else list(verdict.evidence),
+                evidence=list(verdict.evidence),
                 data=verdict.data,
             )
         )

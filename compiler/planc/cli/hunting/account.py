@@ -33,6 +33,8 @@ def lines(score: Score, visited: Visited, starts: Sequence[Start]) -> Iterator[s
     if spared := [each for each in _ON_REQUEST if not any(each in arena.drawn for arena in arenas)]:
         names = ", ".join(spared).replace("_", " ")
         yield f"not tried: {names}; a scenario that has one allows it, and so does `hunt.faults`"
+    if not any(each.has_checks for each in starts):
+        yield "these scenarios state no guarantee: only that no node ends by itself was asked"
     yield line(score)
     for place, reason in score.unusable.items():
         yield f"left out: {place}: {reason}"

@@ -45,6 +45,7 @@ def line(score: Score) -> str:
     simulated = score.simulated
     lived = f"{simulated / 3600:.1f} h" if simulated >= 3600 else f"{simulated / 60:.1f} min"
     finds = f"{len(score.finds)} find{'' if len(score.finds) == 1 else 's'}"
+    finds += f", {len(score.in_hand)} in hand" if score.in_hand else ""
     new = sum(each > time.monotonic() - 60 for each in score.news.copy())
     return (
         f"{score.runs} runs, {lived} simulated, {score.runs / minutes:.0f} runs a minute, "

@@ -16,10 +16,11 @@ from planc.cli.hunting.tactics import (
     late_answers,
     scatter,
     stack,
+    succession,
     tactics_for,
 )
 from planc.cli.hunting.tried import Tried
-from planc.cli.hunting.tuning import Range, scaled
+from planc.cli.hunting.tuning import NODES, Range, scaled, with_nodes
 from planc.cli.hunting.visited import Failover
 from planc.cli.hunting.writing import Case
 
@@ -30,6 +31,8 @@ _OWN = 0.1
 """The share of runs in which the scenario's own faults strike as well."""
 _TEMPOS, _LONGEST = 14, 20_000
 """Tempos, and milliseconds, in which faults strike: many short runs find more than a long one."""
+_TRIO = 3
+"""Of so few nodes each one decides an election."""
 _MISSED = 10_000
 """Milliseconds for which a leader is taken away, to see how long a failover takes."""
 
@@ -46,11 +49,19 @@ class Drawer:
         self._failovers: dict[object, Failover | None] = {}
 
     def draw(self, start: Start, random: Random) -> Case:
+        sizes = {len(each.arenas[0].nodes) for each in start.elsewhere}
+        sizes.update(
+            int(size) for each in self._ranges if each.name == NODES for size in each.values
+        )
         start = self._varied(start, random)
-        arena = random.choice([each for each in start.arenas if each.drawn] or start.arenas)
-        if arena.has_leader and (failover := self._failover(start, arena.name)):
+        place = random.choice([at for at, each in enumerate(start.arenas) if each.drawn] or [0])
+        tactic = self.tactic(random, tactics_for(start.arenas[place]))
+        if tactic in (amnesia, succession) and _TRIO in sizes and random.random() < 0.8:
+            start = with_nodes(start, _TRIO)
+        arena = start.arenas[place]
+        if arena.has_leader and (failover := self._failover(start, place)):
             arena = replace(arena, times=(failover.takes,), steps=failover.fields)
-        tactic, tempo = self.tactic(random, tactics_for(arena)), random.choice(arena.times)
+        tempo = random.choice(arena.times)
         room = int(start.length * 1000) if start.is_counted else min(_TEMPOS * tempo, _LONGEST)
         strikes = deal(random, arena, tactic, tempo, room) if arena.drawn else ()
         for other in start.arenas:
@@ -73,19 +84,26 @@ class Drawer:
         if start.elsewhere and random.random() < _ELSEWHERE:
             # Small clusters are cheap, and of few nodes the wrong one comes soon.
             sizes = [1 / len(each.arenas[0].nodes) ** 2 for each in start.elsewhere]
-            [start] = random.choices(start.elsewhere, sizes)
+            [other] = random.choices(start.elsewhere, sizes)
+            start = start if self._is_sluggish(other) else other
         for each in self._ranges:
             start = each.applied(start, random.choices(each.values, (3, 1, 2))[0])
         return replace(start, elsewhere=())
 
-    def _failover(self, start: Start, cluster: str) -> Failover | None:
+    def _is_sluggish(self, start: Start) -> bool:
+        """Say whether a run has no time for several failovers of a cluster."""
+        if not start.arenas[0].has_leader:
+            return False
+        failover = self._failover(start, 0)
+        return failover is None or failover.takes * _TEMPOS > 2 * _LONGEST
+
+    def _failover(self, start: Start, place: int) -> Failover | None:
         """Return how a cluster replaces its leader: tried once for all that set the same times."""
         times = re.findall(r"(\w+)\s*=\s*([\d.]+m?s)\b", " ".join(start.clusters))
-        place = [each.name for each in start.arenas].index(cluster)
         key, able = (start.services, place, *sorted(times)), start.arenas[place].drawn
         kind = next((each for each in ("pause", "isolate", "crash") if each in able), None)
         if kind and key not in self._failovers:
-            strike = Strike(1000, _MISSED, f"{kind} leader({cluster})")
+            strike = Strike(1000, _MISSED, f"{kind} leader({start.arenas[place].name})")
             quiet = scaled(start, "rate", lambda rate: min(rate, 5))
             case = Case(
                 replace(quiet, steps=quiet.steps[: quiet.struck + 1]),

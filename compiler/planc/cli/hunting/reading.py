@@ -140,7 +140,7 @@ class Reader:
             own=tuple(self._own(struck)),
             guessed=frozenset(guessed),
         )  # fmt: skip
-        return start if start.has_checks and start.arenas else None
+        return start if start.arenas else None
 
     def _of(self, node: n.Node) -> str:
         return self._text[node.span.start : node.span.end]
@@ -277,6 +277,7 @@ def starts_of(
         if path in models
         for start in Reader(str(root), build, models[path], seen, promises).starts(backend)
     ]
+    starts = [each for each in starts if each.has_checks] or starts
     params = frozenset(name for plan in written for each in plan.declarations
                        if isinstance(each, m.Service) for name, _ in each.params)  # fmt: skip
     return [

@@ -39,6 +39,8 @@ class Score:
     finds: list[Found] = field(default_factory=list)
     kept: dict[str, str] = field(default_factory=dict)
     """Finds of earlier hunts that still fail, with what they break."""
+    in_hand: list[Catch] = field(default_factory=list)
+    """Failures that are being made smaller."""
     again: int = 0
     """Runs that broke a guarantee of which there is a find already."""
     unsteady: list[Catch] = field(default_factory=list)
@@ -182,7 +184,10 @@ class Hunt:
             if path := self._confirmer.found_before(case, broken[0]):
                 self.score.kept[path] = broken[0].text
                 return None
-            if (found := self._confirmer.confirmed(case, broken[0])) is not None:
+            self.score.in_hand.append(broken[0])
+            found = self._confirmer.confirmed(case, broken[0])
+            self.score.in_hand.remove(broken[0])
+            if found is not None:
                 self.score.finds.append(found)
                 return found
             self.score.unsteady += [] if self._trying.stops else [broken[0]]

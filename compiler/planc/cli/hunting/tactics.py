@@ -130,8 +130,9 @@ def tactics_for(arena: Arena) -> list[Tactic]:
     found: list[Tactic] = [scatter, stack, lost_answers, laggard]
     found += [blackout] if crashes else []
     if arena.has_leader and len(arena.nodes) > 1:
-        found += [succession, amnesia] if crashes else [succession]
-        found += [late_answers] + [comeback] * (len(arena.nodes) > 4)
+        # Their runs are short, and need luck.
+        found += 2 * ([succession, amnesia] if crashes else [succession])
+        found += [late_answers] + [comeback, comeback] * (len(arena.nodes) > 4)
     return found
 
 

@@ -45,7 +45,9 @@ def tried(case: Case, text: str, outcome: Outcome, folder: Path) -> Tried:
     if broken and _is_unfair(case, summary["faults"]):
         broken, because = [], "more nodes were down at once than they must bear"
     if verdict in ("failed", "inconclusive") and not broken:
-        held = not failed and any(each["result"] == "passed" for each in summary["expectations"])
+        held = not failed and "passed" in (
+            {each["result"] for each in summary["expectations"]} or {"passed"}
+        )
         struck = any(each["hold"] == "installed" for each in summary["faults"])
         verdict = "passed" if held and struck else "inconclusive"
     events = list(events_in(folder))

@@ -152,7 +152,7 @@ def _starts(starts: list[Start], bug: str | None, backend: str) -> list[Start]:
     if not starts:
         raise UsageError(
             f"no scenario of these plans can be hunted from on {backend}",
-            "one is needed with a load and a guarantee; for real servers say `--on local`",
+            "one is needed with a `run`; for real servers say `--on local`",
         )
     if bug is None:
         return starts

@@ -310,7 +310,7 @@ async def _condition(expectation: Any, window: Window | None, stage: Stage) -> V
         passed = Verdict(Result.PASSED, "; ".join(found.seen), wanted)
         return conditions.unless_idle(passed, expectation, found.roles, stage)
     measured_text = "; ".join(found.seen) or "it does not hold"
-    return Verdict(Result.FAILED, measured_text, wanted, found.seen if len(found.seen) > 1 else ())
+    return Verdict(Result.FAILED, measured_text, wanted)
 
 
 def _negated(verdict: Verdict) -> Verdict:
