@@ -14,17 +14,12 @@ import contextlib
 import select
 import socket
 from collections.abc import Callable
-from time import monotonic
 from typing import Any, ClassVar, Protocol
 from weakref import WeakKeyDictionary
 
 _USUAL = 1 << 14
 """Bytes that are read at a time, until there are more."""
 _MANY = 1 << 18
-_STAY = 0.0002
-"""Seconds after which timers and all else have their turn."""
-_AT_ONCE = 32
-"""Connections of a round: what was read first waits for the last, and that counts as latency."""
 _CAME = getattr(select, "EPOLLIN", 1)
 
 
@@ -77,16 +72,9 @@ class Watch:
             self._epoll = None
 
     def _turn(self) -> None:
-        """Go on while more has come: a turn of the event loop costs as much as two operations."""
-        over = monotonic() + _STAY
-        while self._epoll is not None and (ready := self._epoll.poll(0, _AT_ONCE)):
-            self._serve(ready)
-            if monotonic() > over:
-                return
-
-    def _serve(self, ready: list[tuple[int, int]]) -> None:
+        assert self._epoll is not None
         plugs, came = self._plugs, []
-        for descriptor, events in ready:
+        for descriptor, events in self._epoll.poll(0):
             plug = plugs[descriptor]
             if (data := plug.read(events)) is not None:
                 came.append((plug, data))

@@ -1,9 +1,11 @@
 """`planc hunt`: which schedule of faults breaks a promise that plans make?
 
-scenarios without their faults (starts), held to all that plans promise (promises), also on clusters
-of other plans (forms) -> faults by chance (strikes) -> a plan as text (writing), compiled and run
-here (trying) or on other machines (remote) -> the least of it that still fails (shrinking) ->
-a file (finds). What happened meanwhile (visited) adds up over many hunts (corpus).
+    plans -> starts     reading: what stays of a scenario (keeping, rows), what all plans promise
+                        (promises), their clusters (forms), what may be done to those (arenas)
+    start -> case       drawing: other amounts (tuning), faults (strikes) by tactics (dealing)
+    case -> tried       as text (writing), run here (trying) or elsewhere (remote)
+    failure -> find     confirming: the least that still fails (shrinking), as a file (finds)
 
-`planc run --shrink` begins with what a run has written down (recorded, again).
+`search` goes round; `display` and `account` tell of it. What happened (visited) adds up over many
+hunts (corpus). `planc run --shrink` begins with what a run has written down (recorded, again).
 """
