@@ -97,7 +97,14 @@ class Finds:
         words = " ".join(
             (broken.text.removeprefix("expect "), *(["after", *kinds] if kinds else []))
         )
-        name = re.sub(r"[^a-z0-9]+", "_", words.lower())[:_LONGEST].strip("_") or "find"
+        name = (
+            "_".join(
+                textwrap.shorten(
+                    re.sub(r"[^a-z0-9]+", " ", words.lower()), _LONGEST, placeholder=""
+                ).split()
+            )
+            or "find"
+        )
         number, path = 1, folder / f"{name}.plan"
         while path.exists() or path in self._taken:
             number += 1

@@ -7,7 +7,8 @@ from dataclasses import dataclass
 from planc.cli.hunting.arenas import Arena
 from planc.cli.hunting.strikes import Strike
 
-CHECKS = ("expect", "eventually", "always", "never")
+OVER_TIME = ("eventually", "always", "never")
+CHECKS = ("expect", *OVER_TIME)
 UNCOUNTED = 3.0
 """Seconds in which faults strike where a load ends after so many operations."""
 

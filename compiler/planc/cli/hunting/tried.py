@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from planc.cli.hunting.arenas import DOWN
-from planc.cli.hunting.starts import CHECKS, in_one_line
+from planc.cli.hunting.starts import CHECKS, OVER_TIME, in_one_line
 from planc.cli.hunting.visited import Failover, Visited, events_in, failover, story, visited
 from planc.cli.hunting.writing import Case
 from planc.cli.running.catches import Catch, catches_in
@@ -39,7 +39,11 @@ def tried(case: Case, text: str, outcome: Outcome, folder: Path) -> Tried:
     except (OSError, ValueError):
         return Tried("error", because=outcome.because)
     verdict, because = outcome.verdict, outcome.because
-    failed = [_as_written(each, text) for each in catches_in(folder) if verdict == "failed"]
+    failed = [
+        _as_written(_with_witness(each, summary), text)
+        for each in catches_in(folder)
+        if verdict == "failed"
+    ]
     guessed = [each for each in failed if case.start.guesses(each.text) and each.concern != "step"]
     broken = [*(each for each in failed if each.is_safety and each not in guessed), *guessed]
     if broken and _is_unfair(case, summary["faults"]):
@@ -60,6 +64,16 @@ def tried(case: Case, text: str, outcome: Outcome, folder: Path) -> Tried:
         failover(events),
         tuple(story(events)) if broken else (),
     )
+
+
+def _with_witness(broken: Catch, summary: Mapping[str, Any]) -> Catch:
+    """Add what was seen: of a condition over time, what is measured is only when."""
+    for each in summary["expectations"] if broken.text.startswith(OVER_TIME) else ():
+        if each["line"] == broken.line and each["evidence"]:
+            return replace(
+                broken, measured=f"{'; '.join(each['evidence'][:2])} ({broken.measured})"
+            )
+    return broken
 
 
 def _as_written(broken: Catch, text: str) -> Catch:
