@@ -154,3 +154,9 @@ def test_what_a_killed_hunt_left_is_removed_and_a_living_one_keeps_its_own(tmp_p
         with scratch(tmp_path, "hunt-"):
             assert living.exists()
             assert not left.exists()
+
+
+def test_names_that_only_the_scenarios_own_faults_needed_are_not_in_a_find(read):
+    [start] = read("let old = n1\n" + STRUCK.replace("crash n1", "crash old"))
+    assert "let old" in write(Case(start, start.own, 3000, 1))
+    assert "let old" not in write(Case(start, (), 3000, 1))

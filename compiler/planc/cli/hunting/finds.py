@@ -53,7 +53,7 @@ class Finds:
         for path in sorted(self._folder(case).glob("*.plan")):
             text = path.read_text(encoding="utf-8-sig", errors="replace")
             head = "".join(text.partition("\nplan ")[0].replace("\n#", "").split())
-            same = all(each in text for each in case.start.uses[:1])
+            same = all(use in text for use, _ in case.start.uses[:1])
             if same and head.startswith("#" + "".join(_told(broken).split())):
                 yield path.relative_to(self._root).as_posix(), text
 

@@ -100,9 +100,9 @@ class Reader:
             if isinstance(each, n.Run):
                 steps.append(self._load(each, always if troubled else None))
             elif each.span.start < runs[0].span.start or is_of_the_history(each):
-                steps.append(self._step(each, staying))
+                steps.append(self._of(each))
             else:
-                step = self._after(each, node, troubled) or self._step(each, staying)
+                step = self._after(each, node, troubled) or self._of(each)
                 calls = not isinstance(each, n.Wait) and not step.startswith(("eventually", _REST))
                 steps += [_REST, step] if calls and _REST not in steps else [step]
                 guessed += [in_one_line(step)] if step.startswith(("expect", "eventually")) else []
@@ -144,13 +144,6 @@ class Reader:
 
     def _of(self, node: n.Node) -> str:
         return self._text[node.span.start : node.span.end]
-
-    def _step(self, node: n.Node, steps: Sequence[n.Node]) -> str:
-        named = (name for each in steps for part in remaining(each) for name in names(part))
-        if isinstance(node, n.Let) and node.name.id not in named:
-            # It is called for what it does.
-            return self._text[node.name.span.end : node.span.end].partition("=")[2].strip()
-        return self._of(node)
 
     def _after(self, node: n.Node, scenario: n.Scenario, troubled: bool) -> str:
         """Return what a condition on the nodes behind the load becomes: it is given time."""
@@ -232,14 +225,17 @@ class Reader:
                     waiting.append(declared[name])
         return [each for name, each in declared.items() if name in found]
 
-    def _uses(self, kept: Sequence[n.Node]) -> Iterator[str]:
+    def _uses(self, kept: Sequence[n.Node]) -> Iterator[tuple[str, frozenset[str]]]:
         """Yield a `use` for each library of which something is needed, found from the root."""
         needed = {name for each in kept for name in names(each)}
         for used in self._file.uses:
             alias = used.node.alias
             offered = {alias.id} if alias else _offered(used)
             if offered & needed:
-                yield f'use "{used.file.path}"' + (f" as {alias.id}" if alias else "")
+                yield (
+                    f'use "{used.file.path}"' + (f" as {alias.id}" if alias else ""),
+                    frozenset(offered & needed),
+                )
 
 
 def _offered(used: Used) -> set[str]:

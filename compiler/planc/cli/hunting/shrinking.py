@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 from random import Random
 
+from planc.cli.hunting.starts import CHECKS, in_one_line
 from planc.cli.hunting.strikes import Strike, end_of
 from planc.cli.hunting.tuning import scaled, with_nodes
 from planc.cli.hunting.writing import Case
@@ -18,6 +20,8 @@ FEW = 3
 """Faults that a reader takes in at a glance."""
 _EXCERPTS = 150
 """Runs in which a failure that hangs on its timing may come again of fewer faults."""
+_LEAST = {"keys": 1, "clients": 2, "rate": 10, "operations": 10}
+"""Of a load that still proves something once the bug is mended."""
 _TAIL = 1000
 """Milliseconds of load behind the last fault in which harm may show."""
 
@@ -36,7 +40,7 @@ def shrink(case: Case, fails: Fails, broken: str = "") -> Case:
     for at in range(len(case.strikes)):
         case = _first(_briefer(case, at), fails, 1) or case
     case = _first(_shorter(case), fails) or case
-    for word in ("keys", "clients", "rate", "operations"):
+    for word in _LEAST:
         case = _first(_less(case, word), fails, 1) or case
     return _first(_asking_less(case, broken), fails, 1) or case
 
@@ -140,13 +144,21 @@ def _fewer_nodes(case: Case) -> Iterator[Case]:
 
 def _less(case: Case, word: str) -> Iterator[Case]:
     for part in (8, 2):
-        start = scaled(case.start, word, lambda count: max(min(count, 2), count // part))  # noqa: B023
+        start = scaled(case.start, word, partial(_divided, part, _LEAST[word]))
         if start != case.start:
             yield replace(case, start=start)
 
 
+def _divided(part: int, least: int, count: int) -> int:
+    return max(min(count, least), count // part)
+
+
 def _asking_less(case: Case, broken: str) -> Iterator[Case]:
-    """Leave out the promises of other scenarios that hold."""
-    promises = tuple(each for each in case.promises if each == broken)
-    if promises != case.promises:
-        yield replace(case, promises=promises)
+    """Leave out what holds: of so little load it may be inconclusive once the bug is mended."""
+    start, promises = case.start, tuple(each for each in case.promises if each == broken)
+    steps = tuple(each for at, each in enumerate(start.steps)
+                  if at <= start.struck or not str(each).startswith("expect")
+                  or in_one_line(str(each)).startswith(broken))  # fmt: skip
+    less = replace(case, promises=promises, start=replace(start, steps=steps))
+    if less != case and broken.startswith(CHECKS):
+        yield less

@@ -30,7 +30,8 @@ class Start:
     title: str
     head: tuple[str, ...]
     """Who owns the plan, and how bad its failures are."""
-    uses: tuple[str, ...]
+    uses: tuple[tuple[str, frozenset[str]], ...]
+    """Each `use`, with the names that are needed of it."""
     declarations: tuple[str, ...]
     settings: tuple[str, ...]
     covers: str

@@ -11,6 +11,8 @@ from dataclasses import dataclass
 
 from planc.cli.hunting.arenas import Arena
 
+CALLS = ("call ", "http ", "exec ", "python ")
+
 
 @dataclass(frozen=True)
 class Strike:
@@ -43,7 +45,7 @@ class Strike:
     @property
     def is_step(self) -> bool:
         """Say whether it is no fault, but what an operator does."""
-        return self.own and self.words.startswith(("call ", "http ", "exec ", "python ", "start "))
+        return self.own and self.words.startswith((*CALLS, "start "))
 
     @property
     def is_background(self) -> bool:

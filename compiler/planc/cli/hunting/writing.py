@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 
 from planc.cli.hunting.starts import Load, Start
-from planc.cli.hunting.strikes import Strike, duration
+from planc.cli.hunting.strikes import CALLS, Strike, duration
 from planc.format import format_source
 
 FOUND = "Found by a hunt: "
@@ -47,14 +48,28 @@ def write(
     lines = [f"# {note}" for note in notes]
     head = "\n".join((" {", *start.head, "}")) if start.head else ""
     lines += [f'plan "{FOUND}{title}"{head}', ""]
-    lines += [*start.uses, ""]
-    lines += [part for text in start.declarations for part in (text, "")]
     body = [covers, f"catches {case.bug}" if case.bug else "", *start.settings, f"seed {case.seed}"]
     body += [f'allow {rule} "{reason}"' for rule, reason in allowed]
     body += ["", *case.promises, *_steps(case)]
+    body = _in_use(body, ())
+    declared = _in_use(start.declarations, body)
+    words = set(re.findall(r"\w+", " ".join((*declared, *body))))
+    lines += [*(use for use, names in start.uses if names & words), ""]
+    lines += [part for text in declared for part in (text, "")]
     # At the beginning of a line a cluster would be the plan's next declaration.
     lines += [f'scenario "{title}" {{', *(f"  {each}" for each in body), "}", ""]
     return format_source("\n".join(lines))
+
+
+def _in_use(texts: Sequence[str], others: Sequence[str]) -> list[str]:
+    """Leave out names that only served what is gone; a call stays, for what it does."""
+    kept = list(texts)
+    for at in reversed(range(len(kept))):
+        found = re.match(r"(?:let|fault|client)\s+(\w+)\s*=?\s*(.*)", kept[at], re.DOTALL)
+        rest = " ".join((*kept[:at], *kept[at + 1 :], *others))
+        if found and not re.search(rf"(?<![\w.]){found[1]}\b", rest):
+            kept[at : at + 1] = [found[2]] if found[2].startswith(CALLS) else []
+    return kept
 
 
 def _steps(case: Case) -> Iterator[str]:
