@@ -57,7 +57,7 @@ db = planc.cluster("db", planc.nodes(1, postgres.postgres))  # :14
     planc.text(planc.var("level")),
     clusters=[db],
     timeout=90.0,
-    python=[postgres.sessions],
+    python=[postgres.sessions, postgres.registers, postgres.lists, postgres.counters],
 )  # :18
 @planc.cases(
     ["level", "happens", "with_locks"],

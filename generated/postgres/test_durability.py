@@ -46,15 +46,14 @@ documents = planc.workload(
     catches=["early_answer"],
     timeout=90.0,
     needs=["crash", "lose_unsynced"],
-    python=[postgres.registers],
+    python=[postgres.registers, postgres.lists, postgres.counters],
 )  # :28
 async def test_writes_outlive_a_crash_and_a_power_cut(s: planc.Scenario) -> None:
-    await s.call(postgres.registers, "create")  # :33
-    async with s.run(traffic, seconds=8.0) as run:  # :34
-        run.at(2.0, planc.crash(planc.node(db, "n1"), seconds=0.5))  # :35
-        run.at(5.0, planc.lose_unsynced(planc.node(db, "n1"), seconds=0.5))  # :36
-    await s.expect(planc.history().is_("linearizable"))  # :39
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :40
+    async with s.run(traffic, seconds=8.0) as run:  # :33
+        run.at(2.0, planc.crash(planc.node(db, "n1"), seconds=0.5))  # :34
+        run.at(5.0, planc.lose_unsynced(planc.node(db, "n1"), seconds=0.5))  # :35
+    await s.expect(planc.history().is_("linearizable"))  # :38
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :39
 
 
 @planc.scenario(
@@ -65,14 +64,13 @@ async def test_writes_outlive_a_crash_and_a_power_cut(s: planc.Scenario) -> None
     catches=["early_answer"],
     timeout=90.0,
     needs=["fill_disk", "lose_unsynced"],
-    python=[postgres.registers],
-)  # :43
+    python=[postgres.registers, postgres.lists, postgres.counters],
+)  # :42
 async def test_a_full_disk_refuses_writes_and_a_power_cut_after_it_loses(
     s: planc.Scenario,
 ) -> None:
-    await s.call(postgres.registers, "create")  # :48
-    async with s.run(documents, seconds=6.0) as run:  # :49
-        run.at(2.0, planc.fill_disk(planc.node(db, "n1"), seconds=1.0))  # :50
-        run.at(4.0, planc.lose_unsynced(planc.node(db, "n1"), seconds=0.5))  # :51
-    await s.expect(planc.history().is_("linearizable"))  # :54
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :55
+    async with s.run(documents, seconds=6.0) as run:  # :47
+        run.at(2.0, planc.fill_disk(planc.node(db, "n1"), seconds=1.0))  # :48
+        run.at(4.0, planc.lose_unsynced(planc.node(db, "n1"), seconds=0.5))  # :49
+    await s.expect(planc.history().is_("linearizable"))  # :52
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :53

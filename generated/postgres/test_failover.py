@@ -51,13 +51,12 @@ hasty_traffic = planc.workload(
     catches=["hasty_commit"],
     timeout=90.0,
     needs=["crash", "partition"],
-    python=[postgres.registers, postgres.admin],
+    python=[postgres.registers, postgres.admin, postgres.lists, postgres.counters],
 )  # :33
 async def test_a_synchronous_standby_has_every_acknowledged_write(
     s: planc.Scenario,
 ) -> None:
-    await s.call(postgres.registers, "create", on=planc.node(synchronous, "n1"))  # :38
-    async with s.run(traffic, seconds=8.0) as run:  # :39
+    async with s.run(traffic, seconds=8.0) as run:  # :38
         run.at(
             2.0,
             planc.partition(
@@ -65,14 +64,14 @@ async def test_a_synchronous_standby_has_every_acknowledged_write(
                 planc.node(synchronous, "n2"),
                 seconds=3.0,
             ),
-        )  # :40
-        run.at(3.0, planc.crash(planc.node(synchronous, "n1")))  # :41
+        )  # :39
+        run.at(3.0, planc.crash(planc.node(synchronous, "n1")))  # :40
         run.at(
             4.0,
             planc.do_call(postgres.admin, "promote", on=planc.node(synchronous, "n2")),
-        )  # :42
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :45
-    await s.expect(planc.history().is_("linearizable"))  # :46
+        )  # :41
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :44
+    await s.expect(planc.history().is_("linearizable"))  # :45
 
 
 @planc.scenario(
@@ -82,11 +81,10 @@ async def test_a_synchronous_standby_has_every_acknowledged_write(
     covers=["con-failover"],
     timeout=90.0,
     needs=["crash", "partition"],
-    python=[postgres.registers, postgres.admin],
-)  # :49
+    python=[postgres.registers, postgres.admin, postgres.lists, postgres.counters],
+)  # :48
 async def test_an_asynchronous_one_has_not(s: planc.Scenario) -> None:
-    await s.call(postgres.registers, "create", on=planc.node(asynchronous, "n1"))  # :53
-    async with s.run(hasty_traffic, seconds=8.0) as run:  # :54
+    async with s.run(hasty_traffic, seconds=8.0) as run:  # :52
         run.at(
             2.0,
             planc.partition(
@@ -94,10 +92,10 @@ async def test_an_asynchronous_one_has_not(s: planc.Scenario) -> None:
                 planc.node(asynchronous, "n2"),
                 seconds=3.0,
             ),
-        )  # :55
-        run.at(3.0, planc.crash(planc.node(asynchronous, "n1")))  # :56
+        )  # :53
+        run.at(3.0, planc.crash(planc.node(asynchronous, "n1")))  # :54
         run.at(
             4.0,
             planc.do_call(postgres.admin, "promote", on=planc.node(asynchronous, "n2")),
-        )  # :57
-    await s.expect(planc.some_acknowledged_write_is_lost())  # :60
+        )  # :55
+    await s.expect(planc.some_acknowledged_write_is_lost())  # :58

@@ -72,13 +72,12 @@ strictly = planc.workload(
     PLAN,
     "read committed loses updates",
     clusters=[committed],
-    python=[postgres.counters],
+    python=[postgres.counters, postgres.registers, postgres.lists],
 )  # :51
 async def test_read_committed_loses_updates(s: planc.Scenario) -> None:
-    await s.call(postgres.counters, "create")  # :53
-    async with s.run(careless):  # :54
+    async with s.run(careless):  # :53
         pass
-    await s.expect(planc.history().is_not("counter-total"))  # :55
+    await s.expect(planc.history().is_not("counter-total"))  # :54
 
 
 @planc.scenario(
@@ -86,27 +85,25 @@ async def test_read_committed_loses_updates(s: planc.Scenario) -> None:
     "repeatable read loses none",
     clusters=[snapshots],
     catches=["lax_isolation"],
-    python=[postgres.counters],
-)  # :58
+    python=[postgres.counters, postgres.registers, postgres.lists],
+)  # :57
 async def test_repeatable_read_loses_none(s: planc.Scenario) -> None:
-    await s.call(postgres.counters, "create")  # :60
-    async with s.run(guarded):  # :61
+    async with s.run(guarded):  # :59
         pass
-    await s.expect(planc.history().is_("counter-total"))  # :62
+    await s.expect(planc.history().is_("counter-total"))  # :60
 
 
 @planc.scenario(
     PLAN,
     "repeatable read allows write skew",
     clusters=[snapshots],
-    python=[postgres.lists],
-)  # :65
+    python=[postgres.lists, postgres.registers, postgres.counters],
+)  # :63
 async def test_repeatable_read_allows_write_skew(s: planc.Scenario) -> None:
-    await s.call(postgres.lists, "create")  # :67
-    async with s.run(loosely):  # :68
+    async with s.run(loosely):  # :65
         pass
-    await s.expect(planc.history().is_("snapshot-isolated"))  # :69
-    await s.expect(planc.history().is_not("serializable"))  # :70
+    await s.expect(planc.history().is_("snapshot-isolated"))  # :66
+    await s.expect(planc.history().is_not("serializable"))  # :67
 
 
 @planc.scenario(
@@ -114,10 +111,9 @@ async def test_repeatable_read_allows_write_skew(s: planc.Scenario) -> None:
     "serializable is serializable",
     clusters=[serial],
     catches=["lax_isolation"],
-    python=[postgres.lists],
-)  # :73
+    python=[postgres.lists, postgres.registers, postgres.counters],
+)  # :70
 async def test_serializable_is_serializable(s: planc.Scenario) -> None:
-    await s.call(postgres.lists, "create")  # :75
-    async with s.run(strictly):  # :76
+    async with s.run(strictly):  # :72
         pass
-    await s.expect(planc.history().is_("serializable"))  # :77
+    await s.expect(planc.history().is_("serializable"))  # :73

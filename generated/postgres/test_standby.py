@@ -71,21 +71,25 @@ readers_of_primary = planc.workload(
     clusters=[db],
     timeout=90.0,
     needs=["slow"],
-    python=[postgres.lists, postgres.hasty_lists],
+    python=[
+        postgres.lists,
+        postgres.hasty_lists,
+        postgres.registers,
+        postgres.counters,
+    ],
 )  # :50
 async def test_readers_of_both_disagree_about_which_write_came_first(
     s: planc.Scenario,
 ) -> None:
-    await s.call(postgres.lists, "create", on=planc.node(db, "n1"))  # :54
-    async with s.run(readers, careful, hasty, seconds=3.0) as run:  # :55
+    async with s.run(readers, careful, hasty, seconds=3.0) as run:  # :54
         run.at(
             0.0,
             planc.slow(
                 planc.links_between(planc.node(db, "n1"), planc.node(db, "n2")),
                 0.1,
             ),
-        )  # :56
-    await s.expect(planc.history(readers).is_not("snapshot-isolated"))  # :59
+        )  # :55
+    await s.expect(planc.history(readers).is_not("snapshot-isolated"))  # :58
 
 
 @planc.scenario(
@@ -95,16 +99,20 @@ async def test_readers_of_both_disagree_about_which_write_came_first(
     catches=["lax_isolation"],
     timeout=90.0,
     needs=["slow"],
-    python=[postgres.lists, postgres.hasty_lists],
-)  # :62
+    python=[
+        postgres.lists,
+        postgres.hasty_lists,
+        postgres.registers,
+        postgres.counters,
+    ],
+)  # :61
 async def test_readers_of_the_primary_agree(s: planc.Scenario) -> None:
-    await s.call(postgres.lists, "create", on=planc.node(db, "n1"))  # :66
-    async with s.run(readers_of_primary, careful, hasty, seconds=3.0) as run:  # :67
+    async with s.run(readers_of_primary, careful, hasty, seconds=3.0) as run:  # :65
         run.at(
             0.0,
             planc.slow(
                 planc.links_between(planc.node(db, "n1"), planc.node(db, "n2")),
                 0.1,
             ),
-        )  # :68
-    await s.expect(planc.history(readers_of_primary).is_("snapshot-isolated"))  # :71
+        )  # :66
+    await s.expect(planc.history(readers_of_primary).is_("snapshot-isolated"))  # :69

@@ -95,6 +95,7 @@ module.exports = grammar({
       $.setting_mortal,
       $.plant,
       $.hook,
+      $.after_ready,
     ),
 
     setting_command: $ => seq('command', $.text),
@@ -198,6 +199,7 @@ module.exports = grammar({
       $.setting_set,
       $.normal_links,
       $.setting_retransmit,
+      $.after_ready,
     ),
 
     nodes: $ => seq('nodes', $._expr, 'of', $.dotted, optional(seq('as', $.name)), optional(seq('in', 'zone', $.name))),
@@ -209,6 +211,8 @@ module.exports = grammar({
     normal_links: $ => seq('links', $._expr, optional(seq('loss', $._expr)), optional(seq('rate', $._expr))),
 
     setting_retransmit: $ => seq('retransmit', $._expr),
+
+    after_ready: $ => seq('after', 'ready', $.block),
 
     client: $ => seq('client', $.name, 'over', $.name, optional($.text), optional(seq('on', 'port', $.name)), '{', items($, $._client_item), '}'),
 
@@ -560,9 +564,9 @@ module.exports = grammar({
       $.exec_call,
     ),
 
-    client_call: $ => seq('call', $.plain, '(', optional($.arguments), ')', optional(seq('on', $.targets))),
+    client_call: $ => seq('call', $.plain, '(', optional($.arguments), ')', optional(seq('on', $.targets)), optional(seq('from', $._target))),
 
-    http_call: $ => seq('http', $.name, $.text, repeat($._http_option)),
+    http_call: $ => seq('http', $.name, $.text, repeat($._http_option), optional(seq('from', $._target))),
 
     exec_call: $ => seq('exec', $.text, 'on', $.targets),
 
@@ -766,7 +770,7 @@ module.exports = grammar({
 
     expect_ending: $ => $._ending,
 
-    expect_history: $ => seq('history', optional(seq('of', $.plain)), 'is', optional('not'), $.id, optional(seq('as', $._model))),
+    expect_history: $ => seq('history', optional(seq('of', $.plain)), 'is', optional('not'), $.id, optional(seq('as', $._model)), optional($._window)),
 
     expect_no_lost_write: $ => seq('no', 'acknowledged', 'write', 'is', 'lost'),
 

@@ -9,7 +9,8 @@ from typing import Any
 
 import pytest
 
-from planc.cli.running.phases import expressions
+from planc.cli.project import Compiled, Project
+from planc.cli.running.phases import check_phases, expressions
 
 Planc = Callable[..., Any]
 
@@ -59,3 +60,19 @@ def test_nothing_begins_after_a_phase_that_failed(run: Callable[..., Any]) -> No
     done, ran, left = run(2)
     assert done.status == 1
     assert (ran, sorted(left)) == (["quick"], ["other", "slow"])
+
+
+@pytest.mark.parametrize(
+    ("phases", "said"),
+    [("smal", "did you mean `small`?")]
+    + [(each, "is no expression") for each in ("small and", "(small", "small,", "small&x")],
+)
+def test_a_wrong_phase_is_told(project: Path, planc: Planc, phases: str, said: str) -> None:
+    done = planc("run", "--phases", phases)
+    assert done.status == 2
+    assert said in done.err
+
+
+def test_a_phase_may_name_a_tag_of_a_plan_that_is_left_out(project: Path) -> None:
+    (project / "plans/other.plan").write_text('plan "Other" { tags far }\n')
+    check_phases(["far and not (small)"], Compiled(()), Project.find())

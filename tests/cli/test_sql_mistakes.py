@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from tests.cli.conftest import Planc
+from tests.support.running import ran
 
 PLAN = """plan "What databases refuse"
 
@@ -147,3 +148,27 @@ def test_certificates_and_columns_that_are_not_there(project: Path, planc: Planc
     assert "no column 'val'; there is v" in said
     assert "small.plan:22: `connect` of client 'nameless'" in said
     assert "`tls mutual`" in said
+
+
+ENDINGS = """plan "How queries end"
+service server { command "sleep 1000" }
+cluster db { nodes 1 of server }
+client lite over sql "sqlite3" {
+  connect  database ":memory:"
+  typo()   query "selct 1"
+  halves() query ["create table a (v)", "commit", "select * from nowhere"]
+  whole()  query ["select 'commit'", "select * from nowhere"]
+}
+scenario "endings" {
+  expect call lite.typo() fails
+  expect call lite.halves() has outcome == "unknown"
+  expect call lite.whole() has outcome == "fail"
+  expect call lite.whole() fails
+}
+"""
+
+
+def test_neither_a_typo_nor_half_a_transaction_is_a_refusal(project: Path) -> None:
+    typo, *others = ran(project, ENDINGS, "local")[0].expectations
+    assert [each.result.value for each in (typo, *others)] == ["failed", *["passed"] * 3]
+    assert "mend the query" in typo.measured

@@ -11,6 +11,7 @@ from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.vocabulary import HTTP_METHODS
 from planc_vocabulary import protocol_called
+from planc_vocabulary.hosts import HOST_HELP, HOST_NAME
 
 HTTP_RESULT = ("status", "headers", "json", "text", "latency")
 EXEC_RESULT = ("exit", "output", "errors")
@@ -91,7 +92,20 @@ class Calls:
             operation=node.operation.id,
             arguments=arguments,
             on=on,
+            origin=self.origin(node.origin, scope),
         )
+
+    def origin(self, node: n.Expr | None, scope: Scope) -> m.Expression | None:
+        """Read what follows `from`."""
+        if node is None:
+            return None
+        found = self.of.analyse(node, scope)
+        misnamed = isinstance(found, m.Constant) and not HOST_NAME.fullmatch(str(found.value))
+        if misnamed or found.type not in ("text", "nodes", "cluster", "any"):
+            self.problems.report(
+                "wrong-type", node.span, "no call can come from this", help=HOST_HELP
+            )
+        return found
 
     def check_client_port(self, client: m.Client, services: list[m.Service], span: Span) -> None:
         """Report a client of a port that none of the services has."""
@@ -150,6 +164,7 @@ class Calls:
             body=of.text(node.body, scope, "the body") if node.body else None,
             timeout=timeout,
             port=node.port.id if node.port else None,
+            origin=self.origin(node.origin, scope),
         )
 
     def headers(

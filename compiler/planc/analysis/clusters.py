@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.analysis import numbers
+from planc.analysis.after_ready import after_ready
 from planc.analysis.bodies import Body
 from planc.analysis.expressions import Expressions
 from planc.analysis.scope import Scope
@@ -57,6 +58,7 @@ class _Cluster:
             )
             if retransmit
             else None,
+            after_ready=after_ready(self.body, self.scope),
             node_names=tuple(self.names),
             node_services=tuple(self.services[name] for name in self.names),
             counted=self.counted,

@@ -10,7 +10,8 @@ from planc.analysis.operators import check_pattern
 from planc.analysis.scope import Scope
 from planc.analysis.types import COMPUTABLE, fits, named, replace, with_unit
 from planc.syntax import nodes as n
-from planc.vocabulary import MEASURES
+from planc.vocabulary import HISTORY_PROPERTIES, MEASURES
+from planc_vocabulary.windows import IN_A_WINDOW
 
 _MILLISECONDS = ("latency", "send lag")
 
@@ -54,12 +55,20 @@ class Expectations:
             self.of.names.declared(node.workload, scope, "workload") if node.workload else None
         )
         own = Calls(self.of).python(node.python, scope).reference if node.python else None
+        if node.window and node.property in HISTORY_PROPERTIES.keys() - IN_A_WINDOW:
+            self.problems.report(
+                "needs-whole-history",
+                node.window.span,
+                f"`{node.property}` cannot be judged by a part of the run",
+                help="leave out the window, or give that part a scenario of its own",
+            )
         return m.ExpectHistory(
             span=node.span,
             property=node.property,
             negated=node.negated,
             model=own or node.model,
             workload=workload,
+            window=self.window(node.window) if node.window else None,
         )
 
     def log(self, node: n.ExpectNoLogLine, scope: Scope) -> m.ExpectNoLogLine:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from planc import model as m
+from planc.analysis.after_ready import after_ready
 from planc.analysis.bodies import Body, key_of
 from planc.analysis.calls import Calls, with_words
 from planc.analysis.certificates import tls_words
@@ -80,6 +81,7 @@ class _Service:
             stop=self.stop(),
             plants=self.plants(),
             hooks=self.hooks(),
+            after_ready=after_ready(body, Scope(self.symbol.file)),
             mortal=body.says("mortal"),
         )
 

@@ -71,6 +71,8 @@ def cluster(differ: Differ, old: m.Cluster, new: m.Cluster, scope: Scope) -> Non
         differ.add(DIFFERENT, "cluster", f"the services of {name}", old.members, new.members)
     rows(differ, "cluster", f"the settings of {name}", old, new, "settings")
     links(differ, old, new)
+    if not differ.same(old.after_ready, new.after_ready, scope):
+        attribute(differ, "cluster", f"`after ready` of {name}", old, new, "after_ready")
     texts = (f"{old.retransmit:g}s" if old.retransmit else "not set",
              f"{new.retransmit:g}s" if new.retransmit else "not set")  # fmt: skip
     if old.retransmit != new.retransmit:
@@ -184,6 +186,7 @@ def service(differ: Differ, old: m.Service, new: m.Service) -> None:
         subject = f"which ports of {name} speak TLS"
         differ.add(DIFFERENT, "service", subject, old, new, texts=(said[0], said[1]))
     ready(differ, old, new)
+    attribute(differ, "service", f"`after ready` of {name}", old, new, "after_ready")
     for field in ("needs", "roles", "hooks"):
         named(differ, "service", f"`{field.removesuffix('s')}` of {name}", old, new, field)
     plants(differ, old, new)

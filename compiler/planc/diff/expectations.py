@@ -128,6 +128,8 @@ def history(differ: Differ, old: m.ExpectHistory, new: m.ExpectHistory, scope: S
     if old.negated != new.negated or old.model != new.model:
         steps.append(DIFFERENT)
     steps += narrowed(differ, old.workload, new.workload, scope)
+    parts = narrowed(differ, old.window, new.window, scope)
+    steps += [each.mirrored if old.negated else each for each in parts]
     differ.add(
         joined(steps) if steps else DIFFERENT,
         "expectation",

@@ -124,6 +124,18 @@ class Actions:
             "for_each", Constant(node.name), self.of.lower(node.values), Lambda(name, body)
         )
 
+    def after_ready(self, node: m.AfterReady | None) -> list[Argument]:
+        """Give the argument of a service or a cluster: steps, as a function of its first node."""
+        if node is None:
+            return []
+        local = self.of.local.block() if self.of.local else self.of.module.inside(m.references(node))
+        name = local.bind("node", "node")
+        inner = Actions(Expressions(self.of.module, local), self.places)
+        steps = [
+            Argument(inner.lower(each), comment=self.places.comment(each)) for each in node.body
+        ]
+        return [keyword("after_ready", Lambda(name, planc("sequence", *steps)))]
+
     # --- troubles -------------------------------------------------------------------------------
 
     def inject(self, node: m.Trouble) -> Call:
@@ -165,9 +177,9 @@ class Actions:
 
 
 def expectation_arguments(of: Expressions, node: m.Expectation) -> list[Argument]:
-    """Give the expectation, and the window of a plain condition."""
+    """Give the expectation, and the window of a plain condition or a history."""
     found = [Argument(expectation(of, node))]
-    if isinstance(node, m.ExpectCondition) and node.window is not None:
+    if isinstance(node, m.ExpectCondition | m.ExpectHistory) and node.window is not None:
         found.append(keyword("window", of.window(node.window)))
     return found
 

@@ -43,7 +43,9 @@ def http_arguments(of: Expressions, node: m.HttpCall) -> list[Argument]:
         arguments.append(keyword("port", Constant(node.port)))
     if node.headers:
         arguments.append(keyword("headers", headers(of, node.headers)))
-    return arguments + of.options(json=node.json_body, body=node.body, timeout=node.timeout)
+    return arguments + of.options(
+        json=node.json_body, body=node.body, timeout=node.timeout, origin=node.origin
+    )
 
 
 def headers(of: Expressions, pairs: tuple[tuple[m.Expression, m.Expression], ...]) -> Code:
@@ -61,7 +63,7 @@ def step(of: Expressions, node: m.Call) -> tuple[str, list[Argument]]:
         case m.ClientCall():
             arguments = [of.lower(node.client), Constant(node.operation)]
             arguments += [of.lower(each) for each in node.arguments]
-            return "call", [*map(Argument, arguments), *of.options(on=node.on)]
+            return "call", [*map(Argument, arguments), *of.options(on=node.on, origin=node.origin)]
         case m.HttpCall():
             return "http", http_arguments(of, node)
         case m.ExecCall(command=text, on=on):

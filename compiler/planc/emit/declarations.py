@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from planc import model as m
+from planc.emit.actions import Actions
 from planc.emit.calls import headers, request
 from planc.emit.code import (
     Argument,
@@ -21,6 +22,7 @@ from planc.emit.code import (
     strings,
 )
 from planc.emit.expressions import Expressions
+from planc.emit.places import Places
 from planc_vocabulary import by_names
 
 Pairs = tuple[tuple[str, m.Expression], ...]
@@ -28,8 +30,9 @@ Assigned = m.Let | m.Service | m.Cluster | m.Client | m.Workload | m.Mock | m.Ma
 
 
 class Declarations:
-    def __init__(self, of: Expressions) -> None:
+    def __init__(self, of: Expressions, places: Places) -> None:
         self.of = of
+        self.actions = Actions(of, places)
 
     def lower(self, node: Assigned) -> Call:
         """Lower any declaration but a fault, which is a function."""
@@ -74,7 +77,7 @@ class Declarations:
         found += self.table("plants", {plant.name: self.plant(plant) for plant in node.plants})
         found += self.table("hooks", {h.name: request(self.of, h.request) for h in node.hooks})
         found += constants({"mortal": node.mortal or None})
-        return found
+        return found + self.actions.after_ready(node.after_ready)
 
     def need(self, need: m.Need) -> Call:
         sources = {source.form: source.name for source in need.sources}
@@ -116,7 +119,8 @@ class Declarations:
             options = {"jitter": links.jitter or None, "loss": links.loss, "rate": links.rate}
             made = planc("links", Constant(links.delay), *constants(options))
             found.append(keyword("links", made))
-        return found + constants({"retransmit": node.retransmit})
+        found += constants({"retransmit": node.retransmit})
+        return found + self.actions.after_ready(node.after_ready)
 
     def nodes(self, member: m.Nodes) -> Call:
         options = constants(

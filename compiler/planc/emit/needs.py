@@ -22,7 +22,7 @@ def needs(plan: m.Plan, scenario: m.Scenario) -> tuple[str, ...]:
 def python(plan: m.Plan, scenario: m.Scenario) -> tuple[str | m.Client, ...]:
     """Return the functions and the clients in Python that a scenario runs."""
     found: dict[str, str | m.Client] = {}
-    for part in m.reached(plan, scenario):
+    for part in (*m.reached(plan, scenario), *m.walk(_after_ready(plan, scenario))):
         match part:
             case m.PythonCall(reference=reference):
                 found[reference] = reference
@@ -31,6 +31,17 @@ def python(plan: m.Plan, scenario: m.Scenario) -> tuple[str | m.Client, ...]:
                 if client is not None and client.python is not None:
                     found[client.key] = client
     return tuple(found.values())
+
+
+def _after_ready(plan: m.Plan, scenario: m.Scenario) -> tuple[m.AfterReady | None, ...]:
+    """Return the steps of the file's clusters that a scenario starts, and of all its services."""
+    clusters = [each for each in plan.declarations if each.key in scenario.clusters]
+    keys = {*scenario.clusters, *m.references((*clusters, *scenario.own_clusters))}
+    return tuple(
+        each.after_ready
+        for each in plan.declarations
+        if each.key in keys and isinstance(each, m.Service | m.Cluster)
+    )
 
 
 def _client(plan: m.Plan, key: str) -> m.Client | None:

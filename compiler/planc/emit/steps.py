@@ -43,7 +43,7 @@ class Steps:
         for name, cluster in reversed(clusters):
             behind, self.lines = self.lines, []
             named = any(re.search(rf"\b{name}\b", line.partition("  # ")[0]) for line in behind)
-            made = call("s.cluster", *Declarations(self.of).cluster(cluster))
+            made = call("s.cluster", *Declarations(self.of, self.places).cluster(cluster))
             self.write(made, 1, cluster, before=f"{name} = await " if named else "await ")
             self.lines += behind
         return self.lines

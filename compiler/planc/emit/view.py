@@ -128,7 +128,7 @@ class _Module:
         if isinstance(node, m.Fault):
             return Block(tuple(self.fault(node)), function=True)
         name = self.names.give(node.key, identifier(node.name))
-        code = Declarations(self.of).lower(node)
+        code = Declarations(self.of, self.places).lower(node)
         comment = self.places.comment(node)
         return Block(tuple(lay_out(Statement(code, f"{name} = ", comment=comment))))
 

@@ -100,7 +100,7 @@ def _key_length(line: Line) -> int:
         length = 2 if simple and _begins_statement(words[2]) else 0
     elif line.kind == "CLIENT" and kind == "NAME":
         length = next(index for index, word in enumerate(words) if word.kind == "RPAR") + 1
-    elif line.kind in _SETTING_BLOCKS or kind in _SCENARIO_SETTINGS:
+    elif (line.kind in _SETTING_BLOCKS and kind != "AFTER") or kind in _SCENARIO_SETTINGS:
         length = 1
     return length if length < len(words) else 0
 

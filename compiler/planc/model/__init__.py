@@ -24,6 +24,7 @@ from planc.model.calls import (
     TcpOpen,
 )
 from planc.model.declarations import (
+    AfterReady,
     AnyDeclaration,
     Client,
     ClientTls,
@@ -124,6 +125,7 @@ from planc.model.walk import reached, references, walk
 
 __all__ = [
     "Action",
+    "AfterReady",
     "Allowed",
     "Always",
     "AnyDeclaration",

@@ -14,6 +14,8 @@ class ClientCall(Item):
     operation: str
     arguments: tuple[Expression, ...]
     on: Expression | None = None
+    origin: Expression | None = None
+    """The node that it comes from, or the name of a host."""
 
 
 class HttpCall(Item):
@@ -27,6 +29,7 @@ class HttpCall(Item):
     body: Expression | None = None
     timeout: Expression | None = None
     port: str | None = None
+    origin: Expression | None = None
 
 
 class ExecCall(Item):

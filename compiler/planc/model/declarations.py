@@ -80,6 +80,12 @@ class Hook(Item):
     request: Request
 
 
+class AfterReady(Item):
+    """Steps that are taken once for a cluster; they call its first node `node`."""
+
+    body: tuple[Statement, ...]
+
+
 class Service(Declaration):
     kind: Literal["service"] = "service"
     folder: str
@@ -107,6 +113,7 @@ class Service(Declaration):
     stop: Stop | None = None
     plants: tuple[Plant, ...] = ()
     hooks: tuple[Hook, ...] = ()
+    after_ready: AfterReady | None = None
     mortal: bool = False
     """Whether its nodes may end by themselves."""
 
@@ -141,6 +148,7 @@ class Cluster(Declaration):
     settings: tuple[tuple[str, Expression], ...] = ()
     links: NormalLinks | None = None
     retransmit: float | None = None
+    after_ready: AfterReady | None = None
     node_names: tuple[str, ...] = ()
     """Every node that can be named; of a count known only when the test runs, the largest."""
     node_services: tuple[str, ...] = ()

@@ -205,6 +205,7 @@ class ExpectHistory(Item):
     model: str | None = None
     """One of ours, or the plan's own as "module:function"."""
     workload: Reference | None = None
+    window: Window | None = None
 
 
 class ExpectMeasure(Item):

@@ -80,6 +80,10 @@ class _Telling(Statements):
             jitter = f" give or take {seconds(links.jitter)}" if links.jitter else ""
             loss = f" and loses {links.loss * 100:.6g}% of the packets" if links.loss else ""
             told += f"; its network takes {seconds(links.delay)}{jitter}{loss} also on good days"
+        keys = dict.fromkeys(each.service.key for each in cluster.members if not each.spare)
+        for owner in (*map(self.plan.declaration, keys), cluster):
+            if isinstance(owner, m.Service | m.Cluster) and owner.after_ready:
+                told += f". When it is ready: {self.block(owner.after_ready.body).rstrip('.')}"
         return f"{told}."
 
     def workload(self, load: m.Workload) -> str:

@@ -142,7 +142,7 @@ class Statements:
                 values = f" of {listed([self.text(e) for e in call.arguments])}" if (
                     call.arguments) else ""  # fmt: skip
                 place = f" on {self.text(call.on)}" if call.on else ""
-                return f"`{call.client.name}.{call.operation}`{values}{place}"
+                return f"`{call.client.name}.{call.operation}`{values}{place}{self.origin(call)}"
             case m.HttpCall():
                 method = call.method
                 verb = "request"
@@ -150,12 +150,15 @@ class Statements:
                     verb = str(method.value)
                 elif isinstance(method, m.Reference):
                     verb = f"`{method.name}`"
-                return f"an HTTP {verb} of {self.text(call.url)}"
+                return f"an HTTP {verb} of {self.text(call.url)}{self.origin(call)}"
             case m.ExecCall():
                 place = f" on {self.text(call.on)}" if call.on else ""
                 return f"the command {self.text(call.command)}{place}"
             case m.PythonCall():
                 return f"the Python function `{call.reference}`"
+
+    def origin(self, call: m.ClientCall | m.HttpCall) -> str:
+        return f" from {self.text(call.origin)}" if call.origin else ""
 
     def explore(self, part: m.Explore) -> str:
         name, steps = part.machine.name, self.text(part.steps)

@@ -16,7 +16,7 @@ class Calls(Expressions):
         return n.CallStatement(span, children[0])
 
     def client_call(self, span: Span, children: Children) -> n.ClientCall:
-        path, arguments, on = children
+        path, arguments, on, origin = children
         client, _, operation = path.id.rpartition(".")
         if not client:
             self.report(
@@ -33,6 +33,7 @@ class Calls(Expressions):
             n.Name(self.span(middle, path.span.end), operation),
             arguments or (),
             on,
+            origin,
         )
 
     def ends_ok(self, span: Span, children: Children) -> n.Ending:
@@ -48,15 +49,16 @@ class Calls(Expressions):
         return n.Ending(span, children[0], "late")
 
     def http_call(self, span: Span, children: Children) -> n.HttpCall:
-        method, url, *options = children
-        return n.HttpCall(span, method, url, **self.options(options))
+        method, url, *options, origin = children
+        return n.HttpCall(span, method, url, origin=origin, **self.options(options))
 
     def http_request(self, span: Span, children: Children) -> n.HttpCall:
         method, url, port, *options = children
         self.check_path(url, ())
         return n.HttpCall(span, method, url, port=port, **self.options(options))
 
-    http_action = http_call
+    def http_action(self, span: Span, children: Children) -> n.HttpCall:
+        return self.http_call(span, [*children, None])
 
     def check_path(self, url: n.Text, parameters: tuple[str, ...]) -> None:
         """Report what is no path for the node that a request goes to."""

@@ -161,6 +161,9 @@ class Declarations(Statements):
         count, service, label, zone = children
         return n.Nodes(span, count, service, label, zone and zone.id, spare=True)
 
+    def after_ready(self, span: Span, children: Children) -> n.AfterReady:
+        return n.AfterReady(span, children[0])
+
     def normal_links(self, span: Span, children: Children) -> n.NormalLinks:
         return n.NormalLinks(span, *children)
 
@@ -181,7 +184,7 @@ class Declarations(Statements):
         return n.ClientTls(span, version and str(version), name, shown and shown.id)
 
     def client_token(self, span: Span, children: Children) -> n.ClientToken:
-        return n.ClientToken(span, self.client_call(span, [*children, None]))
+        return n.ClientToken(span, self.client_call(span, [*children, None, None]))
 
     def operation(self, span: Span, children: Children) -> n.Operation:
         name, meant, verb, action, *options = children

@@ -23,13 +23,17 @@ class Expectations(Faults):
         return n.ExpectCondition(span, children[0])
 
     def expect_history(self, span: Span, children: Children) -> n.ExpectHistory:
-        workload, negated, name, model = children
+        workload, negated, name, model, window = children
         self.known_word(name, tuple(HISTORY_PROPERTIES), "property of a history")
         if isinstance(model, n.PythonCall):
-            return n.ExpectHistory(span, name.id, negated is not None, None, workload, model)
+            return n.ExpectHistory(
+                span, name.id, negated is not None, None, workload, model, window
+            )
         if model is not None:
             self.known_word(model, MODELS, "model")
-        return n.ExpectHistory(span, name.id, negated is not None, model and model.id, workload)
+        return n.ExpectHistory(
+            span, name.id, negated is not None, model and model.id, workload, None, window
+        )
 
     def model_python(self, span: Span, children: Children) -> n.PythonCall:
         return n.PythonCall(span, children[0], None)

@@ -164,6 +164,8 @@ class ClientCall(Node):
     operation: Name
     arguments: tuple[Expr, ...]
     on: Expr | None = None
+    origin: Expr | None = None
+    """After `from`: a node, or a text that names a host."""
 
 
 class HttpCall(Node):
@@ -176,6 +178,7 @@ class HttpCall(Node):
     body: Text | None = None
     timeout: Expr | None = None
     port: Name | None = None
+    origin: Expr | None = None
 
 
 class ExecCall(Node):
@@ -400,6 +403,7 @@ class ExpectHistory(Node):
     workload: Name | None = None
     python: PythonCall | None = None
     """The plan's own model, in place of one of ours."""
+    window: Window | None = None
 
 
 class ExpectMeasure(Node):
@@ -573,6 +577,10 @@ class Nodes(Node):
     spare: bool = False
 
 
+class AfterReady(Node):
+    body: tuple[Statement, ...]
+
+
 class NormalLinks(Node):
     delay: Expr
     loss: Expr | None = None
@@ -685,12 +693,15 @@ class Allow(Node):
 
 class Service(Node):
     name: Name
-    body: tuple[Setting | Ports | Needs | Ready | Status | Role | Stop | Plant | Hook | Broken, ...]
+    body: tuple[
+        Setting | Ports | Needs | Ready | Status | Role | Stop | Plant | Hook | AfterReady | Broken,
+        ...,
+    ]
 
 
 class Cluster(Node):
     name: Name
-    body: tuple[Nodes | NormalLinks | Setting | Broken, ...]
+    body: tuple[Nodes | NormalLinks | Setting | AfterReady | Broken, ...]
 
 
 class ClientTls(Node):

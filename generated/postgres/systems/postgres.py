@@ -6,6 +6,140 @@ import planc_runtime.api as planc
 
 programs = planc.let("programs", "/usr/lib/postgresql/15/bin")  # :4
 
+registers = planc.client(
+    "registers",
+    over="sql",
+    python="psycopg:connect",
+    port="sql",
+    operations=[
+        planc.operation(
+            "create",
+            [],
+            planc.query(
+                "create table registers (k text primary key, v text)",
+                "alter table registers alter v set storage external",
+            ),
+        ),
+        planc.operation(
+            "read",
+            ["k"],
+            planc.query(
+                planc.text("select v from registers where k = ", planc.var("k")),
+            ),
+            returns=planc.or_none(planc.var("rows")[0]["v"]),
+        ),
+        planc.operation(
+            "write",
+            ["k", "v"],
+            planc.query(
+                planc.text(
+                    "insert into registers values (",
+                    planc.var("k"),
+                    ", ",
+                    planc.var("v"),
+                    ") on conflict (k) do update set v = excluded.v",
+                ),
+            ),
+        ),
+    ],
+    timeout=2.0,
+    connect={
+        "host": planc.var("node")["ip"],
+        "port": planc.var("node")["port"],
+        "user": "postgres",
+        "dbname": "postgres",
+        "target_session_attrs": "read-write",
+    },
+)  # :39
+
+lists = planc.client(
+    "lists",
+    over="sql",
+    python="psycopg:connect",
+    port="sql",
+    operations=[
+        planc.operation(
+            "create",
+            [],
+            planc.query("create table lists (k text primary key, v int[])"),
+        ),
+        planc.operation(
+            "read",
+            ["k"],
+            planc.query(planc.text("select v from lists where k = ", planc.var("k"))),
+            returns=planc.or_none(planc.var("rows")[0]["v"]),
+        ),
+        planc.operation(
+            "append",
+            ["k", "v"],
+            planc.query(
+                planc.text(
+                    "insert into lists values (",
+                    planc.var("k"),
+                    ", array[",
+                    planc.var("v"),
+                    "]::int[]) on conflict (k) do update set v = lists.v || excluded.v",
+                ),
+            ),
+        ),
+        planc.operation("txn", ["steps"], planc.transaction("read", "append")),
+    ],
+    connect={
+        "host": planc.var("node")["ip"],
+        "port": planc.var("node")["port"],
+        "user": "postgres",
+        "dbname": "postgres",
+    },
+)  # :48
+
+counters = planc.client(
+    "counters",
+    over="sql",
+    python="psycopg:connect",
+    port="sql",
+    operations=[
+        planc.operation(
+            "create",
+            [],
+            planc.query("create table counters (k text primary key, n int)"),
+        ),
+        planc.operation(
+            "read",
+            ["k"],
+            planc.query(
+                planc.text(
+                    "select coalesce(max(n), 0) as n from counters where k = ",
+                    planc.var("k"),
+                ),
+            ),
+            returns=planc.var("rows")[0]["n"],
+        ),
+        planc.operation(
+            "increment",
+            ["k"],
+            planc.query(
+                planc.text(
+                    "select coalesce(max(n), 0) as n from counters where k = ",
+                    planc.var("k"),
+                ),
+                planc.text(
+                    "insert into counters values (",
+                    planc.var("k"),
+                    ", ",
+                    planc.var("rows")[0]["n"] + 1,
+                    ") on conflict (k) do update set n = excluded.n",
+                ),
+            ),
+        ),
+    ],
+    connect={
+        "host": planc.var("node")["ip"],
+        "port": planc.var("node")["port"],
+        "user": "postgres",
+        "dbname": "postgres",
+    },
+)  # :63
+
 postgres = planc.service(
     "postgres",
     folder="plans/postgres/systems",
@@ -87,93 +221,12 @@ postgres = planc.service(
             params={"commit": "local"},
         ),
     },
+    after_ready=lambda node: planc.sequence(
+        planc.do_call(registers, "create", on=node),  # :32
+        planc.do_call(lists, "create", on=node),  # :33
+        planc.do_call(counters, "create", on=node),  # :34
+    ),
 )  # :6
-
-registers = planc.client(
-    "registers",
-    over="sql",
-    python="psycopg:connect",
-    port="sql",
-    operations=[
-        planc.operation(
-            "create",
-            [],
-            planc.query(
-                "create table registers (k text primary key, v text)",
-                "alter table registers alter v set storage external",
-            ),
-        ),
-        planc.operation(
-            "read",
-            ["k"],
-            planc.query(
-                planc.text("select v from registers where k = ", planc.var("k")),
-            ),
-            returns=planc.or_none(planc.var("rows")[0]["v"]),
-        ),
-        planc.operation(
-            "write",
-            ["k", "v"],
-            planc.query(
-                planc.text(
-                    "insert into registers values (",
-                    planc.var("k"),
-                    ", ",
-                    planc.var("v"),
-                    ") on conflict (k) do update set v = excluded.v",
-                ),
-            ),
-        ),
-    ],
-    timeout=2.0,
-    connect={
-        "host": planc.var("node")["ip"],
-        "port": planc.var("node")["port"],
-        "user": "postgres",
-        "dbname": "postgres",
-        "target_session_attrs": "read-write",
-    },
-)  # :34
-
-lists = planc.client(
-    "lists",
-    over="sql",
-    python="psycopg:connect",
-    port="sql",
-    operations=[
-        planc.operation(
-            "create",
-            [],
-            planc.query("create table lists (k text primary key, v int[])"),
-        ),
-        planc.operation(
-            "read",
-            ["k"],
-            planc.query(planc.text("select v from lists where k = ", planc.var("k"))),
-            returns=planc.or_none(planc.var("rows")[0]["v"]),
-        ),
-        planc.operation(
-            "append",
-            ["k", "v"],
-            planc.query(
-                planc.text(
-                    "insert into lists values (",
-                    planc.var("k"),
-                    ", array[",
-                    planc.var("v"),
-                    "]::int[]) on conflict (k) do update set v = lists.v || excluded.v",
-                ),
-            ),
-        ),
-        planc.operation("txn", ["steps"], planc.transaction("read", "append")),
-    ],
-    connect={
-        "host": planc.var("node")["ip"],
-        "port": planc.var("node")["port"],
-        "user": "postgres",
-        "dbname": "postgres",
-    },
-)  # :43
 
 hasty_lists = planc.client(
     "hasty_lists",
@@ -202,55 +255,7 @@ hasty_lists = planc.client(
         "dbname": "postgres",
         "options": "-c synchronous_commit=local",
     },
-)  # :52
-
-counters = planc.client(
-    "counters",
-    over="sql",
-    python="psycopg:connect",
-    port="sql",
-    operations=[
-        planc.operation(
-            "create",
-            [],
-            planc.query("create table counters (k text primary key, n int)"),
-        ),
-        planc.operation(
-            "read",
-            ["k"],
-            planc.query(
-                planc.text(
-                    "select coalesce(max(n), 0) as n from counters where k = ",
-                    planc.var("k"),
-                ),
-            ),
-            returns=planc.var("rows")[0]["n"],
-        ),
-        planc.operation(
-            "increment",
-            ["k"],
-            planc.query(
-                planc.text(
-                    "select coalesce(max(n), 0) as n from counters where k = ",
-                    planc.var("k"),
-                ),
-                planc.text(
-                    "insert into counters values (",
-                    planc.var("k"),
-                    ", ",
-                    planc.var("rows")[0]["n"] + 1,
-                    ") on conflict (k) do update set n = excluded.n",
-                ),
-            ),
-        ),
-    ],
-    connect={
-        "host": planc.var("node")["ip"],
-        "port": planc.var("node")["port"],
-        "user": "postgres",
-        "dbname": "postgres",
-    },
-)  # :58
+)  # :57
 
 sessions = planc.client(
     "sessions",
@@ -263,7 +268,7 @@ sessions = planc.client(
         "user": "postgres",
         "dbname": "postgres",
     },
-)  # :67
+)  # :72
 
 admin = planc.client(
     "admin",
@@ -277,4 +282,4 @@ admin = planc.client(
         "user": "postgres",
         "dbname": "postgres",
     },
-)  # :71
+)  # :76

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
@@ -42,6 +43,24 @@ _SHOWN = 200
 """Letters of a query that makes no sense."""
 _VERBS = {step: verb for verb, step in STEPS.items()}
 """What a step of a transaction is called, and what it does."""
+_QUOTED = re.compile(r"""'[^']*'|"[^"]*"|--[^\n]*|/\*.*?\*/""", re.S)
+_ENDS = re.compile(r"(?:^|;)\s*(?:commit|rollback(?!(?:\s+\w+)?\s+to\b))\b|^\s*end\b", re.I)
+_SYNTAX = re.compile(
+    r"42601 |1064 |42000 .*SQL syntax"
+    r"|SQLITE_ERROR (near .*: syntax error|incomplete input|unrecognized token)"
+)
+
+
+def is_syntax_error(reply: Reply) -> bool:
+    """Say whether a query was not understood; a missing right or table is a refusal."""
+    return _SYNTAX.match(reply.error or "") is not None
+
+
+def _ends_transaction(statement: Statement) -> tuple[bool, bool]:
+    """Say whether a query ends its transaction, and whether more follows that in its text."""
+    text = _QUOTED.sub(" ", "?".join(statement.pieces))
+    found = _ENDS.search(text)
+    return found is not None, found is not None and ";" in text[found.end() :].rstrip("; \t\n")
 
 
 def driver_of(spec: ClientSpec) -> ClientSpec:
@@ -74,10 +93,12 @@ class SqlWire:
         )
         self._open: set[str] = set()
         self.sent = False
+        self._ended = False
+        """Whether the operation's own queries have ended its transaction: no error undoes all."""
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
         assert operation.build is not None
-        self.sent = False
+        self.sent = self._ended = False
         await self._connect(endpoint)
         request = operation.build(scope)
         if isinstance(request, Steps):
@@ -89,7 +110,7 @@ class SqlWire:
         try:
             replies = await self._run(endpoint, jobs)
         except Refused as refusal:
-            return refusal.reply
+            return replace(refusal.reply, outcome=Outcome.UNKNOWN) if self._ended else refusal.reply
         if not isinstance(request, Steps):
             return replies[0]
         done = zip(steps, replies, strict=True)
@@ -200,8 +221,11 @@ class SqlWire:
                 statement = make({**seen, **job.names})
             except (LookupError, TypeError, ValueError) as missing:
                 return Reply(Outcome.FAIL, error=f"no query can be made: {missing}")
-            self.sent = alone
+            ends, goes_on = _ends_transaction(statement)
+            self.sent = alone or ends or self._ended
             done = await self._call(endpoint, "run", statement.pieces, statement.values)
+            refused = isinstance(done, Trouble) and not done.lost
+            self._ended |= goes_on or (ends and not refused)
             if isinstance(done, Trouble) and done.lasting:
                 query = " ".join("?".join(statement.pieces).split())
                 done = done._replace(said=f"{done.said}, in: {query[:_SHOWN]}")

@@ -9,8 +9,10 @@ Where a scenario judges its history and runs no load, its calls are the history:
 from __future__ import annotations
 
 from collections.abc import Awaitable, Sequence
+from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
+from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation as Recorded
 from planc_runtime.plan.library import declared
 from planc_runtime.plan.nouns import Client, Workload
@@ -18,11 +20,47 @@ from planc_runtime.workloads.arguments import told
 from planc_vocabulary.operations import VERBS
 
 if TYPE_CHECKING:
+    from planc_runtime.engine.nodes.node import ClusterNode
     from planc_runtime.engine.stage import Stage
     from planc_runtime.protocols.client import Reply
 
 _CHANGES = frozenset(VERBS) - {"read", "contains"}
 """What judges know: another word would say nothing to them about a key that is a load's."""
+
+
+@dataclass(slots=True)
+class Called:
+    """All that calls did to keys of one cluster, for the question whether any of it is lost.
+
+    It is kept apart: beside a load's registers a call's set would leave other judges no model.
+    """
+
+    history: History = field(default_factory=History)
+    clients: list[Client] = field(default_factory=list)
+    """Of each operation."""
+
+
+async def noted(
+    stage: Stage,
+    nodes: Sequence[ClusterNode],
+    client: Client,
+    name: str,
+    args: Sequence[Any],
+    call: Awaitable[Reply],
+) -> Reply:
+    """Await a call, and keep it among the `Called` if it changes a key."""
+    meaning = client.operations[name].meaning if name in client.operations else None
+    if meaning is None or meaning.verb not in _CHANGES or meaning.key is None or not nodes:
+        return await call
+    called, now = stage.called.setdefault(nodes[0].cluster, Called()), stage.world.now()
+    operation = Recorded(
+        -1, len(called.clients), name, tuple(args), now, now, means=told(name, meaning)
+    )
+    called.history.begin(operation)
+    called.clients.append(client)
+    reply = await call
+    close(operation, reply, stage, called.history)
+    return reply
 
 
 async def recorded(
@@ -43,14 +81,14 @@ async def recorded(
     return reply
 
 
-def close(operation: Recorded, reply: Reply, stage: Stage) -> None:
+def close(operation: Recorded, reply: Reply, stage: Stage, history: History | None = None) -> None:
     """Enter how an operation has ended, now."""
     operation.completed = stage.world.now()
     operation.outcome = reply.outcome
     operation.value = reply.value
     operation.error = reply.error
     operation.node = reply.node
-    stage.history.end(operation)
+    (stage.history if history is None else history).end(operation)
 
 
 def _is_the_history(stage: Stage, client: Client, name: str) -> bool:

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
+from planc_runtime.clients.sql import is_syntax_error
 from planc_runtime.clients.ways_out import way_out
 from planc_runtime.engine.steps import Steps, Unanswered
 from planc_runtime.errors import StepFailed
@@ -13,6 +15,7 @@ from planc_runtime.plan.requests import NOTHING
 from planc_runtime.protocols.client import Reply
 from planc_runtime.protocols.outcome import Outcome
 
+_MEND = "a syntax error is no refusal: mend the query, or ask for the error with `has`"
 _LATE = ("timeout", "no connection")
 """What the history says of an operation that nobody answered."""
 
@@ -24,7 +27,11 @@ async def ending_of(steps: Steps, step: Step) -> Ending:
         match step.kind:
             case "call":
                 operation, *arguments = rest
-                reply = await steps.reply(first, operation, arguments, step.options["on"])
+                reply = await steps.reply(
+                    first, operation, arguments, step.options["on"], step.options.get("origin")
+                )
+                if first.over == "sql" and is_syntax_error(reply):
+                    return replace(_of_client(reply), mistaken=True, help=_MEND)
                 return _of_client(reply)
             case "http":
                 return await _of_request(steps, first, rest[0], step.options)

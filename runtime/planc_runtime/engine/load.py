@@ -12,6 +12,7 @@ from planc_runtime.clients.tokens import Login, TokenWire
 from planc_runtime.engine.forms import form_of, words_of
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.texts import filled, filled_all, number, plain, words
+from planc_runtime.engine.workshop.authors import TESTER
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.forms import Text
@@ -37,7 +38,7 @@ if TYPE_CHECKING:
 
 
 def client_spec(
-    client: Client, stage: Stage, timeout: Any = None, part: int = 0
+    client: Client, stage: Stage, timeout: Any = None, part: int = 0, host: str = TESTER
 ) -> clients.ClientSpec:
     """Bind a client's expressions; raises CannotRun when its python class cannot be found."""
     scope = stage.scope()
@@ -61,7 +62,9 @@ def client_spec(
         isolation=None if client.isolation is None else filled(client.isolation, scope),
     )
     return (
-        spec if client.python is None else stage.authors.client(spec, client.python, folders, part)
+        spec
+        if client.python is None
+        else stage.authors.client(spec, client.python, folders, part, host)
     )
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -85,11 +85,13 @@ class Script:
 
     # --- steps ---------------------------------------------------------------------------------
 
-    async def call(self, client: Client, op: str, *args: Any, on: Any = None) -> Expr:
+    async def call(
+        self, client: Client, op: str, *args: Any, on: Any = None, origin: Any = None
+    ) -> Expr:
         spot = here()
         self._tell(spot, f"call {client.name}.{op}")
         must = not result_is_kept()
-        reply = await self._steps.call(client, op, args, on, must=must)
+        reply = await self._steps.call(client, op, args, on, must=must, origin=origin)
         beside = {**reply.fields, "outcome": reply.outcome.value, "error": reply.error}
         return Answer(reply.value, None, spot, beside)
 
@@ -102,12 +104,20 @@ class Script:
         json: Any = NOTHING,
         body: Any = None,
         timeout: Any = None,  # noqa: ASYNC109
+        origin: Any = None,
     ) -> Expr:
         spot = here()
         self._tell(spot, f"http {describe(method)} {describe(url)}")
         must = not result_is_kept()
         found = await self._steps.http(
-            method, url, headers=headers, json=json, body=body, timeout=timeout, must=must
+            method,
+            url,
+            headers=headers,
+            json=json,
+            body=body,
+            timeout=timeout,
+            must=must,
+            origin=origin,
         )
         return _known(found, spot)
 
@@ -129,8 +139,11 @@ class Script:
         set: Mapping[str, Any] | None = None,
         links: NormalLinks | None = None,
         retransmit: Any = None,
+        after_ready: Callable[[Expr], Any] | None = None,
     ) -> Cluster:
-        made = declarations.cluster(name, *members, set=set, links=links, retransmit=retransmit)
+        made = declarations.cluster(
+            name, *members, set=set, links=links, retransmit=retransmit, after_ready=after_ready
+        )
         await self._stage.bring_up(made)
         return made
 
@@ -229,7 +242,9 @@ class Script:
         match step.kind:
             case "call":
                 client, operation, *args = step.arguments
-                await self._steps.call(client, operation, args, options["on"], must=True)
+                await self._steps.call(
+                    client, operation, args, options["on"], must=True, origin=options.get("origin")
+                )
             case "http":
                 method, url = step.arguments
                 unset = {"headers": None, "json": NOTHING, "body": None, "timeout": None}

@@ -15,13 +15,14 @@ from types import MappingProxyType
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.debugger import look
+from planc_runtime.engine.changes import Called
 from planc_runtime.engine.events import EventLog
 from planc_runtime.engine.modules import project_path
+from planc_runtime.engine.nodes.after_ready import start_cluster
 from planc_runtime.engine.nodes.bringup import (
     lay_normal_links,
     place_cluster,
     prepare_launches,
-    start_nodes,
     together,
 )
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -100,6 +101,8 @@ class Stage:
     """From when on the run is measured: while a value is tried, since it is."""
     steps_recorded: bool = False
     """Whether the history has changes that steps have made."""
+    called: dict[str, Called] = field(default_factory=dict)
+    """What calls have changed, by cluster."""
     hushed: bool = False
     """Whether steps and expectations are not told: of hundreds that are tried, few matter."""
     workloads: list[Workload] = field(default_factory=list)
@@ -177,7 +180,7 @@ class Stage:
         )
         for cluster in clusters:
             await lay_normal_links(cluster, self.clusters[cluster.name], self)
-        await together(start_nodes(self.clusters[cluster.name], self) for cluster in clusters)
+        await together(start_cluster(cluster, self) for cluster in clusters)
         for cluster in clusters:
             await self.observer.first_sight(self.clusters[cluster.name])
             self.scraper.watch(self.clusters[cluster.name])

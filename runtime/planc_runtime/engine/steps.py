@@ -12,13 +12,15 @@ from planc_runtime.clients.connect import connect
 from planc_runtime.clients.tls.reasons import reason_of
 from planc_runtime.clients.tls.terms import Terms
 from planc_runtime.clients.ways_out import way_out
-from planc_runtime.engine.changes import recorded
+from planc_runtime.engine.changes import noted, recorded
 from planc_runtime.engine.load import client_spec, endpoints, served_by
+from planc_runtime.engine.nodes.after_ready import HOME
 from planc_runtime.engine.nodes.commands import run_beside, run_here
 from planc_runtime.engine.nodes.named import named_nodes
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.questions import value_or_none
 from planc_runtime.engine.nodes.texts import filled, filled_all, number, words
+from planc_runtime.engine.origins import host_of
 from planc_runtime.engine.schedules import play
 from planc_runtime.errors import CannotRun, NotSupported, StepFailed
 from planc_runtime.history.verdict import Verdict
@@ -51,7 +53,7 @@ class Steps:
 
     def __init__(self, stage: Stage) -> None:
         self._stage = stage
-        self._idle: dict[tuple[Client, tuple[tuple[str, int], ...]], list[Connection]] = {}
+        self._idle: dict[tuple[Client, str, tuple[tuple[str, int], ...]], list[Connection]] = {}
         """Those that no step is using: one takes an operation at a time."""
 
     async def close(self) -> None:
@@ -60,14 +62,22 @@ class Steps:
                 await connection.close()
 
     async def call(
-        self, client: Client, operation: str, args: Sequence[Any], on: Any, *, must: bool
+        self,
+        client: Client,
+        operation: str,
+        args: Sequence[Any],
+        on: Any,
+        *,
+        must: bool,
+        origin: Any = None,
     ) -> Reply:
         """Call an operation; raises StepFailed when it does not end ok and `must`."""
         if must and client.over == "sql":
             # A wrong password is a mistake of the plan, unless it looks at what comes of it.
-            async with self._connection(client, on) as connection:
-                await self.as_tester(connection.prepare())
-        reply = await self.reply(client, operation, args, on)
+            host = await self._host(origin)
+            async with self._connection(client, await self._nodes(client, on), host) as connection:
+                await self.as_tester(connection.prepare(), host)
+        reply = await self.reply(client, operation, args, on, origin)
         if must and reply.outcome is not Outcome.OK:
             said = f"{client.name}.{operation} ended {reply.outcome.value}{_why(reply)}"
             if (reply.error or "").startswith("connection refused:"):
@@ -75,23 +85,28 @@ class Steps:
             raise StepFailed(said, help=way_out(reply.error))
         return reply
 
-    async def reply(self, client: Client, operation: str, args: Sequence[Any], on: Any) -> Reply:
+    async def reply(
+        self, client: Client, operation: str, args: Sequence[Any], on: Any, origin: Any = None
+    ) -> Reply:
         """Call an operation and return its reply, however it ended."""
         scope = self._stage.scope()
         values = [await evaluate(argument, scope) for argument in args]
-        async with self._connection(client, on) as connection:
-            called = self.as_tester(connection.invoke(operation, values))
+        nodes, host = await self._nodes(client, on), await self._host(origin)
+        async with self._connection(client, nodes, host) as connection:
+            called = self.as_tester(connection.invoke(operation, values), host)
+            called = noted(self._stage, nodes, client, operation, values, called)
             return await recorded(self._stage, client, operation, values, called)
 
     @asynccontextmanager
-    async def _connection(self, client: Client, on: Any) -> AsyncIterator[Connection]:
+    async def _connection(
+        self, client: Client, nodes: Sequence[ClusterNode], host: str
+    ) -> AsyncIterator[Connection]:
         """Lend a connection: one that waits to be used again, or a new one."""
-        nodes = await self._nodes(client, on)
         # A connection to a life that is over would fail the first call of the next one.
         idle = self._idle.setdefault(
-            (client, tuple((node.machine, node.starts) for node in nodes)), []
+            (client, host, tuple((node.machine, node.starts) for node in nodes)), []
         )
-        connection = idle.pop() if idle else self._connected(client, nodes)
+        connection = idle.pop() if idle else self._connected(client, nodes, host)
         try:
             yield connection
         except BaseException:
@@ -110,6 +125,7 @@ class Steps:
         body: Any,
         timeout: Any,  # noqa: ASYNC109
         must: bool,
+        origin: Any = None,
     ) -> Any:
         """Send a request; the answer has status, headers, json, text and latency (seconds).
 
@@ -128,6 +144,7 @@ class Steps:
             has_json=json is not NOTHING and json is not None,
         )
         seconds = 5.0 if timeout is None else number(timeout, scope)
+        host = await self._host(origin)
         began = self._stage.world.now()
         papers = self._stage.papers
         tls = papers.of_anybody() if papers.wanted() else None
@@ -140,7 +157,7 @@ class Steps:
                 await client.aclose()
 
         try:
-            fields = await self.as_tester(exchange())
+            fields = await self.as_tester(exchange(), host)
         except _transport_troubles() as trouble:
             said = _said(trouble, tls)
             raise Unanswered(
@@ -181,16 +198,21 @@ class Steps:
         played = play(schedule, spec, where, self._stage, level=level, showing=showing)
         return await self.as_tester(played)
 
-    async def as_tester(self, work: Coroutine[Any, Any, T]) -> T:
-        """Do something from the machine that steps are taken from."""
-        context = self._stage.world.host(TESTER)
-        if TESTER not in self._stage.hosts:
-            self._stage.hosts[TESTER] = None
+    async def as_tester(self, work: Coroutine[Any, Any, T], host: str = TESTER) -> T:
+        """Do something from the machine that steps are taken from, or from another."""
+        context = self._stage.world.host(host)
+        if host not in self._stage.hosts and all(
+            node.machine != host for node in self._stage.patients()
+        ):
+            self._stage.hosts[host] = None
             await self._stage.ledger.reach()
         return await asyncio.get_running_loop().create_task(work, context=context)
 
-    def _connected(self, client: Client, nodes: Sequence[ClusterNode]) -> Connection:
-        spec = client_spec(client, self._stage)
+    async def _host(self, origin: Any) -> str:
+        return TESTER if origin is None else await host_of(origin, self._stage)
+
+    def _connected(self, client: Client, nodes: Sequence[ClusterNode], host: str) -> Connection:
+        spec = client_spec(client, self._stage, host=host)
         rng = self._stage.rng("step", client.name)
         where = endpoints(client, nodes, self._stage)
         return connect(spec, where, clock=self._stage.world.now, rng=rng)
@@ -199,7 +221,7 @@ class Steps:
         """Return the nodes named, or those of the first cluster that has the client's port."""
         if on is not None:
             return [self._node(patient) for patient in await named_nodes(on, self._stage)]
-        for nodes in self._stage.clusters.values():
+        for nodes in [HOME.get()] if HOME.get() else self._stage.clusters.values():
             if fitting := served_by(client, nodes):
                 return fitting
         raise CannotRun(f"no cluster here has the port {client.port!r} of client {client.name!r}")

@@ -230,9 +230,9 @@ def heal(t: Expr | None = None) -> Action:
     return Heal(t, here())
 
 
-def do_call(client: Any, operation: str, *args: Any, on: Any = None) -> Action:
+def do_call(client: Any, operation: str, *args: Any, on: Any = None, origin: Any = None) -> Action:
     """Call an operation of a client, as an action."""
-    return Step("call", (client, operation, *args), {"on": on}, here())
+    return Step("call", (client, operation, *args), {"on": on, "origin": origin}, here())
 
 
 def do_http(method: Any, url: Any, **options: Any) -> Action:

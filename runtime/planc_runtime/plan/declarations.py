@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
+from planc_runtime.plan.expr import Expr
 from planc_runtime.plan.nouns import (
     BinaryNeed,
     Client,
@@ -125,6 +126,7 @@ def service(
     plants: Mapping[str, Plant] | None = None,
     hooks: Mapping[str, Request] | None = None,
     mortal: bool = False,
+    after_ready: Callable[[Expr], Any] | None = None,
 ) -> Service:
     """Declare how one node runs; `folder` is where the file stands that declares it."""
     return Service(
@@ -151,6 +153,7 @@ def service(
         plants=plants or {},
         hooks=hooks or {},
         mortal=mortal,
+        after_ready=after_ready,
         spot=here(),
     )
 
@@ -177,9 +180,10 @@ def cluster(
     set: Mapping[str, Any] | None = None,
     links: NormalLinks | None = None,
     retransmit: Any = None,
+    after_ready: Callable[[Expr], Any] | None = None,
 ) -> Cluster:
     """Declare which nodes there are; `set` overrides parameters of their services."""
-    return Cluster(name, members, set or {}, links, retransmit)
+    return Cluster(name, members, set or {}, links, retransmit, after_ready)
 
 
 def operation(

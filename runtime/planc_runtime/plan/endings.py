@@ -26,6 +26,8 @@ class Ending:
     """What may be asked of the answer."""
     help: str = ""
     """What to do about it, where it was to succeed."""
+    mistaken: bool = False
+    """Whether what was asked makes no sense, so that the system has refused nothing."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -47,7 +49,7 @@ class Ends(Reading):
             case "ok":
                 return ending.ok
             case "fails":
-                return not ending.ok
+                return not ending.ok and not ending.mistaken
             case "late":
                 return ending.late
         return bool(value_of(self.has, self._inside(scope, ending)))
@@ -66,7 +68,7 @@ class Ends(Reading):
             yield f"{self.step.describe()}: {missing.message}"
             return
         yield f"{self.step.describe()} {ending.told}"
-        if ending.help and self.wanted == "ok":
+        if ending.help and (self.wanted == "ok" or ending.mistaken):
             yield ending.help
         if isinstance(self.has, Expr):
             yield from self.has.witness(self._inside(scope, ending))

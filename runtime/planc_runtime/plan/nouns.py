@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -117,6 +117,8 @@ class Service:
     mortal: bool = False
     """Whether its nodes may end by themselves."""
     spot: Spot | None = None
+    after_ready: Callable[[Expr], Any] | None = None
+    """Returns the steps that are taken once for a cluster, given its first node."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -147,6 +149,7 @@ class Cluster(Expr):
     settings: Mapping[str, Any] = field(default_factory=dict)
     links: NormalLinks | None = None
     retransmit: Any = None
+    after_ready: Callable[[Expr], Any] | None = None
 
     def value(self, scope: Scope) -> NodeSet:
         return scope.seen().cluster(self.name)

@@ -93,7 +93,9 @@ class Scenario(Protocol):
     async def do(self, action: Action) -> None:
         """Carry out an action; one that lasts takes its time."""
 
-    async def call(self, client: Client, op: str, *args: Any, on: Any = None) -> Expr:
+    async def call(
+        self, client: Client, op: str, *args: Any, on: Any = None, origin: Any = None
+    ) -> Expr:
         """Call an operation; raises StepFailed when it does not end ok."""
 
     async def http(
@@ -105,6 +107,7 @@ class Scenario(Protocol):
         json: Any = None,
         body: Any = None,
         timeout: Any = None,  # noqa: ASYNC109
+        origin: Any = None,
     ) -> Expr:
         """Send an HTTP request; the answer has status, headers, json, text, latency."""
 
@@ -121,6 +124,7 @@ class Scenario(Protocol):
         set: Mapping[str, Any] | None = None,
         links: NormalLinks | None = None,
         retransmit: Any = None,
+        after_ready: Callable[[Expr], Any] | None = None,
     ) -> Cluster:
         """Start a cluster of this scenario alone."""
 

@@ -23,7 +23,7 @@ from planc.cli.running.concluding import assemble, broken, conclude
 from planc.cli.running.display import watching
 from planc.cli.running.gating import pass_gates
 from planc.cli.running.gone import forget
-from planc.cli.running.phases import in_phases
+from planc.cli.running.phases import check_phases, in_phases
 from planc.cli.running.place import opened_log, settle, taken
 from planc.cli.running.profile import choose, complete, gates_of
 from planc.cli.running.selecting import Selection, Wanted, at_least, since
@@ -76,6 +76,7 @@ def main(arguments: Sequence[str]) -> int:
     if compiled is None:
         return FINDINGS
     compiled.require_modules()
+    check_phases(options.phases or (), compiled, project)
     selection = _selected(options, project, compiled)
     if not selection.compiled.plans:
         return CLEAN

@@ -228,14 +228,14 @@ def _as_whom(
     return as_user(filled(service.user, scope), argv, node.placement.data)
 
 
-async def start_nodes(nodes: Sequence[ClusterNode], stage: Stage) -> None:
+async def start_nodes(nodes: Sequence[ClusterNode], stage: Stage, *, usable: bool = True) -> None:
     """Start a cluster's nodes at the same time and wait until all are ready.
 
-    Raises CannotRun for the first that is not.
+    Raises CannotRun for the first that is not. `usable`: whether other clusters may go on then.
     """
     for node in _needed_first(nodes, stage):
         await node.usable.wait()
-    await together(_start_one(node, stage) for node in nodes if not node.spare)
+    await together(_start_one(node, stage, usable) for node in nodes if not node.spare)
 
 
 def _needed_first(nodes: Sequence[ClusterNode], stage: Stage) -> Iterator[ClusterNode]:
@@ -246,7 +246,7 @@ def _needed_first(nodes: Sequence[ClusterNode], stage: Stage) -> Iterator[Cluste
             yield from (node for node in stage.nodes_of(other) if not node.spare)
 
 
-async def _start_one(node: ClusterNode, stage: Stage) -> None:
+async def _start_one(node: ClusterNode, stage: Stage, usable: bool) -> None:
     await _set_up(node, stage)
     try:
         await node.start()
@@ -256,7 +256,8 @@ async def _start_one(node: ClusterNode, stage: Stage) -> None:
         lines = log_tail(node)
         raise CannotRun(trouble.message, help=trouble.help or lines) from None
     await wait_ready(node, stage)
-    node.usable.set()
+    if usable:
+        node.usable.set()
 
 
 async def _set_up(node: ClusterNode, stage: Stage) -> None:

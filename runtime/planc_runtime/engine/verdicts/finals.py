@@ -9,15 +9,20 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
+from planc_runtime.checkers.order import changed_nothing
 from planc_runtime.checkers.values import canonical
 from planc_runtime.clients.connect import connect
 from planc_runtime.engine.changes import close
 from planc_runtime.engine.load import client_spec, endpoints, served_by
+from planc_runtime.history.absent import NOT_THERE
+from planc_runtime.history.history import History
+from planc_runtime.history.judged import judged_operation
 from planc_runtime.history.operation import Operation as Recorded
-from planc_runtime.plan.nouns import Operation, Workload
-from planc_runtime.protocols.client import Connection
+from planc_runtime.plan.nouns import Client, Operation, Workload
+from planc_runtime.protocols.client import Connection, Reply
 from planc_runtime.protocols.outcome import Outcome
 
 if TYPE_CHECKING:
@@ -27,6 +32,8 @@ PATIENCE = 15.0
 """Seconds in which a mended cluster must serve again."""
 PAUSE = 0.1
 PROBE = "planc-probe"
+_KEPT = frozenset({"write", "cas", "delete", "add", "append", "remove"})
+"""Changes of which a final read tells whether they were kept."""
 
 
 async def read_finals(stage: Stage, *, each_node: bool = False) -> str | None:
@@ -38,7 +45,7 @@ async def read_finals(stage: Stage, *, each_node: bool = False) -> str | None:
     if not workloads:
         return "no workload was run"
     for workload in workloads:
-        read = _called(workload, "read")
+        read = _called(workload.client, "read")
         if read is None:
             return f"client {workload.client.name} has no `read`, so nothing can be read back"
         if len(read.parameters) > 1:
@@ -49,9 +56,72 @@ async def read_finals(stage: Stage, *, each_node: bool = False) -> str | None:
     return None
 
 
-def _called(workload: Workload, verb: str) -> Operation | None:
+async def read_called(stage: Stage) -> list[History]:
+    """Read back the keys that only calls wrote; return their history, one for each cluster."""
+    found = []
+    for cluster, called in list(stage.called.items()):
+        loads = [each for each in _driven(stage) if each.on.name == cluster]
+        changes = [judged_operation(each) for each in called.history]
+        others = {
+            canonical(key) for each in loads for args in _written(each, stage) for key in args
+        }
+        # What a counter or a queue holds in the end is for other properties.
+        others |= {canonical(o.key) for o in changes if o.f not in _KEPT and o.f != "watch"}
+        last = {
+            canonical(o.key): o
+            for o in changes
+            if o.outcome is Outcome.OK
+            and o.f in _KEPT - {"remove"}
+            and not changed_nothing(o)
+            and canonical(o.key) not in others
+        }
+        history = History([replace(o) for o in changes if canonical(o.key) in last])
+        for index, operation in enumerate(history):
+            operation.index = index
+        history.columns.events = called.history.columns.events
+        deadline = stage.world.now() + PATIENCE
+        for write in last.values():
+            await _read_back(write, called.clients[write.index], cluster, history, deadline, stage)
+        found += [history] if last else []
+    return found
+
+
+async def _read_back(
+    write: Recorded, client: Client, cluster: str, history: History, deadline: float, stage: Stage
+) -> None:
+    """Read a key by the client that wrote it, first at the node that acknowledged it."""
+    read = _called(client, "read")
+    if read is None or len(read.parameters) != 1:
+        return
+    nodes = stage.nodes_of(cluster)
+    where = endpoints(client, served_by(client, nodes) or nodes, stage)
+    ordered = sorted(where, key=lambda each: each.node != write.node)
+    rng = stage.rng("final reads of calls", write.index)
+    connection = connect(client_spec(client, stage), ordered, clock=stage.world.now, rng=rng)
+    # 404 is an answer where the same read has found other keys.
+    proven = any(each.client is client for each in stage.workloads)
+    try:
+        while True:
+            now = stage.world.now()
+            operation = history.begin(Recorded(-1, -1, "final_read", (write.key,), now, now))
+            reply = await connection.invoke(read.name, (write.key,))
+            absent = reply.outcome is Outcome.FAIL and reply.error in NOT_THERE
+            close(
+                operation,
+                Reply(Outcome.OK, node=reply.node) if absent and proven else reply,
+                stage,
+                history,
+            )
+            if absent or reply.outcome is Outcome.OK or stage.world.now() >= deadline:
+                return
+            await asyncio.sleep(PAUSE)
+    finally:
+        await connection.close()
+
+
+def _called(client: Client, verb: str) -> Operation | None:
     """Return the client's operation of that meaning, the one of that very name first."""
-    declared = workload.client.operations
+    declared = client.operations
     found = [each for each in declared.values() if each.meaning.verb == verb]
     return next((each for each in found if each.name == verb), found[0] if found else None)
 
@@ -67,7 +137,7 @@ async def _read_workload(workload: Workload, stage: Stage, *, each_node: bool) -
     rng = stage.rng("final reads", workload.name)
     connection = connect(client, where, clock=stage.world.now, rng=rng)
     process = next(stage.processes)
-    read = _called(workload, "read")
+    read = _called(workload.client, "read")
     assert read is not None
     try:
         if silence := await _silence(workload, connection, stage):
@@ -88,7 +158,7 @@ async def _read_workload(workload: Workload, stage: Stage, *, each_node: bool) -
 
 def _written(workload: Workload, stage: Stage) -> list[tuple[Any, ...]]:
     """Return the arguments of one read for each key that was written, in order of first writing."""
-    read = _called(workload, "read")
+    read = _called(workload.client, "read")
     if read is None or not read.parameters:
         return [()]
     reads = {name for name, o in workload.client.operations.items() if o.meaning.verb == "read"}
@@ -100,7 +170,7 @@ def _written(workload: Workload, stage: Stage) -> list[tuple[Any, ...]]:
 
 async def _silence(workload: Workload, connection: Connection, stage: Stage) -> str:
     """Wait until the cluster serves; say what it answered instead, or nothing."""
-    write, read = _called(workload, "write"), _called(workload, "read")
+    write, read = _called(workload.client, "write"), _called(workload.client, "read")
     if write is None or read is None:
         return ""
     if len(write.parameters) != 2 or len(read.parameters) != 1:

@@ -14,12 +14,14 @@ from planc_runtime.checkers import (
 )
 from planc_runtime.checkers.measures import Measurement, measure, of_metric, show
 from planc_runtime.checkers.measures.blocks import better_when
+from planc_runtime.checkers.values import canonical
+from planc_runtime.checkers.windowed import windowed
 from planc_runtime.engine import conditions
 from planc_runtime.engine.escapes import find_escape
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.verdicts.baselines import not_slower
 from planc_runtime.engine.verdicts.checked import checked
-from planc_runtime.engine.verdicts.finals import read_finals
+from planc_runtime.engine.verdicts.finals import read_called, read_finals
 from planc_runtime.engine.verdicts.log_lines import no_log_line, reached
 from planc_runtime.engine.verdicts.periods import timeline_of
 from planc_runtime.engine.verdicts.relief import AS_RECORDED, Lens, judged_twice
@@ -41,11 +43,13 @@ from planc_runtime.plan.expr import BINARY, Binary, Expr, describe, value_of
 from planc_runtime.plan.forms import Both, Either, Negate
 from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.targets import nodes_in
+from planc_vocabulary.windows import IN_A_WINDOW
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
 
 LOST = "no-acknowledged-write-lost"
+_STRETCHED = "a change from outside the window is shown as a client of its own, and may end later"
 OPPOSITE = {
     Result.PASSED: Result.FAILED,
     Result.FAILED: Result.PASSED,
@@ -96,12 +100,24 @@ async def _history(wanted: HistoryIs, window: Window | None, stage: Stage) -> Ve
         await read_finals(stage, each_node=wanted.prop in NEED_FINAL_READS_OF_EACH_NODE)
     history = _of_all_who_share(wanted.workload, stage)
     if window is not None:
-        history = stage.timeline().select(history, window)
+        if wanted.prop not in IN_A_WINDOW:
+            return Verdict(Result.INCONCLUSIVE, f"{wanted.prop} needs the whole run", wanted.prop)
+        # Calls before and after the load belong to a window as well.
+        timeline = replace(stage.timeline(), start=0.0, end=stage.world.now())
+        own = ":" in (wanted.model or "")
+        try:
+            history = windowed(history, timeline, window, wanted.prop, own_model=own)
+        except KeyError as missing:
+            return Verdict(Result.INCONCLUSIVE, _no_mark(missing), wanted.prop)
+        if not len(history):
+            return Verdict(Result.INCONCLUSIVE, f"no operation was made {window}", wanted.prop)
     if wanted.model is not None and ":" in wanted.model:
         verdict = await _by_own_model(wanted.prop, history, wanted.model, stage)
     else:
         options = {} if wanted.model is None else {"model": wanted.model}
         verdict = checked(wanted.prop, history, options, stage)
+    if window is not None and verdict.result is Result.FAILED:
+        verdict = replace(verdict, evidence=[*verdict.evidence, _STRETCHED])
     return verdict if wanted.holds else _weakness(verdict, f"not {wanted.prop}")
 
 
@@ -135,10 +151,29 @@ def _weakness(verdict: Verdict, wanted: str) -> Verdict:
 
 async def _acknowledged(wanted: AcknowledgedWrites, stage: Stage) -> Verdict:
     unavailable = await read_finals(stage)
-    if unavailable is not None:
+    called = [] if unavailable and stage.workloads else await read_called(stage)
+    if unavailable is not None and not called:
         return Verdict(Result.INCONCLUSIVE, unavailable, wanted.describe())
-    verdict = checked(LOST, stage.history, {}, stage)
+    verdicts = [_of_calls(each, stage) for each in called]
+    if stage.workloads:
+        keys = {canonical(operation.key) for each in called for operation in each}
+        rest = (
+            stage.history.where(
+                lambda o: bool(o.workload) or o.f == "final_read" or canonical(o.key) not in keys
+            )
+            if keys
+            else stage.history
+        )
+        verdicts.insert(0, checked(LOST, rest, {}, stage))
+    verdict = _worst(*verdicts)
     return _weakness(verdict, wanted.describe()) if wanted.lost else verdict
+
+
+def _of_calls(history: History, stage: Stage) -> Verdict:
+    """Judge what calls wrote. They have no places in the history that a report could point at."""
+    verdict = checked(LOST, history, {}, stage)
+    data = {k: v for k, v in verdict.data.items() if k not in ("operations", "evidence")}
+    return replace(verdict, measured=f"of what calls wrote: {verdict.measured}", data=data)
 
 
 def _illegal(stage: Stage) -> Verdict:

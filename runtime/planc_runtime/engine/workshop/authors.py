@@ -118,11 +118,16 @@ class Authors:
         return verdict
 
     def client(
-        self, spec: ClientSpec, reference: str, folders: Sequence[Path], part: int = 0
+        self,
+        spec: ClientSpec,
+        reference: str,
+        folders: Sequence[Path],
+        part: int = 0,
+        host: str = TESTER,
     ) -> ClientSpec:
         """Return a specification with the class behind it, or the way to where that is.
 
-        Each `part` of a load has another process.
+        Each `part` of a load has another process, and so has each `host` that calls come from.
         """
         if not isinstance(self._stage.world, RunsErrands):
             if spec.over == "sql":
@@ -130,7 +135,7 @@ class Authors:
                 raise NotSupported(self._stage.world.name, "run SQL", help=lacking)
             self._here()
             return replace(spec, python=find_client(reference, folders, spec.operations))
-        door = partial(self._door, TESTER, part)
+        door = partial(self._door, host, part)
         if spec.over != "sql":
             return replace(spec, wire=lambda of: AwayWire(of, reference, _texts(folders), door))
         return replace(

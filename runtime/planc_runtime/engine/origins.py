@@ -1,0 +1,45 @@
+"""The machine that a call comes from, where a plan says `from`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.engine.nodes.named import named_nodes
+from planc_runtime.errors import CannotRun, NotSupported, PlancError, StepFailed
+from planc_runtime.plan.expr import describe, value_of
+from planc_runtime.plan.nodeset import NodeSet
+from planc_runtime.plan.scope import Missing
+from planc_vocabulary.hosts import HOST_HELP, HOST_NAME
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+
+async def host_of(origin: Any, stage: Stage) -> str:
+    """Return the name that the world knows it by.
+
+    Raises CannotRun and NotSupported, never StepFailed: `fails` would take that for a refusal.
+    """
+    world, said = stage.world, f"no call can come from {describe(origin)}"
+    if "partition" not in world.abilities:
+        # Who cannot tell links apart has one address for all callers.
+        raise NotSupported(world.name, "give a caller an address of its own on this machine")
+    try:
+        value = value_of(origin, stage.scope())
+    except Missing:
+        value = NodeSet()  # A leader may be on its way.
+    if isinstance(value, str) and HOST_NAME.fullmatch(value):
+        return f"caller-{value}"
+    if not isinstance(value, NodeSet):
+        raise CannotRun(said, help=HOST_HELP)
+    try:
+        nodes = await named_nodes(origin, stage)
+    except StepFailed as nobody:
+        raise CannotRun(f"{said}: {nobody.message}") from None
+    if len(nodes) != 1:
+        raise CannotRun(f"{said}: these are {len(nodes)} nodes", help="write `from any 1 of ...`")
+    try:
+        world.host(nodes[0].machine)
+    except PlancError:
+        raise NotSupported(world.name, "give a caller the address of a node") from None
+    return str(nodes[0].machine)

@@ -1,0 +1,151 @@
+"""What calls of a plan do: after `ready`, from other machines, and to the verdicts on a run."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from tests.support.running import ran
+
+STORE = """
+import asyncio
+
+
+async def main(node):
+    kept, asked = {}, []
+
+    async def serve(reader, writer):
+        peer = writer.get_extra_info("peername")[0]
+        while line := await reader.readline():
+            word, key, *value = line.decode().split()
+            if word == "write" and key != "forgotten" and kept.get("mode") != "deaf":
+                kept[key] = value[0]
+            elif word == "turn":
+                kept["mode"] = key
+            elif word in ("knock", "GET"):
+                asked.append(peer)
+            said = {"knock": asked.count(peer), "who": peer}.get(word, kept.get(key, "-"))
+            if word == "GET":
+                await reader.readuntil(b"\\r\\n\\r\\n")
+                said = f"HTTP/1.1 200 OK\\r\\ncontent-length: 2\\r\\n\\r\\n{asked.count(peer)}"
+            writer.write(f"{said}\\n".encode())
+
+    await (await asyncio.start_server(serve, node.address, 7000)).serve_forever()
+"""
+HEAD = """plan "Steps"
+service store {
+  python "store:main"
+  ports  line 7000
+  # more
+}
+client kv over tcp on port line {
+  read(k)     line "read {k}" returns if reply == "-" then none else reply
+  write(k, v) line "write {k} {v}"
+  turn(mode)  line "turn {mode}"
+  knock()     line "knock -" returns reply
+  who()       line "who -" returns reply
+}
+cluster db { nodes 1 of store }
+workload load on db {
+  client kv
+  rate   50/s
+  keys   2 uniform
+  mix    read 50%, write 50%
+}
+"""
+
+
+def run(project: Path, text: str, more: str = "", on: str = "sim") -> str:
+    (project / "plans/store.py").write_text(STORE)
+    done = ran(project, HEAD.replace("# more", more) + text, on)
+    return " ".join(f"<{each.verdict.value}> {each.because} {each.expectations}" for each in done)
+
+
+def test_steps_after_ready_are_taken_once_for_each_cluster(project: Path) -> None:
+    text = """cluster wrong {
+      nodes 1 of store
+      after ready {
+        wait until call kv.read("a") has value == "never" within 1s
+      }
+    }
+    scenario "fails" { call kv.knock() on wrong }
+    scenario "once" {
+      cluster pair {
+        nodes 2 of store as p
+        after ready {
+          wait until http GET "{url(node, line)}/" has json == 2 within 1s
+          call kv.write("a", node.name)
+        }
+      }
+      expect call kv.knock() on db has value == "2"
+      expect call kv.knock() on p2 has value == "1"
+      expect call kv.read("a") on p1 has value == "p1"
+    }
+    """
+    said = run(project, text, "after ready { call kv.knock() }")
+    assert said.count("<passed>") == 1, said
+    assert "small.plan:24: `after ready` of the cluster wrong" in said
+
+
+def test_a_window_holds_only_what_was_seen_in_it(project: Path) -> None:
+    text = """scenario "deaf for a while" {
+      run load for 4s {
+        at 0s    mark "a"
+        at 1s    call kv.turn("deaf")
+        at 2s    call kv.turn("well")
+        at 2.1s  mark "b"
+        at 3.9s  mark "c"
+      }
+      expect history is not linearizable between "a" and "b"
+      expect history is linearizable between "b" and "c"
+      expect history is read-your-writes between "b" and "c"
+    }
+    """
+    said = run(project, text)
+    assert said.count("<passed>") == 1, said
+
+
+HOSTS = """scenario "each has its address" {
+  call kv.knock() from "alice"
+  http GET "{url(db, line)}/" from "alice"
+  expect call kv.knock() on n1 from "alice" has value == "3"
+  expect http GET "{url(db, line)}/" from "bob" has json == 1
+  expect call kv.knock() has value == "1"
+}
+"""
+NODES = """scenario "a node has its own" {
+  cluster office { nodes 1 of store as desk }
+  expect call kv.who() on db from desk has value == desk.ip
+}
+"""
+
+
+def test_a_call_comes_from_a_named_host(project: Path) -> None:
+    said = run(project, HOSTS)
+    assert said.count("<passed>") == 1, said
+
+
+def test_real_calls_come_from_hosts_and_nodes(project: Path) -> None:
+    said = run(project, HOSTS + NODES, on="local")
+    assert said.count("<passed>") == 2 or "cannot give a caller an address" in said, said
+
+
+def test_what_a_call_wrote_must_not_be_lost(project: Path) -> None:
+    text = """scenario "beside a load" {
+      call kv.write("kept", 1)
+      run load for 1s
+      expect no acknowledged write is lost
+    }
+    scenario "lost beside a load" {
+      call kv.write("forgotten", 1)
+      run load for 1s
+      expect no acknowledged write is lost
+    }
+    scenario "alone" {
+      call kv.write("a", 1)
+      call kv.write("a", 2)
+      expect no acknowledged write is lost
+    }
+    """
+    said = run(project, text)
+    assert "the final read found forgotten = nothing" in said, said
+    assert said.count("<passed>") == 2

@@ -1,0 +1,24 @@
+"""A plan compiled and run in this process: a second, where `planc run` takes several."""
+
+from __future__ import annotations
+
+import runpy
+from pathlib import Path
+
+from planc.cli.main import main
+from planc_runtime.engine.options import Options, Test
+from planc_runtime.engine.run import run_scenario
+from planc_runtime.history.summary import ScenarioSummary
+
+
+def ran(project: Path, text: str, on: str = "sim") -> list[ScenarioSummary]:
+    """Return what became of each scenario; the project is the current folder."""
+    (project / "plans/small.plan").write_text(text)
+    assert main(["compile"]) == 0
+    names = runpy.run_path(str(project / "generated/test_small.py"))
+    options = Options(backend=on, reports=project / "reports")
+    return [
+        run_scenario(test.planc_scenario, {}, options, Test(name))[0]
+        for name, test in names.items()
+        if name.startswith("test_")
+    ]
