@@ -128,7 +128,9 @@ class Actions:
         """Give the argument of a service or a cluster: steps, as a function of its first node."""
         if node is None:
             return []
-        local = self.of.local.block() if self.of.local else self.of.module.inside(m.references(node))
+        local = (
+            self.of.local.block() if self.of.local else self.of.module.inside(m.references(node))
+        )
         name = local.bind("node", "node")
         inner = Actions(Expressions(self.of.module, local), self.places)
         steps = [

@@ -47,6 +47,7 @@ class Authors:
         self._expected = False
         """Whether the world knows that it runs in this process."""
         self._doors: dict[tuple[str, int], asyncio.Task[Door]] = {}
+        self._drivers: set[tuple[Door, str]] = set()
 
     def _here(self) -> None:
         """Tell the world that the author's Python runs in this process."""
@@ -138,6 +139,7 @@ class Authors:
         door = partial(self._door, host, part)
         if spec.over != "sql":
             return replace(spec, wire=lambda of: AwayWire(of, reference, _texts(folders), door))
+        door = partial(self._door_with, reference, folders, host, part)
         return replace(
             spec,
             driver=reference.partition(":")[0],
@@ -159,6 +161,14 @@ class Authors:
         if opening is None or (opening.done() and _is_lost(opening)):
             opening = self._doors[host, part] = asyncio.create_task(self._open(host, part))
         return await asyncio.shield(opening)
+
+    async def _door_with(self, driver: str, folders: Sequence[Path], host: str, part: int) -> Door:
+        """Return the way to a workshop that has imported a driver, perhaps the project's own."""
+        door = await self._door(host, part)
+        if (door, driver) not in self._drivers:
+            await door.ask("find", driver, _texts(folders), None, doing=driver)
+            self._drivers.add((door, driver))
+        return door
 
     async def _open(self, host: str, part: int) -> Door:
         stage, world = self._stage, self._stage.world
