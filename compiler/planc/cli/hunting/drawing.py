@@ -10,13 +10,13 @@ from random import Random
 from planc.cli.hunting.starts import Start
 from planc.cli.hunting.strikes import Strike, end_of, in_order
 from planc.cli.hunting.tactics import (
+    SIZES,
     Tactic,
     amnesia,
     deal,
     late_answers,
     scatter,
     stack,
-    succession,
     tactics_for,
 )
 from planc.cli.hunting.tried import Tried
@@ -31,8 +31,6 @@ _OWN = 0.1
 """The share of runs in which the scenario's own faults strike as well."""
 _TEMPOS, _LONGEST = 14, 20_000
 """Tempos, and milliseconds, in which faults strike: many short runs find more than a long one."""
-_TRIO = 3
-"""Of so few nodes each one decides an election."""
 _MISSED = 10_000
 """Milliseconds for which a leader is taken away, to see how long a failover takes."""
 
@@ -41,9 +39,14 @@ class Drawer:
     """Draws cases; `run` tries those from which it learns the tempo of a cluster."""
 
     def __init__(
-        self, bug: str | None, ranges: Sequence[Range], run: Callable[[Case], Tried]
+        self,
+        bug: str | None,
+        ranges: Sequence[Range],
+        run: Callable[[Case], Tried],
+        exact: bool = True,
     ) -> None:
         self._bug = bug
+        self._exact = exact
         self._ranges = ranges
         self._run = run
         self._failovers: dict[object, Failover | None] = {}
@@ -55,9 +58,10 @@ class Drawer:
         )
         start = self._varied(start, random)
         place = random.choice([at for at, each in enumerate(start.arenas) if each.drawn] or [0])
-        tactic = self.tactic(random, tactics_for(start.arenas[place]))
-        if tactic in (amnesia, succession) and _TRIO in sizes and random.random() < 0.8:
-            start = with_nodes(start, _TRIO)
+        able = tactics_for(start.arenas[place], exact=self._exact, largest=max(sizes, default=0))
+        tactic = self.tactic(random, able)
+        if SIZES.get(tactic) in sizes and random.random() < 0.9:
+            start = with_nodes(start, SIZES[tactic])
         arena = start.arenas[place]
         if arena.has_leader and (failover := self._failover(start, place)):
             arena = replace(arena, times=(failover.takes,), steps=failover.fields)

@@ -119,6 +119,7 @@ def is_of_the_history(node: n.Node) -> bool:
         isinstance(node, n.Expect)
         and isinstance(node.expectation, n.ExpectHistory)
         and not node.expectation.negated
+        and node.expectation.window is None
     )
 
 

@@ -92,8 +92,9 @@ class Hunt:
         ranges: Sequence[Range] = (),
     ) -> None:
         self.score = Score()
-        self.drawer = Drawer(bug, ranges, self._run)
-        self._confirmer = Confirmer(self._run, finds, exact=trying.backend == "sim")
+        exact = trying.backend == "sim"
+        self.drawer = Drawer(bug, ranges, self._run, exact)
+        self._confirmer = Confirmer(self._run, finds, exact)
         self._starts = [each for each in starts for _ in range(_ROAMING if each.roams else 1)]
         Random(seed).shuffle(self._starts)
         self._trying = trying

@@ -89,14 +89,20 @@ def blackout(deal: Dealer) -> None:
     """Again and again nodes have only what is on their disks: all at once, where they must."""
     kind = deal.kind(*_GONE)
     together = deal.bears_all(kind) and deal.random.random() < 0.6
-    if deal.random.random() < 0.5:
-        # Between two writes there is time to die.
-        deal.background("slow_disk", deal.everybody)
     while deal.goes_on():
         deal.strike(
             kind, deal.everybody if together else deal.somebody(), lasts := deal.time(0.05, 0.5)
         )
         deal.wait(lasts + (deal.time(2, 4) if together else deal.time(0.5, 2)))
+
+
+def relapse(deal: Dealer) -> None:
+    """One node dies again and again while it catches up, with time for it between two writes."""
+    kind, who = deal.kind("crash", "crash", "lose_unsynced"), deal.random.choice(deal.arena.nodes)
+    deal.background("slow_disk", who)
+    while deal.goes_on():
+        deal.strike(kind, who, lasts := deal.time(0.05, 0.5))
+        deal.wait(lasts + deal.time(1, 3))
 
 
 def succession(deal: Dealer) -> None:
@@ -124,15 +130,23 @@ def amnesia(deal: Dealer) -> None:
         deal.wait(deal.time(0.8, 1.5) if rests else lasts + 1)
 
 
-def tactics_for(arena: Arena) -> list[Tactic]:
-    """Return those that can be played there, each as often as it has its turn."""
+SIZES: dict[Tactic, int] = {amnesia: 3, succession: 3, comeback: 5}
+"""The fewest nodes that a tactic needs: of so few each one decides an election."""
+
+
+def tactics_for(arena: Arena, *, exact: bool = True, largest: int = 0) -> list[Tactic]:
+    """Return those that can be played there, or on its `largest` size, as often as they have turns.
+
+    Elections need luck, which the short runs of an `exact` backend can afford. Real servers have
+    few runs, and write their files beside their work.
+    """
     crashes = arena.drawn.intersection(DOWN) and arena.bearable
     found: list[Tactic] = [scatter, stack, lost_answers, laggard]
-    found += [blackout] if crashes else []
+    found += [blackout, *[relapse] * (1 if exact else 4)] if crashes else []
     if arena.has_leader and len(arena.nodes) > 1:
-        # Their runs are short, and need luck.
-        found += 2 * ([succession, amnesia] if crashes else [succession])
-        found += [late_answers] + [comeback, comeback] * (len(arena.nodes) > 4)
+        elections: list[Tactic] = [succession, amnesia] if crashes else [succession]
+        elections += [comeback] if max(len(arena.nodes), largest) >= SIZES[comeback] else []
+        found += [late_answers, *elections * (3 if exact else 1)]
     return found
 
 
@@ -142,7 +156,7 @@ def deal(random: Random, arena: Arena, tactic: Tactic, tempo: int, room: int) ->
     # On slow links there is time between a message and its answer, and somebody is behind.
     if tactic in (succession, amnesia):
         dealer.background("slow", dealer.everybody, (0.12, 0.3))
-    elif tactic not in (comeback, late_answers) and random.random() < 0.6:
+    elif tactic not in (comeback, late_answers, relapse) and random.random() < 0.6:
         dealer.background(
             "slow", random.choice((dealer.everybody, dealer.everybody, random.choice(arena.nodes)))
         )

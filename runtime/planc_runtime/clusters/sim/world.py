@@ -96,8 +96,9 @@ class SimWorld(Troubles):
         """A context of a machine of its own; the same name gives the same machine."""
         if name == CONTROLLER:
             return self.loop.controller.context.copy()
-        if name in self._nodes:
-            raise PlancError(f"there is a node {name!r} already")
+        if name in self._nodes and name not in self._hosts:
+            self._hosts[name] = self._process(f"beside-{name}", self._nodes[name].machine)
+            self.loop.processes.append(self._hosts[name])
         if name not in self._hosts:
             index = len(self._hosts)
             address = f"10.77.{200 + index // 250}.{index % 250 + 1}"
