@@ -149,3 +149,16 @@ def test_what_a_call_wrote_must_not_be_lost(project: Path) -> None:
     said = run(project, text)
     assert "the final read found forgotten = nothing" in said, said
     assert said.count("<passed>") == 2
+
+
+def test_a_call_from_a_simulated_node_has_its_address_and_its_links(project: Path) -> None:
+    text = """scenario "from a node" {
+      cluster pair { nodes 2 of store as p }
+      expect call kv.who() on p1 from p2 has value == p2.ip
+      partition p1 | p2
+      expect call kv.who() on p1 from p2 fails
+      expect call kv.who() on p1 has value != p2.ip
+    }
+    """
+    said = run(project, text)
+    assert said.startswith("<passed>"), said
