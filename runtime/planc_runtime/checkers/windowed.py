@@ -61,7 +61,9 @@ def windowed(
                 )
                 continue
         change.outcome, change.error = Outcome.UNKNOWN, OUTSIDE
-    return _renumbered(found)
+    judged = History(found)
+    judged.renumber()
+    return judged
 
 
 def _version(operation: Operation) -> tuple[Hashable, Hashable] | None:
@@ -81,17 +83,3 @@ def _first_seen(whole: History, within: History) -> dict[tuple[Hashable, Hashabl
             if written[version] == 1 and version[1] is not None:
                 seen.setdefault(version, o.completed)
     return seen
-
-
-def _renumbered(operations: list[Operation]) -> History:
-    """Let the ordinals of events follow their times again."""
-    events = [(o.invoked, o.began, at, False) for at, o in enumerate(operations) if o.began >= 0]
-    for at, o in enumerate(operations):
-        if o.completed is not None and o.ended >= 0:
-            events.append((o.completed, o.ended, at, True))
-    for ordinal, (_, _, at, ends) in enumerate(sorted(events)):
-        if ends:
-            operations[at].ended = ordinal
-        else:
-            operations[at].began = ordinal
-    return History(operations)

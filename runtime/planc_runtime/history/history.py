@@ -64,17 +64,24 @@ class History:
         with _no_garbage():
             merged = [*self.operations, *(each for other in others for each in other.take())]
             merged.sort(key=attrgetter("invoked", "began"))
-            events = [(each.invoked, each.began, at, False) for at, each in enumerate(merged)]
-            events += [(inf if each.completed is None else each.completed, each.ended, at, True)
-                       for at, each in enumerate(merged) if each.ended >= 0]  # fmt: skip
-            events.sort()
-            for ordinal, (_, _, at, ends) in enumerate(events):
-                if ends:
-                    merged[at].ended = ordinal
-                else:
-                    merged[at].index, merged[at].began = at, ordinal
-        self._operations[:] = merged
-        self.columns.first, self.columns.events = len(merged), len(events)
+            for index, each in enumerate(merged):
+                each.index = index
+            self._operations[:] = merged
+            self.columns.first = len(merged)
+            self.renumber()
+
+    def renumber(self) -> None:
+        """Let the ordinals of events follow their times; of equal times they keep their order."""
+        every = self.operations
+        events = [(o.invoked, o.began, at, False) for at, o in enumerate(every) if o.began >= 0]
+        events += [(inf if o.completed is None else o.completed, o.ended, at, True)
+                   for at, o in enumerate(every) if o.ended >= 0]  # fmt: skip
+        for ordinal, (_, _, at, ends) in enumerate(sorted(events)):
+            if ends:
+                every[at].ended = ordinal
+            else:
+                every[at].began = ordinal
+        self.columns.events = len(events)
 
     def _end_late(self, index: int, completed: float, ending: Ending, value: Any) -> None:
         operation = self._operations[index]
