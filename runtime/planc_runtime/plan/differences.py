@@ -107,7 +107,7 @@ def _difference(one: str, left: Any, other: str, right: Any) -> str:
     if isinstance(left, str) and isinstance(right, str) and _any_long(left, right):
         letters = enumerate(zip(left, right, strict=False))
         at = next((at for at, (a, b) in letters if a != b), min(len(left), len(right)))
-        left, right = _around(left, at), _around(right, at)
+        left, right = _from(left, at), _from(right, at)
         notes.insert(0, f"they differed from character {at + 1:,} on")
     here, there = ("not there" if each is _ABSENT else show(each) for each in (left, right))
     if here == there:
@@ -150,7 +150,7 @@ def _surplus(values: Any, others: Any) -> str:
         else:
             found.append(("another " if key in left else "", value))
     more = f" and {len(found) - _NAMED:,} more" if len(found) > _NAMED else ""
-    return ", ".join(word + _around(show(value), 0) for word, value in found[:_NAMED]) + more
+    return ", ".join(word + _brief(show(value)) for word, value in found[:_NAMED]) + more
 
 
 def _frozen(value: Any) -> Hashable:
@@ -164,7 +164,11 @@ def _frozen(value: Any) -> Hashable:
     return type(value).__name__, show(value)
 
 
-def _around(text: str, at: int) -> str:
+def _from(text: str, at: int) -> str:
+    """Leave out what two texts begin with; the end of a message often says why."""
     start = max(0, at - _BEFORE)
-    end = start + _SHORT
-    return ("…" if start else "") + text[start:end] + ("…" if end < len(text) else "")
+    return ("…" if start else "") + text[start:]
+
+
+def _brief(text: str) -> str:
+    return text[:_SHORT] + ("…" if len(text) > _SHORT else "")
