@@ -8,7 +8,7 @@ from dataclasses import replace
 from random import Random
 
 from planc.cli.hunting.starts import Start
-from planc.cli.hunting.strikes import Strike, end_of, in_order
+from planc.cli.hunting.strikes import Strike, end_of, in_order, in_whole_seconds
 from planc.cli.hunting.tactics import (
     SIZES,
     Tactic,
@@ -75,7 +75,7 @@ class Drawer:
         return Case(
             start=_loaded(start, tactic, random),
             strikes=strikes,
-            length=None if start.is_counted else -(-(end_of(strikes) + 2 * tempo) // 1000) * 1000,
+            length=None if start.is_counted else in_whole_seconds(end_of(strikes) + 2 * tempo),
             seed=random.randrange(SEEDS),
             promises=start.promises,
             bug=self._bug,

@@ -8,7 +8,7 @@ from functools import partial
 from random import Random
 
 from planc.cli.hunting.starts import CHECKS, in_one_line
-from planc.cli.hunting.strikes import Strike, end_of
+from planc.cli.hunting.strikes import Strike, end_of, in_whole_seconds
 from planc.cli.hunting.tuning import scaled, with_nodes
 from planc.cli.hunting.writing import Case
 
@@ -94,18 +94,16 @@ def _excerpt(case: Case, random: Random) -> Case:
 def _with(case: Case, strikes: Sequence[Strike]) -> Case:
     """Return a case with other faults, and as much load behind them."""
     saved = (end_of(case.strikes) - end_of(strikes)) // 1000 * 1000
-    length = case.length and max(case.length - saved, _whole(max(each.at for each in strikes) + 1))
+    length = case.length and max(
+        case.length - saved, in_whole_seconds(max(each.at for each in strikes) + 1)
+    )
     return replace(case, strikes=tuple(strikes), length=length)
-
-
-def _whole(milliseconds: int) -> int:
-    return -(-milliseconds // 1000) * 1000
 
 
 def _shorter(case: Case) -> Iterator[Case]:
     """End the load earlier, in whole seconds."""
     for tail in (_TAIL, 3 * _TAIL):
-        if (length := _whole(end_of(case.strikes) + tail)) < (case.length or 0):
+        if (length := in_whole_seconds(end_of(case.strikes) + tail)) < (case.length or 0):
             yield replace(case, length=length)
 
 

@@ -59,6 +59,11 @@ def duration(milliseconds: int) -> str:
     return f"{milliseconds // 1000}s"
 
 
+def in_whole_seconds(milliseconds: int) -> int:
+    """Round milliseconds up to those of whole seconds."""
+    return -(-milliseconds // 1000) * 1000
+
+
 def in_order(strikes: Iterable[Strike]) -> tuple[Strike, ...]:
     return tuple(sorted(strikes, key=lambda each: each.at))
 
