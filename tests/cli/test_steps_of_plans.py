@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
 from tests.support.running import ran
 
 STORE = """
@@ -19,6 +20,8 @@ async def main(node):
             word, key, *value = line.decode().split()
             if word == "write" and key != "forgotten" and kept.get("mode") != "deaf":
                 kept[key] = value[0]
+            elif word == "drop":
+                kept.pop(key, None)
             elif word == "turn":
                 kept["mode"] = key
             elif word in ("knock", "GET"):
@@ -162,3 +165,57 @@ def test_a_call_from_a_simulated_node_has_its_address_and_its_links(project: Pat
     """
     said = run(project, text)
     assert said.startswith("<passed>"), said
+
+
+@pytest.mark.parametrize(
+    ("operation", "call", "verdict"),
+    [
+        ('add(name) line "join {name}"', 'add("n2")', "passed"),
+        ('add(name, value) line "join {name} {value}"', 'add("n2", "here")', "passed"),
+        ('delete(name) line "leave {name}"', 'delete("n2")', "passed"),
+        ('delete(k) line "drop {k}"', 'delete("a")', "passed"),
+        ('delete(k) line "ignore {k}"', 'delete("a")', "failed"),
+        ('write(k, v) line "write {k} {v}"', 'write("b", 1)', "inconclusive"),
+    ],
+)
+def test_orders_of_an_operator_are_no_writes(project, operation, call, verdict):
+    text = f"""client admin over tcp on port line {{
+      {operation}
+    }}
+    scenario "orders" {{
+      call kv.write("a", 1)
+      call admin.{call}
+      run load for 1s
+      expect no acknowledged write is lost
+    }}
+    """
+    said = run(project, text)
+    assert said.startswith(f"<{verdict}>"), said
+
+
+NEVER = 'eventually within 9s call kv.read("a") has value == "never"'
+
+
+@pytest.mark.parametrize(
+    ("head", "body", "left"),
+    [
+        ('until call kv.knock() has value == "9" within 9s', "at 8s crash n1", "crash"),
+        ("for 2s", f"at 1s {NEVER}", "eventually"),
+        ("for 2s", "at 1s { wait 2s\n expect not n1.running }", "expect"),
+        ("for 2s", "repeat every 1s { wait 3s\n call kv.knock() }", "call"),
+        ("for 2500ms", "repeat every 1s { wait 900ms\n expect n1.running }", None),
+        ("for 2s", "at 1s { pause n1\n wait 2s\n resume n1 }", None),
+        ("for 2s", "at 1s stays for 1s n1.running", None),
+    ],
+)
+def test_what_a_block_ends_too_soon_for_is_not_green(project, head, body, left):
+    text = f"""scenario "short" {{
+      run load {head} {{
+        {body}
+      }}
+      expect n1.running
+    }}
+    """
+    said = run(project, text)
+    assert said.startswith("<inconclusive>" if left else "<passed>"), said
+    assert not left or f"too soon for `{left}" in said

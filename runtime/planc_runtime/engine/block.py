@@ -70,6 +70,7 @@ class Block:
                 for monitor in monitors:
                     running.spawn(monitor.watch())
                 for begin, actions in self._planned:
+                    running.performer.agenda.plan(actions)
                     running.spawn(running.at(begin, actions))
                 loads = [
                     group.create_task(
@@ -88,6 +89,7 @@ class Block:
                 # What is under way at the end finds a mended system.
                 await finished(running.performer.heal_opened())
             record.loads = [task.result() for task in loads]
+            record.left = list(running.performer.agenda.left())
         except BaseExceptionGroup as troubles:
             raise first_of(troubles) from None
         finally:

@@ -52,6 +52,8 @@ async def noted(
     meaning = client.operations[name].meaning if name in client.operations else None
     if meaning is None or meaning.verb not in _CHANGES or meaning.key is None or not nodes:
         return await call
+    if meaning.verb in ("add", "append", "remove") and len(meaning.order) == 1:
+        return await call  # It names an element, whatever its parameter is called.
     called, now = stage.called.setdefault(nodes[0].cluster, Called()), stage.world.now()
     operation = Recorded(
         -1, len(called.clients), name, tuple(args), now, now, means=told(name, meaning)

@@ -80,6 +80,8 @@ class DrivenBlock:
     driven: bool = True
     judged: bool = False
     """Whether somebody has judged already if the load generator kept up."""
+    left: Sequence[tuple[Spot | None, str]] = ()
+    """Statements that it ended too soon for."""
 
 
 @dataclass(slots=True)

@@ -10,6 +10,7 @@ from random import Random
 from typing import Any
 
 from planc_runtime.errors import PlancError, StepFailed
+from planc_runtime.faults.agenda import Agenda
 from planc_runtime.faults.install import install
 from planc_runtime.faults.lease import Mendable
 from planc_runtime.faults.ledger import BY_START, Ledger, Trouble, finished
@@ -63,10 +64,13 @@ class Performer:
         self._spawn = spawn
         self._until = until - 1e-6  # periods are added up, and sums of floats are not exact
         self.opened: list[Trouble] = []
+        self.agenda = Agenda()
 
     async def perform(self, action: Action) -> None:
         """Carry an action out; raises what its steps raise, and NotSupported."""
+        self.agenda.begin(action)
         await _blamed(action, self._perform(action))
+        self.agenda.end(action)
 
     async def _perform(self, action: Action) -> None:
         match action:
@@ -102,6 +106,7 @@ class Performer:
         await self._ledger.heal_where(lambda trouble: trouble in self.opened)
 
     async def _one_by_one(self, actions: Sequence[Action]) -> None:
+        self.agenda.plan(actions)
         for action in actions:
             await self.perform(action)
 

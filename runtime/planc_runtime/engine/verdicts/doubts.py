@@ -33,12 +33,20 @@ SILENCE = frozenset({"timeout", "connection lost", "connection refused", "no con
 
 def doubts(stage: Stage) -> Iterator[str]:
     """Yield a sentence for everything that takes the worth from a green verdict."""
+    yield from _left_undone(stage)
     yield from _missed_faults(stage)
     yield from _unmet_faults(stage)
     yield from _unreached(stage)
     yield from _misread(stage)
     yield from slow_generators(stage, [block for block in stage.blocks if not block.judged])
     yield from _idle_faults(stage)
+
+
+def _left_undone(stage: Stage) -> Iterator[str]:
+    for block in stage.blocks:
+        for spot, words in block.left:
+            lasted = f"{round(block.end - block.start, 2):g} s"
+            yield f"{stage.line(spot)}: its block ended after {lasted}, too soon for `{words}`"
 
 
 def _missed_faults(stage: Stage) -> Iterator[str]:

@@ -32,7 +32,8 @@ PATIENCE = 15.0
 """Seconds in which a mended cluster must serve again."""
 PAUSE = 0.1
 PROBE = "planc-probe"
-_KEPT = frozenset({"write", "cas", "delete", "add", "append", "remove"})
+_STORES = frozenset({"write", "cas", "append"})
+_KEPT = _STORES | {"delete", "add", "remove"}
 """Changes of which a final read tells whether they were kept."""
 
 
@@ -67,21 +68,30 @@ async def read_called(stage: Stage) -> list[History]:
         }
         # What a counter or a queue holds in the end is for other properties.
         others |= {canonical(o.key) for o in changes if o.f not in _KEPT and o.f != "watch"}
+        readers = {
+            canonical(o.key): client
+            for o, client in zip(changes, called.clients, strict=True)
+            if _keyed_read(client)
+        }
+        # Members and users are added and deleted too, by clients that read nothing.
+        data = readers.keys() | {canonical(o.key) for o in changes if o.f in _STORES}
+        judged = data - others
         last = {
             canonical(o.key): o
             for o in changes
             if o.outcome is Outcome.OK
             and o.f in _KEPT - {"remove"}
             and not changed_nothing(o)
-            and canonical(o.key) not in others
+            and canonical(o.key) in judged
         }
         history = History([replace(o) for o in changes if canonical(o.key) in last])
         for index, operation in enumerate(history):
             operation.index = index
         history.columns.events = called.history.columns.events
         deadline = stage.world.now() + PATIENCE
-        for write in last.values():
-            await _read_back(write, called.clients[write.index], cluster, history, deadline, stage)
+        for key, write in last.items():
+            if key in readers:
+                await _read_back(write, readers[key], cluster, history, deadline, stage)
         found += [history] if last else []
     return found
 
@@ -89,10 +99,9 @@ async def read_called(stage: Stage) -> list[History]:
 async def _read_back(
     write: Recorded, client: Client, cluster: str, history: History, deadline: float, stage: Stage
 ) -> None:
-    """Read a key by the client that wrote it, first at the node that acknowledged it."""
-    read = _called(client, "read")
-    if read is None or len(read.parameters) != 1:
-        return
+    """Read a key by a client that changed it, first at the node that acknowledged it."""
+    read = _keyed_read(client)
+    assert read is not None
     nodes = stage.nodes_of(cluster)
     where = endpoints(client, served_by(client, nodes) or nodes, stage)
     ordered = sorted(where, key=lambda each: each.node != write.node)
@@ -124,6 +133,11 @@ def _called(client: Client, verb: str) -> Operation | None:
     declared = client.operations
     found = [each for each in declared.values() if each.meaning.verb == verb]
     return next((each for each in found if each.name == verb), found[0] if found else None)
+
+
+def _keyed_read(client: Client) -> Operation | None:
+    read = _called(client, "read")
+    return read if read is not None and len(read.parameters) == 1 else None
 
 
 def _driven(stage: Stage) -> list[Workload]:
