@@ -8,7 +8,7 @@ PLAN = planc.plan(
     "The store keeps its pace as it grows",
     source="plans/consensus/sizes.plan",
     owner="consensus team",
-    tags=["consensus"],
+    tags=["consensus", "exclusive"],
     severity="medium",
     about="What a cluster serves at several sizes, while some of its members are far away.",
     version=2,

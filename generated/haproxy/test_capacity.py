@@ -8,7 +8,7 @@ PLAN = planc.plan(
     "HAProxy serves many, and does not grow",
     source="plans/haproxy/capacity.plan",
     owner="edge team",
-    tags=["haproxy", "balancing"],
+    tags=["haproxy", "balancing", "exclusive"],
     severity="medium",
     about="How much goes through the balancer, before pools of several sizes, and what memory it takes.",
     version=2,

@@ -8,7 +8,7 @@ PLAN = planc.plan(
     "A Kademlia network of any size answers many at once",
     source="plans/kademlia/throughput.plan",
     owner="p2p team",
-    tags=["p2p"],
+    tags=["p2p", "exclusive"],
     severity="medium",
     about="The Kademlia library from PyPI. One of its nodes is asked by twenty clients at the same time.",
     version=2,

@@ -56,30 +56,31 @@ letters = planc.workload(
     clusters=[mesh],
     covers=["mesh-throughput"],
     catches=["naps"],
+    tags=["exclusive"],
     timeout=90.0,
 )  # :36
 async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
     s: planc.Scenario,
 ) -> None:
-    s.mark("one")  # :41
-    async with s.run(one, seconds=3.0):  # :42
+    s.mark("one")  # :42
+    async with s.run(one, seconds=3.0):  # :43
         pass
-    s.mark("ten")  # :43
-    async with s.run(ten, seconds=3.0):  # :44
+    s.mark("ten")  # :44
+    async with s.run(ten, seconds=3.0):  # :45
         pass
-    s.mark("end")  # :45
+    s.mark("end")  # :46
     await s.expect(
         planc.throughput(on=one, window=planc.between_marks("one", "ten")) >= 95.0,
-    )  # :47
+    )  # :48
     await s.expect(
         planc.throughput(on=ten, window=planc.between_marks("ten", "end")) >= 190.0,
-    )  # :48
-    await s.expect(planc.latency("mean") < 0.1)  # :49
-    await s.expect(planc.error_rate() < 0.01)  # :50
+    )  # :49
+    await s.expect(planc.latency("mean") < 0.1)  # :50
+    await s.expect(planc.error_rate() < 0.01)  # :51
     await s.eventually(
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=5.0,
-    )  # :51
+    )  # :52
 
 
 @planc.scenario(
@@ -92,14 +93,14 @@ async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
     only_on=["local", "docker"],
     needs=["memory_growth"],
     python=[mesh_2.visitor],
-)  # :54
+)  # :55
 async def test_memory_does_not_grow_with_the_tasks(s: planc.Scenario) -> None:
-    async with s.run(letters, seconds=4.0):  # :60
+    async with s.run(letters, seconds=4.0):  # :61
         pass
-    s.mark("warm")  # :61
-    async with s.run(letters, seconds=12.0):  # :62
+    s.mark("warm")  # :62
+    async with s.run(letters, seconds=12.0):  # :63
         pass
-    s.mark("end")  # :63
+    s.mark("end")  # :64
     await s.expect(
         planc.memory_growth(
             planc.items(
@@ -114,4 +115,4 @@ async def test_memory_does_not_grow_with_the_tasks(s: planc.Scenario) -> None:
             window=planc.between_marks("warm", "end"),
         )
         < 3145728,
-    )  # :65
+    )  # :66

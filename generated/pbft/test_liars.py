@@ -85,6 +85,7 @@ async def test_a_primary_that_proposes_again_what_is_done_has_nothing_done(
     clusters=[large],
     covers=["byz-seven"],
     catches=["small_quorum"],
+    tags=["exclusive"],
     timeout=60.0,
     needs=["equivocate", "lie"],
     python=[pbft.registers_of_seven, "agreement:contradictions"],
@@ -92,17 +93,17 @@ async def test_a_primary_that_proposes_again_what_is_done_has_nothing_done(
 async def test_two_liars_of_seven_cost_neither_agreement_nor_much_time(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(many_entries, seconds=5.0) as run:  # :65
-        run.at(1.0, planc.equivocate(planc.node(large, "n1")))  # :66
-        run.at(1.0, planc.lie(planc.node(large, "n3")))  # :67
-    await s.expect(planc.history().is_("linearizable"))  # :70
-    await s.expect(planc.throughput(window=planc.during_faults()) >= 25.0)  # :71
+    async with s.run(many_entries, seconds=5.0) as run:  # :66
+        run.at(1.0, planc.equivocate(planc.node(large, "n1")))  # :67
+        run.at(1.0, planc.lie(planc.node(large, "n3")))  # :68
+    await s.expect(planc.history().is_("linearizable"))  # :71
+    await s.expect(planc.throughput(window=planc.during_faults()) >= 25.0)  # :72
     contradictions = await s.python(
         "agreement:contradictions",
         planc.nodes_of(large)["name"],
         planc.file(planc.nodes_of(large), "decisions"),
-    )  # :72
-    await s.expect(contradictions == [])  # :73
+    )  # :73
+    await s.expect(contradictions == [])  # :74
 
 
 @planc.scenario(
@@ -114,16 +115,16 @@ async def test_two_liars_of_seven_cost_neither_agreement_nor_much_time(
     timeout=60.0,
     needs=["equivocate"],
     python=[pbft.registers, "agreement:contradictions"],
-)  # :76
+)  # :77
 async def test_two_of_four_that_say_one_thing_here_and_another_there_do(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(entries, seconds=3.0) as run:  # :81
+    async with s.run(entries, seconds=3.0) as run:  # :82
         run.do(
             planc.equivocate(
                 planc.group(planc.node(ledger, "n1"), planc.node(ledger, "n2")),
             ),
-        )  # :82
+        )  # :83
     contradictions = await s.python(
         "agreement:contradictions",
         ["n3", "n4"],
@@ -133,8 +134,8 @@ async def test_two_of_four_that_say_one_thing_here_and_another_there_do(
                 planc.file(planc.node(ledger, "n4"), "decisions"),
             ],
         ),
-    )  # :85
-    await s.expect(contradictions != [])  # :86
+    )  # :86
+    await s.expect(contradictions != [])  # :87
 
 
 @planc.scenario(
@@ -145,16 +146,16 @@ async def test_two_of_four_that_say_one_thing_here_and_another_there_do(
     timeout=60.0,
     needs=["lie"],
     python=[pbft.registers],
-)  # :89
+)  # :90
 async def test_two_of_four_that_tell_their_clients_the_same_lie_are(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(entries, seconds=4.0) as run:  # :93
+    async with s.run(entries, seconds=4.0) as run:  # :94
         run.at(
             1.0,
             planc.lie(planc.group(planc.node(ledger, "n3"), planc.node(ledger, "n4"))),
-        )  # :94
-    await s.expect(planc.history().is_not("linearizable"))  # :97
+        )  # :95
+    await s.expect(planc.history().is_not("linearizable"))  # :98
 
 
 @planc.scenario(
@@ -166,17 +167,17 @@ async def test_two_of_four_that_tell_their_clients_the_same_lie_are(
     timeout=60.0,
     needs=["equivocate", "lie", "silence"],
     python=[pbft.registers, "agreement:contradictions"],
-)  # :100
+)  # :101
 async def test_one_of_four_that_does_so_changes_nothing(s: planc.Scenario) -> None:
-    async with s.run(entries, seconds=6.0) as run:  # :105
-        run.at(1.0, planc.silence(planc.node(ledger, "n2"), seconds=1.0))  # :106
-        run.at(2.0, planc.lie(planc.node(ledger, "n3"), seconds=1.0))  # :107
-        run.at(3.0, planc.equivocate(planc.node(ledger, "n1")))  # :108
-    await s.expect(planc.history().is_("linearizable"))  # :111
-    await s.expect(planc.recovery() < 2.0)  # :112
+    async with s.run(entries, seconds=6.0) as run:  # :106
+        run.at(1.0, planc.silence(planc.node(ledger, "n2"), seconds=1.0))  # :107
+        run.at(2.0, planc.lie(planc.node(ledger, "n3"), seconds=1.0))  # :108
+        run.at(3.0, planc.equivocate(planc.node(ledger, "n1")))  # :109
+    await s.expect(planc.history().is_("linearizable"))  # :112
+    await s.expect(planc.recovery() < 2.0)  # :113
     contradictions = await s.python(
         "agreement:contradictions",
         planc.nodes_of(ledger)["name"],
         planc.file(planc.nodes_of(ledger), "decisions"),
-    )  # :113
-    await s.expect(contradictions == [])  # :114
+    )  # :114
+    await s.expect(contradictions == [])  # :115

@@ -8,7 +8,7 @@ PLAN = planc.plan(
     "Large blocks are written and read fast",
     source="plans/storage/speed.plan",
     owner="storage team",
-    tags=["storage", "speed"],
+    tags=["storage", "speed", "exclusive"],
     severity="medium",
     about="The replicated store on real processes: what it does in a second, and what is left of that while machines fail.",
     version=2,

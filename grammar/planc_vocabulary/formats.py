@@ -11,6 +11,8 @@ from typing import Any
 
 HISTORY = 2
 """history.jsonl. Since 2 an operation may say what it `means`."""
+PADDED = 3
+"""A line of history.jsonl with `padding`. It says so itself: earlier releases read all others."""
 EVENTS = 2
 """events.jsonl."""
 SUMMARY = 2

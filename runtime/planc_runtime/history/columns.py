@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
 from planc_runtime.history.operation import Operation, Outcome
+from planc_runtime.history.padding import LARGE, Copies
 from planc_vocabulary import Meaning
 
 
@@ -47,6 +48,7 @@ class Columns:
         self.events = 0
         """Invocations and completions until now; each has its ordinal among them."""
         self._late = late
+        self._copies = Copies()
         self._rows = 0
         self._clear()
 
@@ -71,6 +73,8 @@ class Columns:
 
     def end(self, index: int, completed: float, ending: Ending, value: Any) -> None:
         """Close an operation when its outcome is known."""
+        if type(value) is str and len(value) >= LARGE:
+            value = self._copies.shared(value)
         if (row := index - self.first) < 0:
             self._late(index, completed, ending, value)
             return

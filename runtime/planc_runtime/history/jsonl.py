@@ -11,9 +11,10 @@ from collections.abc import Mapping
 from typing import Any
 
 from planc_runtime.history.operation import Operation, Outcome
+from planc_runtime.history.padding import LARGE, restored, shortened
 from planc_runtime.protocols.text import bytes_text
 from planc_vocabulary import read_meaning
-from planc_vocabulary.formats import HISTORY
+from planc_vocabulary.formats import HISTORY, PADDED
 
 HALVES = "backslashreplace"
 """How a file of JSON takes halves of characters, which UTF-8 has no bytes for: Python's escape is
@@ -43,6 +44,11 @@ def encode(operation: Operation) -> str:
         row["means"] = str(operation.means)
     if operation.extra:
         row["extra"] = operation.extra
+    values = (*operation.args, operation.value)
+    for each in values:
+        if type(each) is str and len(each) >= LARGE and (short := shortened(values)):
+            row |= {**short, "version": PADDED}
+            break
     return json.dumps(row, ensure_ascii=False, separators=(",", ":"), default=_plain)
 
 
@@ -56,6 +62,8 @@ def decode(line: str) -> Operation:
 
 def of_row(row: Mapping[str, Any]) -> Operation:
     """Return the operation that a row describes."""
+    if "padding" in row:
+        row = restored(row)
     return Operation(
         index=row["index"],
         process=row["process"],

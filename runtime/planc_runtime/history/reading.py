@@ -19,7 +19,7 @@ from planc_runtime.history.history import History
 from planc_runtime.history.jsonl import of_row
 from planc_runtime.history.operation import Operation, Outcome
 from planc_vocabulary import read_meaning
-from planc_vocabulary.formats import HISTORY, require_known
+from planc_vocabulary.formats import HISTORY, PADDED, require_known
 
 _FIELDS = ("index", "process", "f", "args", "intended", "invoked", "completed", "outcome", "value",
            "error", "workload", "node")  # fmt: skip
@@ -94,10 +94,13 @@ def _read(line: str, number: int) -> tuple[str, Operation]:
         raise ValueError(f"line {number} is not JSON: {_said(error)}") from error
     if not isinstance(row, dict):
         raise ValueError(f"line {number} is not an operation: it is no object")
-    require_known("the history", row, HISTORY)
+    require_known("the history", row, PADDED if "padding" in row else HISTORY)
     if wrong := _wrong(row):
         raise ValueError(f"line {number} is not an operation: {wrong}")
-    return str(row.get("scenario", "")), of_row(row)
+    try:
+        return str(row.get("scenario", "")), of_row(row)
+    except ValueError as error:
+        raise ValueError(f"line {number} is not an operation: {error}") from error
 
 
 def _said(error: Exception) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Generator
+from contextlib import AbstractContextManager, nullcontext
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -10,6 +11,7 @@ import pytest
 
 from planc_runtime.pytest_plugin.declared import REPEAT, declaration_of, test_name
 from planc_runtime.pytest_plugin.session import SESSION, Session
+from planc_runtime.pytest_plugin.turns import EXCLUSIVE, turn
 
 if TYPE_CHECKING:
     from planc_runtime.history.summary import ScenarioSummary
@@ -58,11 +60,18 @@ def _run(item: pytest.Function, declaration: ScenarioDeclaration) -> ScenarioSum
     parameters = {name: item.funcargs[name] for name in names}
     test = Test(test_name(item), item.nodeid, _repetition(item))
     try:
-        summary, folder = run_scenario(declaration, parameters, options, test)
+        with _turn(item):
+            summary, folder = run_scenario(declaration, parameters, options, test)
     except PlancError as trouble:
         pytest.fail("\n".join(filter(None, (trouble.message, trouble.help))), pytrace=False)
     item.stash[_SUMMARY] = (summary, folder.relative_to(options.reports).as_posix())
     return summary
+
+
+def _turn(item: pytest.Function) -> AbstractContextManager[None]:
+    if item.config.getoption("--planc-backend") == "sim":
+        return nullcontext()
+    return turn(item.config.rootpath, exclusive=item.get_closest_marker(EXCLUSIVE) is not None)
 
 
 def _repetition(item: pytest.Function) -> int:

@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.history.columns import Said
+from planc_runtime.history.padding import FILL
 from planc_runtime.workloads.earlier import Earlier
 from planc_runtime.workloads.spec import KeySpace, LoadSpec, OperationShape, ValueShape
 from planc_vocabulary import STEPS, Meaning, verb_called
@@ -163,7 +164,7 @@ def sized(number: int, shape: ValueShape, rng: random.Random) -> str:
     if shape.low is None:
         return text
     size = rng.randint(shape.low, max(shape.low, shape.high or shape.low))
-    return text if size <= len(text) + 1 else text + "." + "x" * (size - len(text) - 1)
+    return text if size <= len(text) + 1 else text + "." + FILL * (size - len(text) - 1)
 
 
 class Keys:

@@ -42,6 +42,12 @@ class Mouth:
             return [self.instead(message, digest=digest_of(self.old), requests=self.old)]
         return [message]
 
+    def blurts(self, request: Message) -> list[Message]:
+        """Return what a client is told at once: a liar need not wait for a decision."""
+        if "lie" not in self.hooks:
+            return []
+        return [sign(self.name, "reply", to=request.by, serial=request.serial)]
+
     def lies(self, message: Message) -> list[Message]:
         match message.kind:
             case "reply":
