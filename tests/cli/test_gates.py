@@ -19,6 +19,7 @@ from planc.cli.running.gate import Gate, State, percent
 from planc.cli.running.gates import Measured, judge, status
 from planc.cli.running.session import Ended, Session
 from planc.config.schema import Gates
+from planc_runtime.checkers.measures.compare import compare
 
 FAILING = """
 scenario "this is not so" {
@@ -253,6 +254,17 @@ def test_a_trend_is_worse_where_that_is_certain(
     trends = [{**course, "runs": 9, "interval": interval}]
     (tmp_path / "summary.json").write_text(json.dumps({"trends": trends}))
     assert judged([outcome("passed")], tmp_path, trend="10%").state is state
+
+
+@pytest.mark.parametrize(("better", "slow"), [("lower", 50), ("higher", 2)])
+def test_one_good_run_among_far_worse_ones_passes_no_trend(tmp_path, better, slow):
+    ratio = compare([10, 10, 10, 10], [10, slow, slow, slow, slow])
+    course = {"plan": "p", "text": "expect it", "better": better, "ratio": ratio.value}
+    trends = [{**course, "runs": 9, "interval": [ratio.low, ratio.high]}]
+    (tmp_path / "summary.json").write_text(json.dumps({"trends": trends}))
+    gate = judged([outcome("passed")], tmp_path, trend="10%")
+    assert gate.state is State.UNKNOWN
+    assert f"{slow / 10:g} times" in gate.details[0]
 
 
 def would_notice(folder: Path, *powers: tuple[int, int]) -> None:

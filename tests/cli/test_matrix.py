@@ -224,3 +224,39 @@ def test_many_bugs_stand_by_number_with_a_legend() -> None:
     assert text.splitlines()[2].count("✓") == 30
     assert "…" not in text.splitlines()[1]
     assert "  30  a_bug_number_29" in text.splitlines()
+
+
+def printed(matrix):
+    console = rich_console()
+    console.file, console.width = StringIO(), 100
+    show(console, matrix)
+    return console.file.getvalue()
+
+
+def test_a_row_bites_where_a_scenario_passes_healthy_and_fails_with_a_bug():
+    ends = [("passed", "failed"), ("failed", "failed"), ("passed", "passed"), ("skipped",) * 2]
+    runs = {
+        bug: [outcome(end[i], n) for n, end in enumerate(ends)]
+        for i, bug in enumerate((HEALTHY, "bug"))
+    }
+    matrix = build(compiled(*[("bug",)] * 4), runs)
+    for row, name in zip(matrix.rows, "abcd", strict=True):
+        row.covers = (name,)
+    assert matrix_files.as_json(matrix)["rows"] == {"a": ["bug"], "b": [], "c": [], "d": []}
+    assert "| c | *none* |\n| d | *skipped* |" in matrix_files.as_markdown(matrix)
+    assert "caught a bug: 1 of 4; 1 skipped; not b, c" in printed(matrix)
+
+
+def test_a_bug_that_was_never_tried_is_not_called_caught():
+    said = printed(matrix_of([outcome("skipped")], healthy="skipped"))
+    assert "were skipped: bug" in said
+    assert "is caught" not in said
+
+
+def test_two_hundred_bugs_are_all_shown():
+    bugs = [f"a_mistake_of_number_{n}" for n in range(200)]
+    runs = {bug: [outcome("failed" if n else "passed", n)] for n, bug in enumerate(bugs)}
+    runs[HEALTHY] = [outcome("passed", n) for n in range(200)]
+    said = printed(build(compiled(*[(bug,) for bug in bugs]), runs))
+    assert f"MISSED {bugs[0]}\n" in said
+    assert all(f"caught {bug}\n" in said for bug in bugs[1:])

@@ -39,6 +39,13 @@ class Row:
     planted: dict[str, list[Outcome]] = field(default_factory=dict)
     broken: dict[str, list[Catch]] = field(default_factory=dict)
     """By bug: the expectations that did not hold, of all cases of the scenario."""
+    covers: tuple[str, ...] = ()
+
+    @property
+    def proven(self) -> list[str]:
+        """Return the bugs that it has caught, where it passes without them."""
+        green = self.healthy_verdict == "passed"
+        return [bug for bug in self.claims if green and self.cell(bug) is Cell.CAUGHT]
 
     def cell(self, bug: str) -> Cell:
         """Judge one bug. Of several cases of a scenario one that catches it is enough."""
@@ -79,6 +86,22 @@ class Matrix:
     rows: Sequence[Row]
 
     @property
+    def covered(self) -> dict[str, list[Row]]:
+        """Return the scenarios by the rows of the catalogue that they cover."""
+        found: dict[str, list[Row]] = {}
+        for row in self.rows:
+            for name in row.covers:
+                found.setdefault(name, []).append(row)
+        return dict(sorted(found.items()))
+
+    @property
+    def untried(self) -> list[str]:
+        """Return the bugs that only scenarios claim which were skipped."""
+        ran = [row for row in self.rows if not row.skipped]
+        tried = {bug for row in ran for bug in row.claims if row.cell(bug) is not Cell.SKIPPED}
+        return [bug for bug in self.bugs if bug not in tried]
+
+    @property
     def findings(self) -> list[str]:
         """Return what is wrong, a sentence each; empty when the plans keep their promises."""
         return [sentence for row in self.rows for sentence in self._findings_of(row)]
@@ -116,6 +139,10 @@ class Matrix:
                     yield f"{where} proves nothing about `{bug}`: {_why(row, bug)}"
 
 
+def proven_by(rows: Iterable[Row]) -> list[str]:
+    return list(dict.fromkeys(bug for row in rows for bug in row.proven))
+
+
 Evidence = Callable[[str, Outcome], Sequence[Catch]]
 """What did not hold in a run with this bug that ended so."""
 
@@ -131,7 +158,9 @@ def build(
         name = plan.source.rpartition("/")[2]
         for scenario in plan.scenarios:
             line = f"{name}:{scenario.line}"
-            rows[plan.key, scenario.test] = Row(plan.key, line, scenario.title, scenario.catches)
+            rows[plan.key, scenario.test] = Row(
+                plan.key, line, scenario.title, scenario.catches, covers=scenario.covers
+            )
     for bug, outcomes in runs.items():
         for outcome in outcomes:
             row = rows.get((outcome.plan, outcome.function))

@@ -9,7 +9,7 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
-from planc.cli.running.matrix import HEALTHY, Cell, Matrix, Row
+from planc.cli.running.matrix import HEALTHY, Cell, Matrix, Row, proven_by
 from planc.files import write_whole
 from planc_vocabulary.formats import MATRIX
 
@@ -36,6 +36,8 @@ def as_json(matrix: Matrix) -> dict[str, Any]:
         "bugs": list(matrix.bugs),
         "findings": matrix.findings,
         "remarks": matrix.remarks,
+        "untried": matrix.untried,
+        "rows": {name: proven_by(rows) for name, rows in matrix.covered.items()},
         "scenarios": [
             {
                 "plan": row.plan,
@@ -98,10 +100,18 @@ def as_markdown(matrix: Matrix) -> str:
             result = row.cell(bug).value if bug else row.healthy_verdict
             where = escape(f"{row.line}  {row.title}")
             lines.append(f"| {where} | {name} | {result} | {_caught_by(row, bug)} |")
+    if covered := matrix.covered:
+        lines += ["", "## Rows", "| row | bugs that its scenarios caught |", "| --- | --- |"]
+        lines += [f"| {escape(name)} | {_proof(rows)} |" for name, rows in covered.items()]
     for title, sentences in (("Findings", matrix.findings), ("Notes", matrix.remarks)):
         if sentences:
             lines += ["", f"## {title}", *(f"- {escape(sentence)}" for sentence in sentences)]
     return "\n".join([*lines, ""])
+
+
+def _proof(rows: list[Row]) -> str:
+    nothing = "*skipped*" if all(row.skipped for row in rows) else "*none*"
+    return ", ".join(f"`{bug}`" for bug in proven_by(rows)) or nothing
 
 
 def _caught_by(row: Row, bug: str) -> str:

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+from itertools import groupby
 from typing import TYPE_CHECKING
 
 from planc.cli.running.catches import Catch
 from planc.cli.running.display import STYLE
-from planc.cli.running.matrix import Cell, Matrix
+from planc.cli.running.matrix import Cell, Matrix, proven_by
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -21,6 +22,7 @@ SIGN = {
 }
 ROOM = 60
 """Columns of the terminal that are left to the scenarios' titles."""
+LEAST_ROOM = 20
 
 
 def show(console: Console, matrix: Matrix) -> None:
@@ -32,8 +34,25 @@ def show(console: Console, matrix: Matrix) -> None:
         console.print(f"note: {remark}", style="bright_black", soft_wrap=True)
     for finding in matrix.findings:
         console.print(f"finding: {finding}", style="bold red", soft_wrap=True)
-    if not matrix.findings:
-        console.print("every planted bug is caught by the scenarios that claim it", style="green")
+    show_rows(console, matrix)
+    if untried := matrix.untried:
+        console.print(f"not tried, for their scenarios were skipped: {', '.join(untried)}")
+    if not matrix.findings and len(untried) < len(matrix.bugs):
+        which = "every other" if untried else "every"
+        console.print(
+            f"{which} planted bug is caught by the scenarios that claim it", style="green"
+        )
+
+
+def show_rows(console: Console, matrix: Matrix) -> None:
+    """Print how many of the covered rows are shown to bite, and which ran and are not."""
+    if not (covered := matrix.covered):
+        return
+    ran = {name: rows for name, rows in covered.items() if not all(row.skipped for row in rows)}
+    blunt = [name for name, rows in ran.items() if not proven_by(rows)]
+    words = f"rows with a scenario that caught a bug: {len(ran) - len(blunt)} of {len(covered)}"
+    words += f"; {len(covered) - len(ran)} skipped" if len(ran) < len(covered) else ""
+    console.print(words + (f"; not {', '.join(blunt)}" if blunt else ""), soft_wrap=True)
 
 
 def show_table(console: Console, matrix: Matrix) -> None:
@@ -45,11 +64,14 @@ def show_table(console: Console, matrix: Matrix) -> None:
     heads = list(matrix.bugs) if named else [str(n + 1) for n in range(len(matrix.bugs))]
     table = Table(box=None, pad_edge=False, header_style="bold", show_edge=False)
     left = console.width - 16 - sum(max(len(head), 2) + 2 for head in heads)
+    if heads and left < LEAST_ROOM:
+        show_list(console, matrix)
+        return
     table.add_column(
         "scenario",
         overflow="fold" if named else "ellipsis",
         no_wrap=not named,
-        max_width=None if named else max(left, 20),
+        max_width=None if named else max(left, LEAST_ROOM),
     )
     table.add_column("healthy", no_wrap=True, min_width=12)
     for head in heads:
@@ -64,6 +86,19 @@ def show_table(console: Console, matrix: Matrix) -> None:
         console.print("  ".join(f"{mark} {cell}" for cell, (mark, _) in SIGN.items() if cell))
         for head, bug in zip(heads, matrix.bugs, strict=True):
             console.print(f"{head:>4}  {bug}")
+
+
+def show_list(console: Console, matrix: Matrix) -> None:
+    """Print each scenario that ran with its own bugs: a column for each of all has no room."""
+    from rich.text import Text
+
+    for plan, rows in groupby((r for r in matrix.rows if not r.skipped), lambda r: r.plan):
+        console.print(Text(plan, "bold"))
+        for row in rows:
+            verdict = (f"  {row.healthy_verdict:<14}", STYLE.get(row.healthy_verdict, ""))
+            console.print(Text.assemble(verdict, f"{row.line}  {row.title}"), soft_wrap=True)
+            for bug in row.claims:
+                console.print(Text.assemble(" " * 18, sign(row.cell(bug), True), f" {bug}"))
 
 
 def sign(cell: Cell, in_words: bool) -> Text:
@@ -87,6 +122,9 @@ def show_catches(console: Console, matrix: Matrix) -> None:
     for name in ("caught", "in", "as"):
         table.add_column(name, no_wrap=True)
     table.add_column("by", no_wrap=True, overflow="ellipsis")
+    names = [(bug, row.line, catches[0].concern) for row, bug, catches in caught]
+    taken = sum(max(6, *map(len, column)) + 2 for column in zip(*names, strict=True))
+    table.columns[-1].max_width = max(console.width - taken, LEAST_ROOM)
     for row, bug, (first, *more) in caught:
         kind = Text(first.concern, "" if first.is_safety else "yellow")
         table.add_row(bug, row.line, kind, Text(in_short(first, len(more))))

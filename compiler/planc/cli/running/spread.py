@@ -34,10 +34,14 @@ def spread(project: Project, settings: Settings, address: str) -> Ended:
         finally:
             gather(
                 settings.reports,
-                [folder / f"{folder.name}-{number}" for number in range(len(parts))],
+                [_part(folder, number) for number in range(len(parts))],
             )
     ended = joined(parts) if parts else Ended(0, Progress(), 0.0, True)
     return replace(ended, wall=time.monotonic() - began, interrupted=interrupted)
+
+
+def _part(folder: Path, number: int) -> Path:
+    return folder / f"{folder.name}-{number}"
 
 
 def _collect(workers: Workers, settings: Settings, folder: Path, parts: list[Ended]) -> bool:
@@ -64,7 +68,7 @@ def _collect(workers: Workers, settings: Settings, folder: Path, parts: list[End
                     f"`{module}` did not come back: several workers died, or their scheduler",
                     "their logs say why; what has come back is in the report",
                 ) from error
-            unpack(archive, place := folder / f"{folder.name}-{len(parts)}")
+            unpack(archive, place := _part(folder, len(parts)))
             log.write((place / LOG).read_bytes())
             parts.append(ended)
             for outcome in ended.outcomes:

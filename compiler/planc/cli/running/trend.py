@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import json
+import math
 from pathlib import Path
 from typing import Any
 
 from planc.cli.running.gate import Gate, State, percent
 
 _HELP = "9 runs are needed; keep reports/trends.sqlite between them"
+_ALARMING = 2
+"""Times as bad as is allowed. Of many measures, one is always a little beyond it by chance."""
 
 
 def trend(reports: Path, share: float) -> Gate:
@@ -21,6 +24,9 @@ def trend(reports: Path, share: float) -> Gate:
         nothing = f"{most} runs are too few to compare" if found else "nothing was measured twice"
         return Gate("trend", State.UNKNOWN, nothing, wanted, [_HELP])
     worse = [_line(each) for each in told if _is_worse(each, share)]
+    if not worse and (alarming := [_line(each) for each in told if _is_alarming(each, share)]):
+        unsure = f"{len(alarming)} of {len(told)} measures look far worse, but runs differ too much"
+        return Gate("trend", State.UNKNOWN, unsure, wanted, alarming)
     state = State.FAILED if worse else State.PASSED
     return Gate("trend", state, f"{len(worse) or 'none'} of {len(told)} measures", wanted, worse)
 
@@ -38,6 +44,13 @@ def _is_worse(course: dict[str, Any], share: float) -> bool:
     if course["better"] == "higher":
         return high is not None and bool(high < 1 - share)
     return bool(low > 1 + share)
+
+
+def _is_alarming(course: dict[str, Any], share: float) -> bool:
+    times: float = math.inf if course["ratio"] is None else course["ratio"]
+    if course["better"] == "higher":
+        return times * _ALARMING <= 1 - share
+    return times >= _ALARMING * (1 + share)
 
 
 def _line(course: dict[str, Any]) -> str:

@@ -1,0 +1,38 @@
+"""`tags exclusive`: nothing else runs meanwhile, and all others still run side by side."""
+
+from planc_runtime.pytest_plugin.turns import turn
+
+NOTE = """
+from pathlib import Path
+
+def note(word):
+    with Path(__file__).with_name("order").open("a") as file:
+        file.write(word)
+"""
+
+
+def scenario(number, tag, signs):
+    return f"""scenario "number {number}" {{
+      tags {tag}
+      python "notes:note"("{signs[0]}")
+      wait 500ms
+      python "notes:note"("{signs[1]}")
+    }}
+    """
+
+
+def test_an_exclusive_scenario_has_no_neighbour(project, planc):
+    kinds = [("exclusive", "[]"), ("other", "()")] * 2
+    (project / "plans/notes.py").write_text(NOTE)
+    text = "".join(scenario(n, *kind) for n, kind in enumerate(kinds))
+    (project / "plans/small.plan").write_text(f'plan "Turns"\n{text}')
+    done = planc("run", "--on", "local", "-n", "3")
+    assert done.status == 0, done.out + done.err
+    between = (project / "plans/order").read_text().split("[]")
+    assert len(between) == 3
+    assert all(each.count("(") == each.count(")") for each in between)
+
+
+def test_others_do_not_wait_for_each_other(tmp_path):
+    with turn(tmp_path, exclusive=False), turn(tmp_path, exclusive=False):
+        assert (tmp_path / ".planc/turns/room").exists()
