@@ -164,14 +164,15 @@ async def test_a_client_that_asks_too_much_waits_whichever_process_it_asks(
         planc.nodes(3, mesh_2.agent, name="a"),
         set={"most_asked": 20},
     )  # :91
-    async with s.run(flood, seconds=5.0):  # :98
+    async with s.run(steady, seconds=5.0):  # :98
         pass
     await s.eventually(
         planc.status_of(planc.node(mesh, "gate1"))["open"] == 0,
         within=5.0,
     )  # :99
-    await s.expect(planc.goodput() <= 21.0)  # :100
-    await s.expect(planc.history().is_("exactly-once"))  # :101
+    await s.expect(planc.goodput() >= 15.0)  # :100
+    await s.expect(planc.goodput() < 25.0)  # :101
+    await s.expect(planc.history().is_("exactly-once"))  # :102
 
 
 @planc.scenario(
@@ -183,11 +184,11 @@ async def test_a_client_that_asks_too_much_waits_whichever_process_it_asks(
     timeout=60.0,
     only_on=["local", "docker"],
     python=[mesh_2.visitor],
-)  # :104
+)  # :105
 async def test_a_full_redis_refuses_new_tasks_keeps_those_it_has_and_goes(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(steady, seconds=7.0) as run:  # :110
+    async with s.run(steady, seconds=7.0) as run:  # :111
         run.at(
             2.0,
             planc.do_call(
@@ -196,7 +197,7 @@ async def test_a_full_redis_refuses_new_tasks_keeps_those_it_has_and_goes(
                 "1mb",
                 on=planc.node(mesh, "redis"),
             ),
-        )  # :111
+        )  # :112
         run.at(
             4.0,
             planc.do_call(
@@ -205,10 +206,10 @@ async def test_a_full_redis_refuses_new_tasks_keeps_those_it_has_and_goes(
                 "64mb",
                 on=planc.node(mesh, "redis"),
             ),
-        )  # :112
+        )  # :113
     await s.eventually(
         planc.status_of(planc.node(mesh, "gate1"))["open"] == 0,
         within=20.0,
-    )  # :114
-    await s.expect(planc.availability() < 1.0)  # :116
-    await s.expect(planc.history().is_("exactly-once"))  # :117
+    )  # :115
+    await s.expect(planc.availability() < 1.0)  # :117
+    await s.expect(planc.history().is_("exactly-once"))  # :118

@@ -20,6 +20,7 @@ mesh = planc.cluster(
     planc.nodes(1, mesh_2.store, name="redis"),
     planc.nodes(1, mesh_2.api, name="gate"),
     planc.nodes(4, mesh_2.agent, name="a"),
+    set={"memory": "256mb"},
 )  # :9
 
 one = planc.workload(
@@ -29,7 +30,7 @@ one = planc.workload(
     clients=1,
     rate=100.0,
     mix={"add": 1.0},
-)  # :15
+)  # :16
 
 ten = planc.workload(
     "ten",
@@ -38,16 +39,17 @@ ten = planc.workload(
     clients=10,
     rate=200.0,
     mix={"add": 1.0},
-)  # :22
+)  # :23
 
 letters = planc.workload(
     "letters",
     on=mesh,
     client=mesh_2.visitor,
     clients=6,
+    think=0.075,
     mix={"add": 1.0},
     values=planc.sized(32768, 65536),
-)  # :29
+)  # :30
 
 
 @planc.scenario(
@@ -58,29 +60,29 @@ letters = planc.workload(
     catches=["naps"],
     tags=["exclusive"],
     timeout=90.0,
-)  # :36
+)  # :38
 async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
     s: planc.Scenario,
 ) -> None:
-    s.mark("one")  # :42
-    async with s.run(one, seconds=3.0):  # :43
+    s.mark("one")  # :44
+    async with s.run(one, seconds=3.0):  # :45
         pass
-    s.mark("ten")  # :44
-    async with s.run(ten, seconds=3.0):  # :45
+    s.mark("ten")  # :46
+    async with s.run(ten, seconds=3.0):  # :47
         pass
-    s.mark("end")  # :46
+    s.mark("end")  # :48
     await s.expect(
         planc.throughput(on=one, window=planc.between_marks("one", "ten")) >= 95.0,
-    )  # :48
+    )  # :50
     await s.expect(
         planc.throughput(on=ten, window=planc.between_marks("ten", "end")) >= 190.0,
-    )  # :49
-    await s.expect(planc.latency("mean") < 0.1)  # :50
-    await s.expect(planc.error_rate() < 0.01)  # :51
+    )  # :51
+    await s.expect(planc.latency("mean") < 0.1)  # :52
+    await s.expect(planc.error_rate() < 0.01)  # :53
     await s.eventually(
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=5.0,
-    )  # :52
+    )  # :54
 
 
 @planc.scenario(
@@ -93,14 +95,15 @@ async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
     only_on=["local", "docker"],
     needs=["memory_growth"],
     python=[mesh_2.visitor],
-)  # :55
+)  # :57
 async def test_memory_does_not_grow_with_the_tasks(s: planc.Scenario) -> None:
-    async with s.run(letters, seconds=4.0):  # :61
+    async with s.run(letters, seconds=4.0):  # :63
         pass
-    s.mark("warm")  # :62
-    async with s.run(letters, seconds=12.0):  # :63
+    s.mark("warm")  # :64
+    async with s.run(letters, seconds=12.0):  # :65
         pass
-    s.mark("end")  # :64
+    s.mark("end")  # :66
+    await s.expect(planc.status_of(planc.node(mesh, "gate"))["done"] > 500)  # :68
     await s.expect(
         planc.memory_growth(
             planc.items(
@@ -115,4 +118,4 @@ async def test_memory_does_not_grow_with_the_tasks(s: planc.Scenario) -> None:
             window=planc.between_marks("warm", "end"),
         )
         < 3145728,
-    )  # :66
+    )  # :69

@@ -54,7 +54,7 @@ async def test_a_primary_that_falls_silent_is_replaced(s: planc.Scenario) -> Non
     catches=["small_quorum", "forgives"],
     timeout=60.0,
     needs=["equivocate"],
-    python=[pbft.registers],
+    python=[pbft.registers, "agreement:contradictions"],
 )  # :35
 async def test_a_primary_that_says_one_thing_here_and_another_there_is(
     s: planc.Scenario,
@@ -77,6 +77,12 @@ async def test_a_primary_that_says_one_thing_here_and_another_there_is(
     await s.expect(
         planc.availability(window=planc.between_marks("isolated", "end")) >= 0.99,
     )  # :51
+    contradictions = await s.python(
+        "agreement:contradictions",
+        planc.nodes_of(ledger)["name"],
+        planc.file(planc.nodes_of(ledger), "decisions"),
+    )  # :52
+    await s.expect(contradictions == [])  # :53
 
 
 @planc.scenario(
@@ -88,12 +94,12 @@ async def test_a_primary_that_says_one_thing_here_and_another_there_is(
     timeout=60.0,
     needs=["lie", "partition"],
     python=[pbft.registers, "agreement:contradictions"],
-)  # :54
+)  # :56
 async def test_with_a_liar_about_no_side_of_a_cut_decides_without_the_other(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(entries, seconds=12.0) as run:  # :59
-        run.do(planc.lie(planc.node(ledger, "n2")))  # :60
+    async with s.run(entries, seconds=12.0) as run:  # :61
+        run.do(planc.lie(planc.node(ledger, "n2")))  # :62
         run.at(
             1.0,
             planc.partition(
@@ -101,19 +107,19 @@ async def test_with_a_liar_about_no_side_of_a_cut_decides_without_the_other(
                 planc.group(planc.node(ledger, "n3"), planc.node(ledger, "n4")),
                 seconds=3.0,
             ),
-        )  # :61
+        )  # :63
         run.at(
             6.0,
             planc.partition(planc.leader(ledger), planc.others(), seconds=2.0),
-        )  # :62
-    await s.expect(planc.history().is_("linearizable"))  # :65
-    await s.expect(planc.recovery() < 5.0)  # :66
+        )  # :64
+    await s.expect(planc.history().is_("linearizable"))  # :67
+    await s.expect(planc.recovery() < 5.0)  # :68
     contradictions = await s.python(
         "agreement:contradictions",
         planc.nodes_of(ledger)["name"],
         planc.file(planc.nodes_of(ledger), "decisions"),
-    )  # :67
-    await s.expect(contradictions == [])  # :68
+    )  # :69
+    await s.expect(contradictions == [])  # :70
 
 
 @planc.scenario(
@@ -125,11 +131,11 @@ async def test_with_a_liar_about_no_side_of_a_cut_decides_without_the_other(
     timeout=60.0,
     needs=["partition", "slow"],
     python=[pbft.registers, "agreement:contradictions"],
-)  # :72
+)  # :74
 async def test_what_only_the_old_primary_knows_to_be_decided_stays_decided(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(entries, seconds=6.0) as run:  # :77
+    async with s.run(entries, seconds=6.0) as run:  # :79
         run.do(
             planc.slow(
                 planc.links_between(
@@ -138,13 +144,13 @@ async def test_what_only_the_old_primary_knows_to_be_decided_stays_decided(
                 ),
                 0.1,
             ),
-        )  # :78
+        )  # :80
         run.do(
             planc.slow(
                 planc.links_between(planc.node(ledger, "n3"), planc.node(ledger, "n4")),
                 0.1,
             ),
-        )  # :79
+        )  # :81
         run.at(
             1.0,
             planc.do_wait_until(
@@ -157,15 +163,15 @@ async def test_what_only_the_old_primary_knows_to_be_decided_stays_decided(
                     planc.status_of(planc.node(ledger, "n4"))["decided"],
                 ),
                 within=2.0,
-            ),  # :81
+            ),  # :83
             planc.partition(
                 planc.node(ledger, "n1"),
                 planc.node(ledger, "n2"),
                 planc.node(ledger, "n3"),
                 planc.node(ledger, "n4"),
                 seconds=0.7,
-            ),  # :82
-            planc.do_wait(0.7),  # :83
+            ),  # :84
+            planc.do_wait(0.7),  # :85
             planc.partition(
                 planc.node(ledger, "n1"),
                 planc.group(
@@ -174,12 +180,12 @@ async def test_what_only_the_old_primary_knows_to_be_decided_stays_decided(
                     planc.node(ledger, "n4"),
                 ),
                 seconds=2.0,
-            ),  # :84
-        )  # :80
-    await s.expect(planc.history().is_("linearizable"))  # :88
+            ),  # :86
+        )  # :82
+    await s.expect(planc.history().is_("linearizable"))  # :90
     contradictions = await s.python(
         "agreement:contradictions",
         planc.nodes_of(ledger)["name"],
         planc.file(planc.nodes_of(ledger), "decisions"),
-    )  # :89
-    await s.expect(contradictions == [])  # :90
+    )  # :91
+    await s.expect(contradictions == [])  # :92

@@ -202,11 +202,11 @@ ASKING = ("get", "exists", "scan", "ping", "xlen", "xrange", "xpending")
 
 
 class Server:
-    def __init__(self, journal: Path) -> None:
+    def __init__(self, journal: Path, remembers: bool) -> None:
         self.data = Data()
         self.changes: dict[str, int] = {}
         """How often each key was named by a command that changes something, for WATCH."""
-        if journal.exists():
+        if remembers and journal.exists():
             for line in journal.read_text().splitlines():
                 self.try_to(*json.loads(line))
         self.journal = journal.open("a")
@@ -301,7 +301,7 @@ def encode(answer: Any) -> bytes:
 
 async def main(node: Any) -> None:
     """Serve until stopped."""
-    redis = Server(Path(node.data, "journal"))
+    redis = Server(Path(node.data, "journal"), node.params["journal"] == "yes")
     server = await asyncio.start_server(redis.serve, node.address, node.ports["redis"])
     async with server:
         await server.serve_forever()
