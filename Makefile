@@ -10,8 +10,9 @@ PIP    := $(BIN)/python -m pip install --quiet --disable-pip-version-check
 # Compiled once, and not by each process and node where Python may not write what it has compiled.
 install = { $(PIP) uv && $(BIN)/uv pip install --quiet --compile-bytecode --python $(BIN)/python -e '.[$(1)]'; } 2>/dev/null \
 	|| $(PIP) -e '.[$(1)]'
+OF_SUITES := inputs,quickstart,sql,systems,tls
 
-.PHONY: run test coverage check docs renew clean
+.PHONY: run suite test coverage check docs renew clean
 
 run: $(VENV)/.for-run
 	$(BIN)/planc compile plans
@@ -19,6 +20,12 @@ run: $(VENV)/.for-run
 	# Status 3 and 4: nothing failed, and the table says in words what a busy machine left unproven,
 	# or what a machine lacks that skipped all of it.
 	$(BIN)/planc run plans/etcd/etcd.plan --on local || [ $$? -ge 3 ]
+
+# One folder of plans/, with all that PyPI has of what it needs: make suite NAME=mesh [ON=sim]
+NAME := quickstart
+ON   := local
+suite: $(VENV)/.for-suite
+	$(BIN)/planc run plans/$(NAME) --on $(ON)
 
 # Three workers also on two cores: most of what takes long waits for real servers and real time.
 SUITE := pytest -n 3 --dist worksteal --durations 10 $(TESTS)
@@ -65,10 +72,15 @@ $(VENV)/.for-run: pyproject.toml
 	$(call install,quickstart)
 	touch $@
 
+$(VENV)/.for-suite: pyproject.toml
+	test -x $(BIN)/python || $(PYTHON) -m venv $(VENV)
+	$(call install,$(OF_SUITES))
+	touch $@ $(VENV)/.for-run
+
 $(VENV)/.for-test: pyproject.toml
 	test -x $(BIN)/python || $(PYTHON) -m venv $(VENV)
 	$(call install,test)
-	touch $@ $(VENV)/.for-run
+	touch $@ $(VENV)/.for-run $(VENV)/.for-suite
 
 clean:
 	rm -rf $(VENV) .planc build reports .coverage .coverage.* htmlcov
