@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from pathlib import Path
 
 import pytest
@@ -219,3 +220,12 @@ def test_what_a_block_ends_too_soon_for_is_not_green(project, head, body, left):
     said = run(project, text)
     assert said.startswith("<inconclusive>" if left else "<passed>"), said
     assert not left or f"too soon for `{left}" in said
+
+
+def test_a_scenario_that_lacks_a_package_says_how_to_get_it(project, monkeypatch):
+    monkeypatch.setitem(sys.modules, "cryptography", None)
+    text = HEAD.replace("7000", "7000 tls") + 'scenario "sealed" { call kv.knock() }'
+    (project / "plans/store.py").write_text(STORE)
+    [summary] = ran(project, text)
+    assert summary.verdict.value == "skipped"
+    assert summary.because.endswith("pip install 'planc[tls]'")

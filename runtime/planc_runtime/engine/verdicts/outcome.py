@@ -110,7 +110,7 @@ def ended_by(
     where = None if own is None else locate(own, declaration.plan.source)
     match trouble:
         case NotSupported():
-            summary.verdict, summary.because = ScenarioVerdict.SKIPPED, trouble.message
+            summary.verdict, summary.because = ScenarioVerdict.SKIPPED, _refusal(trouble)
         case Inconclusive() | StepFailed() | Missing():
             _ended_step(summary, trouble, where or locate_scenario(declaration))
         case CannotRun() | PlancError():
