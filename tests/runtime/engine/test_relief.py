@@ -61,6 +61,21 @@ def test_only_what_planc_may_have_caused_is_left_open(
         assert "planc itself had no time to spare in 100% of that time" in found.measured
 
 
+@pytest.mark.parametrize(
+    ("pace", "result"), [("rate=50.0", "passed"), ("think=0.1", "inconclusive")]
+)
+def test_an_open_loop_would_not_have_sent_more(play, breathless, monkeypatch, pace, result):
+    monkeypatch.setitem(globals(), "BREATHLESS", (2.0, 3.2))
+    summary = play(
+        f"""
+        five = planc.workload("five", on=store, client=kv, clients=5, {pace}, mix={{"read": 1}})
+        async with s.run(five, seconds=4.0): pass
+        await s.expect(planc.throughput() <= 55.0)
+        """
+    )
+    assert summary.expectations[-1].result.value == result, summary.because
+
+
 def test_the_rate_that_was_reached_is_told_beside_the_one_asked_for(
     play: Any, breathless: None
 ) -> None:

@@ -15,6 +15,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from planc_runtime.engine.verdicts.periods import timeline_of
+from planc_runtime.engine.watching.strain import MOSTLY
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
@@ -48,7 +49,7 @@ class Lens:
     def history(self, history: History) -> History:
         if not self._starts:
             return history
-        return History([self._seen(each) for each in history if not self._is_ours(each)])
+        return History([self._seen(each) for each in history if not self.is_ours(each)])
 
     def timeline(self, timeline: Timeline) -> Timeline:
         if not self._starts:
@@ -87,7 +88,7 @@ class Lens:
             completed=self._end(operation.completed),
         )
 
-    def _is_ours(self, operation: Operation) -> bool:
+    def is_ours(self, operation: Operation) -> bool:
         """Say whether an operation ran out of time while nobody here could look after it."""
         if operation.completed is None or not (operation.error or "").startswith(OF_TIME):
             return False
@@ -102,11 +103,25 @@ def judged_twice(judge: Callable[[Lens], Verdict], stage: Stage) -> Verdict:
     first = judge(AS_RECORDED)
     if first.result is Result.INCONCLUSIVE or not stage.strain.spans:
         return first
-    second = judge(Lens(stage.strain.spans)).result
+    lens = Lens(stage.strain.spans)
+    is_rate = str(first.data.get("unit")).endswith("/s")
+    if first.result is Result.PASSED and is_rate and _kept_their_schedule(lens, stage):
+        return first
+    second = judge(lens).result
     if second is first.result or (first.result, second) == (Result.PASSED, Result.INCONCLUSIVE):
         return first
     told = f"can't tell: {first.measured}, but {_strained(stage)}"
     return replace(first, result=Result.INCONCLUSIVE, measured=told)
+
+
+def _kept_their_schedule(lens: Lens, stage: Stage) -> bool:
+    """Say whether all loads sent what was due, in time: with more breath they had sent no more."""
+    loads = [load for block in stage.measured_blocks for load in block.loads]
+    return (
+        all(load.open_loop and not load.given_up and not behind(load) for load in loads)
+        and breathless(None, stage) <= MOSTLY
+        and not any(map(lens.is_ours, stage.measured_history))
+    )
 
 
 def _strained(stage: Stage) -> str:
