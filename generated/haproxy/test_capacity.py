@@ -8,7 +8,7 @@ PLAN = planc.plan(
     "HAProxy serves many, and does not grow",
     source="plans/haproxy/capacity.plan",
     owner="edge team",
-    tags=["haproxy", "balancing", "exclusive"],
+    tags=["haproxy", "balancing"],
     severity="medium",
     about="How much goes through the balancer, before pools of several sizes, and what memory it takes.",
     version=2,
@@ -41,6 +41,7 @@ visitors = planc.workload(
     ),
     covers=["lb-throughput"],
     catches=["narrow"],
+    tags=["exclusive"],
     timeout=90.0,
     only_on=["local", "docker"],
 )  # :22
@@ -54,12 +55,12 @@ async def test_before_backends_it_serves_150_requests_a_second_99_of_them(
         planc.nodes(size, haproxy.backend),
         planc.nodes(1, haproxy.balancer, name="lb"),
         set={"pool": size, "think": [0.05]},
-    )  # :28
-    async with s.run(visitors, seconds=5.0):  # :35
+    )  # :29
+    async with s.run(visitors, seconds=5.0):  # :36
         pass
-    await s.expect(planc.throughput() > 150.0)  # :36
-    await s.expect(planc.latency("p99") < 1.0)  # :37
-    await s.expect(planc.error_rate() == 0.0)  # :38
+    await s.expect(planc.throughput() > 150.0)  # :37
+    await s.expect(planc.latency("p99") < 1.0)  # :38
+    await s.expect(planc.error_rate() == 0.0)  # :39
 
 
 @planc.scenario(
@@ -71,20 +72,20 @@ async def test_before_backends_it_serves_150_requests_a_second_99_of_them(
     timeout=60.0,
     only_on=["local", "docker"],
     needs=["memory_growth"],
-)  # :41
+)  # :42
 async def test_it_takes_no_more_memory_however_many_pages_are_asked_for(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(visitors, seconds=2.0):  # :47
+    async with s.run(visitors, seconds=2.0, rate=500.0):  # :49
         pass
-    s.mark("warm")  # :48
-    async with s.run(visitors, seconds=8.0):  # :49
+    s.mark("warm")  # :50
+    async with s.run(visitors, seconds=8.0, rate=500.0):  # :51
         pass
-    s.mark("end")  # :50
+    s.mark("end")  # :52
     await s.expect(
         planc.memory_growth(
             planc.node(edge, "lb"),
             window=planc.between_marks("warm", "end"),
         )
         < 4194304,
-    )  # :51
+    )  # :53

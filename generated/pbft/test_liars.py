@@ -58,6 +58,12 @@ async def test_a_primary_that_puts_words_into_its_clients_mouths_is_not(
     await s.expect(planc.history().is_("linearizable"))  # :42
     await s.expect(planc.recovery() < 2.0)  # :43
     await s.expect(planc.leader(ledger)["name"] != "n1")  # :44
+    await s.expect(
+        planc.answers(
+            planc.do_call(pbft.registers, "read", "forged"),
+            planc.both(planc.var("outcome") == "ok", planc.var("value") == None),
+        ),
+    )  # :45
 
 
 @planc.scenario(
@@ -69,14 +75,14 @@ async def test_a_primary_that_puts_words_into_its_clients_mouths_is_not(
     timeout=60.0,
     needs=["replay"],
     python=[pbft.registers],
-)  # :47
+)  # :48
 async def test_a_primary_that_proposes_again_what_is_done_has_nothing_done(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(entries, seconds=5.0) as run:  # :52
-        run.at(1.0, planc.replay(planc.node(ledger, "n1")))  # :53
-    await s.expect(planc.history().is_("linearizable"))  # :56
-    await s.expect(planc.recovery() < 2.0)  # :57
+    async with s.run(entries, seconds=5.0) as run:  # :53
+        run.at(1.0, planc.replay(planc.node(ledger, "n1")))  # :54
+    await s.expect(planc.history().is_("linearizable"))  # :57
+    await s.expect(planc.recovery() < 2.0)  # :58
 
 
 @planc.scenario(
@@ -89,21 +95,21 @@ async def test_a_primary_that_proposes_again_what_is_done_has_nothing_done(
     timeout=60.0,
     needs=["equivocate", "lie"],
     python=[pbft.registers_of_seven, "agreement:contradictions"],
-)  # :60
+)  # :61
 async def test_two_liars_of_seven_cost_neither_agreement_nor_much_time(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(many_entries, seconds=5.0) as run:  # :66
-        run.at(1.0, planc.equivocate(planc.node(large, "n1")))  # :67
-        run.at(1.0, planc.lie(planc.node(large, "n3")))  # :68
-    await s.expect(planc.history().is_("linearizable"))  # :71
-    await s.expect(planc.throughput(window=planc.during_faults()) >= 25.0)  # :72
+    async with s.run(many_entries, seconds=5.0) as run:  # :67
+        run.at(1.0, planc.equivocate(planc.node(large, "n1")))  # :68
+        run.at(1.0, planc.lie(planc.node(large, "n3")))  # :69
+    await s.expect(planc.history().is_("linearizable"))  # :72
+    await s.expect(planc.throughput(window=planc.during_faults()) >= 25.0)  # :73
     contradictions = await s.python(
         "agreement:contradictions",
         planc.nodes_of(large)["name"],
         planc.file(planc.nodes_of(large), "decisions"),
-    )  # :73
-    await s.expect(contradictions == [])  # :74
+    )  # :74
+    await s.expect(contradictions == [])  # :75
 
 
 @planc.scenario(
@@ -113,18 +119,28 @@ async def test_two_liars_of_seven_cost_neither_agreement_nor_much_time(
     covers=["byz-too-many"],
     catches=["waits_for_all"],
     timeout=60.0,
-    needs=["equivocate"],
+    needs=["equivocate", "partition", "partition_one_way"],
     python=[pbft.registers, "agreement:contradictions"],
-)  # :77
+)  # :78
 async def test_two_of_four_that_say_one_thing_here_and_another_there_do(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(entries, seconds=3.0) as run:  # :82
-        run.do(
-            planc.equivocate(
-                planc.group(planc.node(ledger, "n1"), planc.node(ledger, "n2")),
-            ),
-        )  # :83
+    await s.do(
+        planc.equivocate(
+            planc.group(planc.node(ledger, "n1"), planc.node(ledger, "n2")),
+        ),
+    )  # :84
+    await s.do(
+        planc.partition(planc.node(ledger, "n3"), planc.node(ledger, "n4")),
+    )  # :85
+    await s.do(
+        planc.partition_one_way(
+            planc.node(ledger, "n4"),
+            planc.group(planc.node(ledger, "n1"), planc.node(ledger, "n2")),
+        ),
+    )  # :86
+    async with s.run(entries, seconds=3.0):  # :87
+        pass
     contradictions = await s.python(
         "agreement:contradictions",
         ["n3", "n4"],
@@ -134,8 +150,8 @@ async def test_two_of_four_that_say_one_thing_here_and_another_there_do(
                 planc.file(planc.node(ledger, "n4"), "decisions"),
             ],
         ),
-    )  # :86
-    await s.expect(contradictions != [])  # :87
+    )  # :89
+    await s.expect(contradictions != [])  # :90
 
 
 @planc.scenario(
@@ -146,16 +162,16 @@ async def test_two_of_four_that_say_one_thing_here_and_another_there_do(
     timeout=60.0,
     needs=["lie"],
     python=[pbft.registers],
-)  # :90
+)  # :93
 async def test_two_of_four_that_tell_their_clients_the_same_lie_are(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(entries, seconds=4.0) as run:  # :94
+    async with s.run(entries, seconds=4.0) as run:  # :97
         run.at(
             1.0,
             planc.lie(planc.group(planc.node(ledger, "n3"), planc.node(ledger, "n4"))),
-        )  # :95
-    await s.expect(planc.history().is_not("linearizable"))  # :98
+        )  # :98
+    await s.expect(planc.history().is_not("linearizable"))  # :101
 
 
 @planc.scenario(
@@ -167,17 +183,17 @@ async def test_two_of_four_that_tell_their_clients_the_same_lie_are(
     timeout=60.0,
     needs=["equivocate", "lie", "silence"],
     python=[pbft.registers, "agreement:contradictions"],
-)  # :101
+)  # :104
 async def test_one_of_four_that_does_so_changes_nothing(s: planc.Scenario) -> None:
-    async with s.run(entries, seconds=6.0) as run:  # :106
-        run.at(1.0, planc.silence(planc.node(ledger, "n2"), seconds=1.0))  # :107
-        run.at(2.0, planc.lie(planc.node(ledger, "n3"), seconds=1.0))  # :108
-        run.at(3.0, planc.equivocate(planc.node(ledger, "n1")))  # :109
-    await s.expect(planc.history().is_("linearizable"))  # :112
-    await s.expect(planc.recovery() < 2.0)  # :113
+    async with s.run(entries, seconds=6.0) as run:  # :109
+        run.at(1.0, planc.silence(planc.node(ledger, "n2"), seconds=1.0))  # :110
+        run.at(2.0, planc.lie(planc.node(ledger, "n3"), seconds=1.0))  # :111
+        run.at(3.0, planc.equivocate(planc.node(ledger, "n1")))  # :112
+    await s.expect(planc.history().is_("linearizable"))  # :115
+    await s.expect(planc.recovery() < 2.0)  # :116
     contradictions = await s.python(
         "agreement:contradictions",
         planc.nodes_of(ledger)["name"],
         planc.file(planc.nodes_of(ledger), "decisions"),
-    )  # :114
-    await s.expect(contradictions == [])  # :115
+    )  # :117
+    await s.expect(contradictions == [])  # :118

@@ -125,7 +125,6 @@ async def test_with_a_liar_about_no_side_of_a_cut_decides_without_the_other(
 @planc.scenario(
     PLAN,
     "what only the old primary knows to be decided stays decided",
-    clusters=[ledger],
     covers=["byz-partition"],
     catches=["starts_afresh"],
     timeout=60.0,
@@ -135,43 +134,54 @@ async def test_with_a_liar_about_no_side_of_a_cut_decides_without_the_other(
 async def test_what_only_the_old_primary_knows_to_be_decided_stays_decided(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(entries, seconds=6.0) as run:  # :79
-        run.do(
-            planc.slow(
-                planc.links_between(
+    ledger = await s.cluster(
+        "ledger",
+        planc.nodes(4, pbft.replica),
+        set={"patience": 1.5},
+    )  # :78
+    await s.do(
+        planc.slow(
+            planc.links_to(
+                planc.node(ledger, "n1"),
+                planc.group(
                     planc.node(ledger, "n2"),
-                    planc.group(planc.node(ledger, "n3"), planc.node(ledger, "n4")),
+                    planc.node(ledger, "n3"),
+                    planc.node(ledger, "n4"),
                 ),
-                0.1,
             ),
-        )  # :80
-        run.do(
-            planc.slow(
-                planc.links_between(planc.node(ledger, "n3"), planc.node(ledger, "n4")),
-                0.1,
+            0.4,
+        ),
+    )  # :83
+    await s.do(
+        planc.slow(
+            planc.links_between(
+                planc.node(ledger, "n2"),
+                planc.group(planc.node(ledger, "n3"), planc.node(ledger, "n4")),
             ),
-        )  # :81
+            0.4,
+        ),
+    )  # :84
+    await s.do(
+        planc.slow(
+            planc.links_between(planc.node(ledger, "n3"), planc.node(ledger, "n4")),
+            0.4,
+        ),
+    )  # :85
+    async with s.run(entries, seconds=8.0) as run:  # :86
         run.at(
-            1.0,
+            0.0,
             planc.do_wait_until(
-                planc.status_of(
-                    planc.node(ledger, "n1"),
-                )["decided"]
-                > planc.max_(
-                    planc.status_of(planc.node(ledger, "n2"))["decided"],
-                    planc.status_of(planc.node(ledger, "n3"))["decided"],
-                    planc.status_of(planc.node(ledger, "n4"))["decided"],
-                ),
-                within=2.0,
-            ),  # :83
+                planc.status_of(planc.node(ledger, "n1"))["decided"] == 1,
+                within=3.0,
+            ),  # :88
             planc.partition(
                 planc.node(ledger, "n1"),
                 planc.node(ledger, "n2"),
                 planc.node(ledger, "n3"),
                 planc.node(ledger, "n4"),
                 seconds=0.7,
-            ),  # :84
-            planc.do_wait(0.7),  # :85
+            ),  # :89
+            planc.do_wait(0.7),  # :90
             planc.partition(
                 planc.node(ledger, "n1"),
                 planc.group(
@@ -179,13 +189,13 @@ async def test_what_only_the_old_primary_knows_to_be_decided_stays_decided(
                     planc.node(ledger, "n3"),
                     planc.node(ledger, "n4"),
                 ),
-                seconds=2.0,
-            ),  # :86
-        )  # :82
-    await s.expect(planc.history().is_("linearizable"))  # :90
+                seconds=4.0,
+            ),  # :91
+        )  # :87
+    await s.expect(planc.history().is_("linearizable"))  # :95
     contradictions = await s.python(
         "agreement:contradictions",
         planc.nodes_of(ledger)["name"],
         planc.file(planc.nodes_of(ledger), "decisions"),
-    )  # :91
-    await s.expect(contradictions == [])  # :92
+    )  # :96
+    await s.expect(contradictions == [])  # :97

@@ -9,6 +9,7 @@ replica = planc.service(
     folder="plans/pbft/systems",
     python="pbft.server:main",
     ports={"http": 8000, "votes": 7000},
+    params={"patience": 0.5},
     needs=[
         planc.module("cryptography", wheel="cryptography"),
         planc.module("uvicorn", wheel="uvicorn"),
@@ -67,7 +68,7 @@ registers = planc.client(
     operations=[planc.operation("read", ["k"]), planc.operation("write", ["k", "v"])],
     timeout=3.0,
     route="any",
-)  # :37
+)  # :38
 
 registers_of_seven = planc.client(
     "registers_of_seven",
@@ -78,4 +79,4 @@ registers_of_seven = planc.client(
     operations=[planc.operation("read", ["k"]), planc.operation("write", ["k", "v"])],
     timeout=3.0,
     route="any",
-)  # :45
+)  # :46

@@ -9,6 +9,7 @@ have before it answers. What rots on a disk, and what is lost with a machine, is
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import hashlib
 import json
 import time
@@ -162,6 +163,14 @@ class Volume:
             # Right: a copy that is lost is made anew before the next one is.
             if "never_mends" not in self.planted:
                 await self.mend()
+                await self.settle()
+
+    async def settle(self) -> None:
+        """Forget damage once a read has seen to enough copies: nobody may owe this machine one."""
+        for key in sorted(self.damaged):
+            with contextlib.suppress(TooFew):
+                await self.read(key)
+                self.damaged.discard(key)
 
     async def mend(self) -> None:
         """Copy what is missing where it belongs, and drop what others have in its place."""

@@ -30,7 +30,8 @@ class Mouth:
         if "corrupt_messages" in self.hooks:
             return [Message(message.wire[0], message.wire[1][::-1])]
         if message.by != self.name:
-            return [message]
+            # The votes of others would give it away.
+            return [] if "equivocate" in self.hooks else [message]
         if "lie" in self.hooks:
             return self.lies(message)
         if "equivocate" in self.hooks and message.kind in ("propose", "prepare", "commit"):
@@ -84,4 +85,4 @@ def changed_request(request: Wire) -> Wire:
     """Put other words into a client's mouth, under the signature that it gave for its own."""
     text, signature = request
     said = json.loads(text)
-    return [json.dumps({**said, "do": [*said["do"][:2], "a lie"]}), signature]
+    return [json.dumps({**said, "do": ["write", "forged", "a lie"]}), signature]

@@ -19,8 +19,6 @@ from typing import Any
 
 from .signing import Message, Wire, digest_of, opened, sign
 
-PATIENCE = 0.5
-"""Seconds that a request may wait before the primary is to blame."""
 BATCH = 10
 """Requests in one decision."""
 REMEMBERED = 200
@@ -35,12 +33,15 @@ class Replica:
         name: str,
         names: list[str],
         planted: frozenset[str],
+        patience: float,
         post: Callable[[Message, str | None], None],
         decided: Callable[[int, str], None],
     ) -> None:
         """`post` sends a message to one, or to all others; `decided` is told of each decision."""
         self.name, self.names, self.planted = name, names, planted
         self.post, self.decided = post, decided
+        self.patience = patience
+        """Seconds that a request may wait before the primary is to blame."""
         self.liars = (len(names) - 1) // 3
         # Right: any two quorums have an honest replica in common, and the honest alone are one.
         self.quorum = 2 * self.liars + 1
@@ -264,16 +265,17 @@ class Replica:
         self.say("here", view=self.view, number=self.next - 1)
         if self.stuck_at == self.next and self.wanted == self.view:
             self.show_votes()
-        self.stuck_at = self.next
+        begun = any(number == self.next for _, _, number, _ in self.votes)
+        self.stuck_at = self.next if begun else 0
         mine = self.complaints.get(self.name)
         if mine is not None and self.wanted > self.view:
             self.post(mine, None)
         now = time.monotonic()
         for since, request in self.waiting.values():
-            if now - since > PATIENCE / 2:
+            if now - since > self.patience / 2:
                 self.post(request, self.primary(self.view))
         oldest = min((since for since, _ in self.waiting.values()), default=now)
-        late = now - max(oldest, self.view_since) > PATIENCE
+        late = now - max(oldest, self.view_since) > self.patience
         heard = [each for each in self.complaints.values() if each.view >= self.wanted]
         # Right: a primary that does not do its work is replaced.
         if "loyal" not in self.planted and late and (

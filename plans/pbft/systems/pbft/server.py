@@ -41,7 +41,9 @@ class Post(asyncio.DatagramProtocol):
         self.mouth = Mouth(node.name, names)
         self.decisions = Path(node.data, "decisions")
         self.decisions.touch()
-        self.replica = Replica(node.name, names, node.planted, self.post, self.decided)
+        self.replica = Replica(
+            node.name, names, node.planted, node.params["patience"], self.post, self.decided
+        )
 
     def connection_made(self, transport: Any) -> None:
         self.transport = transport
