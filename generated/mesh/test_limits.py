@@ -170,8 +170,12 @@ async def test_a_client_that_asks_too_much_waits_whichever_process_it_asks(
         planc.status_of(planc.node(mesh, "gate1"))["open"] == 0,
         within=5.0,
     )  # :99
-    await s.expect(planc.goodput() >= 15.0)  # :100
-    await s.expect(planc.goodput() < 25.0)  # :101
+    await s.expect(
+        planc.both(
+            planc.status_of(planc.node(mesh, "gate1"))["done"] >= 80,
+            planc.status_of(planc.node(mesh, "gate1"))["done"] <= 124,
+        ),
+    )  # :101
     await s.expect(planc.history().is_("exactly-once"))  # :102
 
 

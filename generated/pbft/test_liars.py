@@ -79,10 +79,20 @@ async def test_a_primary_that_puts_words_into_its_clients_mouths_is_not(
 async def test_a_primary_that_proposes_again_what_is_done_has_nothing_done(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(entries, seconds=5.0) as run:  # :53
-        run.at(1.0, planc.replay(planc.node(ledger, "n1")))  # :54
-    await s.expect(planc.history().is_("linearizable"))  # :57
-    await s.expect(planc.recovery() < 2.0)  # :58
+    await s.call(pbft.registers, "write", "early", "old")  # :53
+    async with s.run(entries, seconds=1.0):  # :54
+        pass
+    await s.call(pbft.registers, "write", "early", "new")  # :55
+    async with s.run(entries, seconds=4.0) as run:  # :56
+        run.at(0.5, planc.replay(planc.node(ledger, "n1")))  # :57
+    await s.expect(
+        planc.answers(
+            planc.do_call(pbft.registers, "read", "early"),
+            planc.var("value") == "new",
+        ),
+    )  # :60
+    await s.expect(planc.history().is_("linearizable"))  # :61
+    await s.expect(planc.recovery() < 2.0)  # :62
 
 
 @planc.scenario(
@@ -95,21 +105,21 @@ async def test_a_primary_that_proposes_again_what_is_done_has_nothing_done(
     timeout=60.0,
     needs=["equivocate", "lie"],
     python=[pbft.registers_of_seven, "agreement:contradictions"],
-)  # :61
+)  # :65
 async def test_two_liars_of_seven_cost_neither_agreement_nor_much_time(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(many_entries, seconds=5.0) as run:  # :67
-        run.at(1.0, planc.equivocate(planc.node(large, "n1")))  # :68
-        run.at(1.0, planc.lie(planc.node(large, "n3")))  # :69
-    await s.expect(planc.history().is_("linearizable"))  # :72
-    await s.expect(planc.throughput(window=planc.during_faults()) >= 25.0)  # :73
+    async with s.run(many_entries, seconds=5.0) as run:  # :71
+        run.at(1.0, planc.equivocate(planc.node(large, "n1")))  # :72
+        run.at(1.0, planc.lie(planc.node(large, "n3")))  # :73
+    await s.expect(planc.history().is_("linearizable"))  # :76
+    await s.expect(planc.throughput(window=planc.during_faults()) >= 25.0)  # :77
     contradictions = await s.python(
         "agreement:contradictions",
         planc.nodes_of(large)["name"],
         planc.file(planc.nodes_of(large), "decisions"),
-    )  # :74
-    await s.expect(contradictions == [])  # :75
+    )  # :78
+    await s.expect(contradictions == [])  # :79
 
 
 @planc.scenario(
@@ -121,7 +131,7 @@ async def test_two_liars_of_seven_cost_neither_agreement_nor_much_time(
     timeout=60.0,
     needs=["equivocate", "partition", "partition_one_way"],
     python=[pbft.registers, "agreement:contradictions"],
-)  # :78
+)  # :82
 async def test_two_of_four_that_say_one_thing_here_and_another_there_do(
     s: planc.Scenario,
 ) -> None:
@@ -129,17 +139,17 @@ async def test_two_of_four_that_say_one_thing_here_and_another_there_do(
         planc.equivocate(
             planc.group(planc.node(ledger, "n1"), planc.node(ledger, "n2")),
         ),
-    )  # :84
+    )  # :88
     await s.do(
         planc.partition(planc.node(ledger, "n3"), planc.node(ledger, "n4")),
-    )  # :85
+    )  # :89
     await s.do(
         planc.partition_one_way(
             planc.node(ledger, "n4"),
             planc.group(planc.node(ledger, "n1"), planc.node(ledger, "n2")),
         ),
-    )  # :86
-    async with s.run(entries, seconds=3.0):  # :87
+    )  # :90
+    async with s.run(entries, seconds=3.0):  # :91
         pass
     contradictions = await s.python(
         "agreement:contradictions",
@@ -150,8 +160,8 @@ async def test_two_of_four_that_say_one_thing_here_and_another_there_do(
                 planc.file(planc.node(ledger, "n4"), "decisions"),
             ],
         ),
-    )  # :89
-    await s.expect(contradictions != [])  # :90
+    )  # :93
+    await s.expect(contradictions != [])  # :94
 
 
 @planc.scenario(
@@ -162,16 +172,16 @@ async def test_two_of_four_that_say_one_thing_here_and_another_there_do(
     timeout=60.0,
     needs=["lie"],
     python=[pbft.registers],
-)  # :93
+)  # :97
 async def test_two_of_four_that_tell_their_clients_the_same_lie_are(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(entries, seconds=4.0) as run:  # :97
+    async with s.run(entries, seconds=4.0) as run:  # :101
         run.at(
             1.0,
             planc.lie(planc.group(planc.node(ledger, "n3"), planc.node(ledger, "n4"))),
-        )  # :98
-    await s.expect(planc.history().is_not("linearizable"))  # :101
+        )  # :102
+    await s.expect(planc.history().is_not("linearizable"))  # :105
 
 
 @planc.scenario(
@@ -183,17 +193,17 @@ async def test_two_of_four_that_tell_their_clients_the_same_lie_are(
     timeout=60.0,
     needs=["equivocate", "lie", "silence"],
     python=[pbft.registers, "agreement:contradictions"],
-)  # :104
+)  # :108
 async def test_one_of_four_that_does_so_changes_nothing(s: planc.Scenario) -> None:
-    async with s.run(entries, seconds=6.0) as run:  # :109
-        run.at(1.0, planc.silence(planc.node(ledger, "n2"), seconds=1.0))  # :110
-        run.at(2.0, planc.lie(planc.node(ledger, "n3"), seconds=1.0))  # :111
-        run.at(3.0, planc.equivocate(planc.node(ledger, "n1")))  # :112
-    await s.expect(planc.history().is_("linearizable"))  # :115
-    await s.expect(planc.recovery() < 2.0)  # :116
+    async with s.run(entries, seconds=6.0) as run:  # :113
+        run.at(1.0, planc.silence(planc.node(ledger, "n2"), seconds=1.0))  # :114
+        run.at(2.0, planc.lie(planc.node(ledger, "n3"), seconds=1.0))  # :115
+        run.at(3.0, planc.equivocate(planc.node(ledger, "n1")))  # :116
+    await s.expect(planc.history().is_("linearizable"))  # :119
+    await s.expect(planc.recovery() < 2.0)  # :120
     contradictions = await s.python(
         "agreement:contradictions",
         planc.nodes_of(ledger)["name"],
         planc.file(planc.nodes_of(ledger), "decisions"),
-    )  # :117
-    await s.expect(contradictions == [])  # :118
+    )  # :121
+    await s.expect(contradictions == [])  # :122

@@ -167,7 +167,7 @@ async def test_what_only_the_old_primary_knows_to_be_decided_stays_decided(
             0.4,
         ),
     )  # :85
-    async with s.run(entries, seconds=8.0) as run:  # :86
+    async with s.run(entries, seconds=7.0) as run:  # :86
         run.at(
             0.0,
             planc.do_wait_until(
@@ -192,10 +192,13 @@ async def test_what_only_the_old_primary_knows_to_be_decided_stays_decided(
                 seconds=4.0,
             ),  # :91
         )  # :87
-    await s.expect(planc.history().is_("linearizable"))  # :95
+    await s.do(planc.heal())  # :94
+    async with s.run(entries, seconds=3.0):  # :95
+        pass
+    await s.expect(planc.history().is_("linearizable"))  # :97
     contradictions = await s.python(
         "agreement:contradictions",
         planc.nodes_of(ledger)["name"],
         planc.file(planc.nodes_of(ledger), "decisions"),
-    )  # :96
-    await s.expect(contradictions == [])  # :97
+    )  # :98
+    await s.expect(contradictions == [])  # :99

@@ -68,3 +68,6 @@ async def test_more_than_50_mb_in_a_second_and_while_machines_fail_more(
     await s.expect(
         planc.throughput_in_bytes(on=large, window=planc.during_faults()) >= 10000000,
     )  # :46
+    await s.expect(
+        planc.max_(planc.status_of(planc.nodes_of(store))["amplification"]) < 1.5,
+    )  # :48

@@ -24,7 +24,13 @@ def application(volume: Volume) -> Starlette:
         return Response(content) if content is not None else Response(status_code=204)
 
     async def status(request: Request) -> Response:
-        return JSONResponse({"copies": len(volume.held), "damaged": len(volume.damaged)})
+        return JSONResponse(
+            {
+                "copies": len(volume.held),
+                "damaged": len(volume.damaged),
+                "amplification": round(volume.fetches / max(volume.reads, 1), 1),
+            }
+        )
 
     async def unavailable(request: Request, error: Exception) -> Response:
         return JSONResponse({"error": str(error)}, status_code=503)

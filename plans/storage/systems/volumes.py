@@ -60,10 +60,12 @@ class Volume:
         self.writing: defaultdict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
         self.keeping: defaultdict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
         self.doubted: dict[str, float] = {}
+        self.reads = self.fetches = 0
 
     # --- what clients ask for -----------------------------------------------------------------
 
     async def read(self, key: str) -> bytes | None:
+        self.reads += 1
         while versions := await self.versions(key):
             newest = max(versions.values())
             holders = [name for name, version in versions.items() if version == newest]
@@ -221,6 +223,7 @@ class Volume:
         return found
 
     async def fetch(self, name: str, key: str, version: str) -> bytes | None:
+        self.fetches += 1
         return await self.ask(name, "look", key, version)
 
     async def send(self, name: str, key: str, version: str, content: bytes) -> bool:
