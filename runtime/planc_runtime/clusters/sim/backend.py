@@ -3,15 +3,14 @@
 from __future__ import annotations
 
 import asyncio
-import gc
 import os
 import sys
-from collections.abc import Awaitable, Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Awaitable, Callable
 from typing import TypeVar
 
 from planc_runtime.clusters.sim import tracing
 from planc_runtime.clusters.sim.compiled import dataclasses_compiled_once
+from planc_runtime.clusters.sim.garbage import GARBAGE
 from planc_runtime.clusters.sim.loop import SimLoop
 from planc_runtime.clusters.sim.patches import install
 from planc_runtime.clusters.sim.tasks import silence
@@ -35,7 +34,7 @@ class SimBackend:
         Raises Deadlock when nothing is scheduled while main still waits (main is cancelled first,
         so that it can tidy up), and Livelock when virtual time does not advance.
         """
-        with install(), dataclasses_compiled_once(), _garbage_in_turn():
+        with install(), dataclasses_compiled_once(), GARBAGE.in_turn():
             return _execute(settings, main)
 
 
@@ -90,25 +89,6 @@ async def _cancel_rest(loop: SimLoop) -> None:
     for task in rest:
         task.cancel()
     await asyncio.gather(*rest, return_exceptions=True)
-
-
-@contextmanager
-def _garbage_in_turn() -> Iterator[None]:
-    """Leave it to the loop when garbage is collected; what was there before is not looked at.
-
-    What the run itself leaves is collected at once: thawed, it would count as long-lived, and of
-    two hundred repeats the worlds would pile up.
-    """
-    enabled = gc.isenabled()
-    gc.disable()
-    gc.freeze()
-    try:
-        yield
-    finally:
-        gc.collect()
-        gc.unfreeze()
-        if enabled:
-            gc.enable()
 
 
 def _dispose(loop: SimLoop, world: SimWorld) -> None:
