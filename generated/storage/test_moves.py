@@ -77,7 +77,11 @@ moments = planc.let(
 async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -> None:
     async with s.run(traffic, seconds=1.0):  # :38
         pass
-    async with s.run(traffic, seconds=3.0) as run:  # :39
+    async with s.run(
+        traffic,
+        until=planc.status_of(planc.node(store, "gate"))["moves"] > 25,
+        seconds=30.0,
+    ) as run:  # :39
         run.do(planc.slow(planc.links_of(planc.node(store, "slow")), 0.02))  # :40
         run.do(
             planc.repeat_every(
@@ -103,7 +107,6 @@ async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -
         )  # :41
     await s.expect(planc.history().is_("linearizable"))  # :51
     await s.expect(planc.availability() == 1.0)  # :52
-    await s.expect(planc.status_of(planc.node(store, "gate"))["moves"] > 10)  # :53
 
 
 @planc.scenario(
@@ -120,7 +123,7 @@ async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -
     catches=["deletes_first", "never_sweeps"],
     timeout=300.0,
     needs=["crash", "lose_unsynced", "slow", "slow_disk"],
-)  # :56
+)  # :55
 @planc.cases(
     ["machine", "place", "ends"],
     [
@@ -131,35 +134,35 @@ async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -
         ("the old tier", 1, "loses its power"),
         ("the new tier", 2, "loses its power"),
     ],
-)  # :56
+)  # :55
 async def test_whenever_during_a_move_nothing_is_lost_and_nothing_left_over(
     s: planc.Scenario,
     machine: planc.Expr,
     place: planc.Expr,
     ends: planc.Expr,
 ) -> None:
-    for moment in await s.each(moments):  # :69
-        key = s.let("key", planc.text("moved-", moment))  # :70
-        await s.call(tiers.objects, "write", key, "precious")  # :71
-        await s.do(slow_motion())  # :72
-        await s.call(tiers.objects, "move", key, "slow")  # :73
-        await s.wait(moment)  # :74
-        if await s.when(ends == "crashes"):  # :75
-            await s.do(planc.crash(planc.nodes_of(store)[place]))  # :76
+    for moment in await s.each(moments):  # :68
+        key = s.let("key", planc.text("moved-", moment))  # :69
+        await s.call(tiers.objects, "write", key, "precious")  # :70
+        await s.do(slow_motion())  # :71
+        await s.call(tiers.objects, "move", key, "slow")  # :72
+        await s.wait(moment)  # :73
+        if await s.when(ends == "crashes"):  # :74
+            await s.do(planc.crash(planc.nodes_of(store)[place]))  # :75
         else:
-            await s.do(planc.lose_unsynced(planc.nodes_of(store)[place]))  # :78
-        await s.do(planc.heal())  # :80
+            await s.do(planc.lose_unsynced(planc.nodes_of(store)[place]))  # :77
+        await s.do(planc.heal())  # :79
         await s.eventually(
             planc.answers(
                 planc.do_call(tiers.objects, "read", key),
                 planc.var("value") == "precious",
             ),
             within=10.0,
-        )  # :81
+        )  # :80
         await s.eventually(
             planc.status_of(planc.node(store, "fast"))["blobs"] + planc.status_of(planc.node(store, "slow"))["blobs"] + planc.status_of(planc.node(store, "tape"))["blobs"] == planc.status_of(planc.node(store, "gate"))["objects"],
             within=10.0,
-        )  # :82  # fmt: skip
+        )  # :81  # fmt: skip
 
 
 @planc.scenario(
@@ -170,25 +173,25 @@ async def test_whenever_during_a_move_nothing_is_lost_and_nothing_left_over(
     catches=["begins_anew"],
     timeout=60.0,
     needs=["delete", "flip_bits", "restart", "truncate"],
-)  # :86
+)  # :85
 async def test_an_index_that_is_damaged_or_gone_is_made_anew_from_what_the(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(traffic, seconds=2.0):  # :91
+    async with s.run(traffic, seconds=2.0):  # :90
         pass
-    await s.do(planc.flip_bits("index/*", planc.node(store, "gate"), count=3))  # :92
-    await s.do(planc.restart(planc.node(store, "gate")))  # :93
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :94
-    async with s.run(traffic, seconds=1.0):  # :96
+    await s.do(planc.flip_bits("index/*", planc.node(store, "gate"), count=3))  # :91
+    await s.do(planc.restart(planc.node(store, "gate")))  # :92
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :93
+    async with s.run(traffic, seconds=1.0):  # :95
         pass
-    await s.do(planc.inject("truncate", "index/*", planc.node(store, "gate")))  # :97
-    await s.do(planc.restart(planc.node(store, "gate")))  # :98
-    async with s.run(traffic, seconds=1.0):  # :99
+    await s.do(planc.inject("truncate", "index/*", planc.node(store, "gate")))  # :96
+    await s.do(planc.restart(planc.node(store, "gate")))  # :97
+    async with s.run(traffic, seconds=1.0):  # :98
         pass
-    await s.do(planc.inject("delete", "index/*", planc.node(store, "gate")))  # :100
-    await s.do(planc.restart(planc.node(store, "gate")))  # :101
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :102
-    await s.expect(planc.history().is_("linearizable"))  # :103
+    await s.do(planc.inject("delete", "index/*", planc.node(store, "gate")))  # :99
+    await s.do(planc.restart(planc.node(store, "gate")))  # :100
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :101
+    await s.expect(planc.history().is_("linearizable"))  # :102
 
 
 @planc.scenario(
@@ -199,12 +202,12 @@ async def test_an_index_that_is_damaged_or_gone_is_made_anew_from_what_the(
     catches=["silence_is_no"],
     timeout=60.0,
     needs=["crash"],
-)  # :106
+)  # :105
 async def test_while_a_tier_is_away_the_others_serve_and_what_it_has_comes(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(traffic, seconds=6.0) as run:  # :111
-        run.at(2.0, planc.crash(planc.node(store, "fast"), seconds=2.0))  # :112
-    await s.expect(planc.history().is_("linearizable"))  # :115
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :116
-    await s.expect(planc.availability(of="write") > 0.95)  # :117
+    async with s.run(traffic, seconds=6.0) as run:  # :110
+        run.at(2.0, planc.crash(planc.node(store, "fast"), seconds=2.0))  # :111
+    await s.expect(planc.history().is_("linearizable"))  # :114
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :115
+    await s.expect(planc.availability(of="write") > 0.95)  # :116
