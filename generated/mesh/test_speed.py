@@ -20,7 +20,7 @@ mesh = planc.cluster(
     planc.nodes(1, mesh_2.store, name="redis"),
     planc.nodes(1, mesh_2.api, name="gate"),
     planc.nodes(4, mesh_2.agent, name="a"),
-    set={"memory": "256mb"},
+    set={"memory": "256mb", "sync": "everysec"},
 )  # :9
 
 one = planc.workload(
@@ -30,7 +30,7 @@ one = planc.workload(
     clients=1,
     rate=100.0,
     mix={"add": 1.0},
-)  # :16
+)  # :17
 
 ten = planc.workload(
     "ten",
@@ -39,7 +39,7 @@ ten = planc.workload(
     clients=10,
     rate=200.0,
     mix={"add": 1.0},
-)  # :23
+)  # :24
 
 letters = planc.workload(
     "letters",
@@ -49,7 +49,7 @@ letters = planc.workload(
     think=0.075,
     mix={"add": 1.0},
     values=planc.sized(32768, 65536),
-)  # :30
+)  # :31
 
 
 @planc.scenario(
@@ -60,29 +60,29 @@ letters = planc.workload(
     catches=["naps"],
     tags=["exclusive"],
     timeout=90.0,
-)  # :38
+)  # :39
 async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
     s: planc.Scenario,
 ) -> None:
-    s.mark("one")  # :44
-    async with s.run(one, seconds=3.0):  # :45
+    s.mark("one")  # :45
+    async with s.run(one, seconds=3.0):  # :46
         pass
-    s.mark("ten")  # :46
-    async with s.run(ten, seconds=3.0):  # :47
+    s.mark("ten")  # :47
+    async with s.run(ten, seconds=3.0):  # :48
         pass
-    s.mark("end")  # :48
+    s.mark("end")  # :49
     await s.expect(
         planc.throughput(on=one, window=planc.between_marks("one", "ten")) >= 95.0,
-    )  # :50
+    )  # :51
     await s.expect(
         planc.throughput(on=ten, window=planc.between_marks("ten", "end")) >= 190.0,
-    )  # :51
-    await s.expect(planc.latency("mean") < 0.1)  # :52
-    await s.expect(planc.error_rate() < 0.01)  # :53
+    )  # :52
+    await s.expect(planc.latency("mean") < 0.1)  # :53
+    await s.expect(planc.error_rate() < 0.01)  # :54
     await s.eventually(
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=5.0,
-    )  # :54
+    )  # :55
 
 
 @planc.scenario(
@@ -95,15 +95,15 @@ async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
     only_on=["local", "docker"],
     needs=["memory_growth"],
     python=[mesh_2.visitor],
-)  # :57
+)  # :58
 async def test_memory_does_not_grow_with_the_tasks(s: planc.Scenario) -> None:
-    async with s.run(letters, seconds=4.0):  # :63
+    async with s.run(letters, seconds=4.0):  # :64
         pass
-    s.mark("warm")  # :64
-    async with s.run(letters, seconds=12.0):  # :65
+    s.mark("warm")  # :65
+    async with s.run(letters, seconds=12.0):  # :66
         pass
-    s.mark("end")  # :66
-    await s.expect(planc.status_of(planc.node(mesh, "gate"))["done"] > 500)  # :68
+    s.mark("end")  # :67
+    await s.expect(planc.status_of(planc.node(mesh, "gate"))["done"] > 500)  # :69
     await s.expect(
         planc.memory_growth(
             planc.items(
@@ -118,4 +118,4 @@ async def test_memory_does_not_grow_with_the_tasks(s: planc.Scenario) -> None:
             window=planc.between_marks("warm", "end"),
         )
         < 3145728,
-    )  # :69
+    )  # :70
