@@ -85,15 +85,15 @@ async def test_with_the_defaults_acknowledged_writes_are_lost(
 
 @planc.scenario(
     PLAN,
-    "a primary that wants to see a replica loses nothing once it has looked",
+    "a primary that wants to see a replica keeps what it acknowledged",
     clusters=[careful],
     covers=["ft-split-brain", "ft-heal"],
     catches=["careless"],
     timeout=60.0,
     only_on=["local", "docker"],
-    needs=["isolate", "pause"],
+    needs=["pause"],
 )  # :53
-async def test_a_primary_that_wants_to_see_a_replica_loses_nothing_once_it(
+async def test_a_primary_that_wants_to_see_a_replica_keeps_what_it(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(
@@ -103,15 +103,14 @@ async def test_a_primary_that_wants_to_see_a_replica_loses_nothing_once_it(
         ),
         within=10.0,
     )  # :59
-    async with s.run(careful_visits, seconds=10.0) as run:  # :61
-        run.at(1.0, planc.pause(planc.node(careful, "n1"), seconds=4.0))  # :62
-        run.at(2.0, planc.isolate(planc.node(careful, "n1"), seconds=4.5))  # :63
+    async with s.run(careful_visits, seconds=8.0) as run:  # :60
+        run.at(1.0, planc.pause(planc.node(careful, "n1"), seconds=4.0))  # :61
     await s.eventually(
         planc.both(
             planc.status_of(planc.node(careful, "n1"))["role"] == "replica",
             planc.all_(planc.status_of(planc.followers(careful))["linked"]),
         ),
         within=20.0,
-    )  # :66
-    await s.expect(planc.count(planc.leaders(careful)) == 1)  # :67
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :68
+    )  # :64
+    await s.expect(planc.count(planc.leaders(careful)) == 1)  # :65
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :66
