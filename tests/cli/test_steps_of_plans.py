@@ -200,7 +200,6 @@ NEVER = 'eventually within 9s call kv.read("a") has value == "never"'
 @pytest.mark.parametrize(
     ("head", "body", "left"),
     [
-        ('until call kv.knock() has value == "9" within 9s', "at 8s crash n1", "crash"),
         ("for 2s", f"at 1s {NEVER}", "eventually"),
         ("for 2s", "at 1s { wait 2s\n expect not n1.running }", "expect"),
         ("for 2s", "repeat every 1s { wait 3s\n call kv.knock() }", "call"),
@@ -220,6 +219,18 @@ def test_what_a_block_ends_too_soon_for_is_not_green(project, head, body, left):
     said = run(project, text)
     assert said.startswith("<inconclusive>" if left else "<passed>"), said
     assert not left or f"too soon for `{left}" in said
+
+
+def test_a_fault_that_until_leaves_out_gets_a_remark(project):
+    text = """scenario "early" {
+      run load until call kv.knock() has value == "9" within 9s { at 8s crash n1 }
+      expect n1.running
+    }
+    """
+    (project / "plans/store.py").write_text(STORE)
+    [summary] = ran(project, HEAD + text)
+    assert summary.verdict.value == "passed"
+    assert "ended before `crash n1` was due" in summary.remarks[0]
 
 
 def test_a_scenario_that_lacks_a_package_says_how_to_get_it(project, monkeypatch):

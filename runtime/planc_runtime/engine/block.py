@@ -70,7 +70,6 @@ class Block:
                 for monitor in monitors:
                     running.spawn(monitor.watch())
                 for begin, actions in self._planned:
-                    running.performer.agenda.plan(actions)
                     running.spawn(running.at(begin, actions))
                 loads = [
                     group.create_task(
@@ -90,6 +89,7 @@ class Block:
                 await finished(running.performer.heal_opened())
             record.loads = [task.result() for task in loads]
             record.left = list(running.performer.agenda.left())
+            stage.summary.remarks += running.undue
         except BaseExceptionGroup as troubles:
             raise first_of(troubles) from None
         finally:
@@ -135,6 +135,7 @@ class Running:
         self._tasks: dict[asyncio.Task[None], None] = {}
         # A dict, not a set: they are cancelled in an order that is the same in every run.
         self._done = 0
+        self.undue: list[str] = []
         self._progress = asyncio.Event()
         self.group: asyncio.TaskGroup | None = None
         self.performer: Performer = stage.performer(self.spawn, until)
@@ -146,7 +147,15 @@ class Running:
         task.add_done_callback(lambda done: self._tasks.pop(done, None))
 
     async def at(self, begin: float, actions: Sequence[Action]) -> None:
-        await asyncio.sleep(begin)
+        try:
+            await asyncio.sleep(begin)
+        except asyncio.CancelledError:
+            # `until` is there to end a block early: no doubt, but nobody should take it for done.
+            for step in (_step(action, self._stage) for action in actions):
+                said = f"{step['line']}: its block ended before `{step['text']}` was due"
+                self.undue.append(said)
+            raise
+        self.performer.agenda.plan(actions)
         for action in actions:
             self._stage.tell("step", **_step(action, self._stage))
             await self.performer.perform(action)

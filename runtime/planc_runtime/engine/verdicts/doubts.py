@@ -33,7 +33,6 @@ SILENCE = frozenset({"timeout", "connection lost", "connection refused", "no con
 
 def doubts(stage: Stage) -> Iterator[str]:
     """Yield a sentence for everything that takes the worth from a green verdict."""
-    yield from _left_undone(stage)
     yield from _missed_faults(stage)
     yield from _unmet_faults(stage)
     yield from _unreached(stage)
@@ -42,7 +41,8 @@ def doubts(stage: Stage) -> Iterator[str]:
     yield from _idle_faults(stage)
 
 
-def _left_undone(stage: Stage) -> Iterator[str]:
+def left_undone(stage: Stage) -> Iterator[str]:
+    """Yield a sentence for each statement that was due, and that its block did not wait for."""
     for block in stage.blocks:
         for spot, words in block.left:
             lasted = f"{round(block.end - block.start, 2):g} s"

@@ -12,8 +12,15 @@ from planc_runtime.engine import replay
 from planc_runtime.engine.nodes.texts import filled, plain
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.verdicts.concerns import NeverCame
-from planc_runtime.engine.verdicts.doubts import doubts, lag_p99
-from planc_runtime.errors import CannotRun, Inconclusive, NotSupported, PlancError, StepFailed
+from planc_runtime.engine.verdicts.doubts import doubts, lag_p99, left_undone
+from planc_runtime.errors import (
+    CannotRun,
+    Inconclusive,
+    NotInstalled,
+    NotSupported,
+    PlancError,
+    StepFailed,
+)
 from planc_runtime.history.arrivals import Noted
 from planc_runtime.history.summary import (
     ExpectationSummary,
@@ -109,8 +116,10 @@ def ended_by(
     own = own if isinstance(own, Spot) else spot
     where = None if own is None else locate(own, declaration.plan.source)
     match trouble:
-        case NotSupported():
+        case NotInstalled():
             summary.verdict, summary.because = ScenarioVerdict.SKIPPED, _refusal(trouble)
+        case NotSupported():
+            summary.verdict, summary.because = ScenarioVerdict.SKIPPED, trouble.message
         case Inconclusive() | StepFailed() | Missing():
             _ended_step(summary, trouble, where or locate_scenario(declaration))
         case CannotRun() | PlancError():
@@ -183,7 +192,7 @@ def conclude(stage: Stage) -> None:
     _blame_deaths(stage)
     failed = [e for e in summary.expectations if e.result is Result.FAILED]
     unknown = [e for e in summary.expectations if e.result is Result.INCONCLUSIVE]
-    found = list(dict.fromkeys(doubts(stage)))
+    found = list(dict.fromkeys((*left_undone(stage), *doubts(stage))))
     if failed and summary.verdict is not ScenarioVerdict.FAILED:
         summary.verdict = ScenarioVerdict.FAILED
         summary.because = _because(failed)
@@ -244,7 +253,7 @@ def fill_in(stage: Stage) -> None:
     summary.duration = stage.world.now()
     summary.faults = [trouble.record for trouble in stage.ledger.troubles]
     if isinstance(stage.world, Remarks):
-        summary.remarks = list(stage.world.remarks)
+        summary.remarks = list(dict.fromkeys((*summary.remarks, *stage.world.remarks)))
     loads = [load for block in stage.blocks for load in block.loads]
     summary.workloads = [_workload(load, stage) for load in loads]
     summary.nodes = [
