@@ -167,7 +167,7 @@ class ScenarioSummary(Record):
     conditions: list[str] = Field(default_factory=list)
     """What the network was made to be before anything went wrong, where the plan says so."""
     remarks: list[str] = Field(default_factory=list)
-    """What was seen of the nodes although the plan does not ask about it."""
+    """What was seen of the run although the plan does not ask about it."""
     statements: list[StatementSummary] = Field(default_factory=list)
     """All statements of the scenario's body, in the plan's order."""
     not_reached: list[StatementSummary] = Field(default_factory=list)

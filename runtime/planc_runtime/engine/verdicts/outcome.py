@@ -210,7 +210,8 @@ def conclude(stage: Stage) -> None:
 
 
 def _refusal(trouble: NotSupported) -> str:
-    return "; ".join(part for part in (trouble.message, trouble.help) if part)
+    said = trouble.message
+    return said if trouble.help in said else f"{said}; {trouble.help}"
 
 
 def _because(expectations: list[ExpectationSummary]) -> str:
