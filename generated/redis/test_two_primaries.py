@@ -91,7 +91,7 @@ async def test_with_the_defaults_acknowledged_writes_are_lost(
     catches=["careless"],
     timeout=60.0,
     only_on=["local", "docker"],
-    needs=["pause"],
+    needs=["pause", "resume"],
 )  # :53
 async def test_a_primary_that_wants_to_see_a_replica_keeps_what_it(
     s: planc.Scenario,
@@ -103,14 +103,37 @@ async def test_a_primary_that_wants_to_see_a_replica_keeps_what_it(
         ),
         within=10.0,
     )  # :59
-    async with s.run(careful_visits, seconds=8.0) as run:  # :60
-        run.at(1.0, planc.pause(planc.node(careful, "n1"), seconds=4.0))  # :61
+    async with s.run(careful_visits, seconds=1.0):  # :60
+        pass
+    await s.wait_until(
+        planc.min_(
+            planc.status_of(planc.followers(careful))["offset"],
+        )
+        == planc.status_of(planc.node(careful, "n1"))["offset"],
+        within=5.0,
+    )  # :61
+    await s.do(planc.pause(planc.node(careful, "n1")))  # :62
+    await s.wait_until(
+        planc.status_of(
+            planc.node(careful, "s1"),
+        )["primary"]
+        != planc.node(careful, "n1")["ip"],
+        within=20.0,
+    )  # :63
+    await s.do(planc.resume(planc.node(careful, "n1")))  # :64
+    await s.wait_until(
+        planc.status_of(planc.node(careful, "n1"))["replicas"] == 0,
+        within=5.0,
+    )  # :67
+    await s.expect(planc.count(planc.leaders(careful)) == 2)  # :68
+    async with s.run(careful_visits, seconds=3.0):  # :69
+        pass
     await s.eventually(
         planc.both(
             planc.status_of(planc.node(careful, "n1"))["role"] == "replica",
             planc.all_(planc.status_of(planc.followers(careful))["linked"]),
         ),
         within=20.0,
-    )  # :64
-    await s.expect(planc.count(planc.leaders(careful)) == 1)  # :65
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :66
+    )  # :71
+    await s.expect(planc.count(planc.leaders(careful)) == 1)  # :72
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :73
