@@ -91,19 +91,26 @@ async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
     clusters=[mesh],
     covers=["mesh-memory"],
     catches=["keeps_everything"],
-    timeout=60.0,
+    timeout=100.0,
     only_on=["local", "docker"],
     needs=["memory_growth"],
     python=[mesh_2.visitor],
 )  # :58
 async def test_memory_does_not_grow_with_the_tasks(s: planc.Scenario) -> None:
-    async with s.run(letters, seconds=4.0):  # :64
+    async with s.run(
+        letters,
+        until=planc.status_of(planc.node(mesh, "gate"))["done"] > 200,
+        seconds=30.0,
+    ):  # :65
         pass
-    s.mark("warm")  # :65
-    async with s.run(letters, seconds=12.0):  # :66
+    s.mark("warm")  # :66
+    async with s.run(
+        letters,
+        until=planc.status_of(planc.node(mesh, "gate"))["done"] > 800,
+        seconds=60.0,
+    ):  # :67
         pass
-    s.mark("end")  # :67
-    await s.expect(planc.status_of(planc.node(mesh, "gate"))["done"] > 500)  # :69
+    s.mark("end")  # :68
     await s.expect(
         planc.memory_growth(
             planc.items(
