@@ -206,6 +206,8 @@ NEVER = 'eventually within 9s call kv.read("a") has value == "never"'
         ("for 2500ms", "repeat every 1s { wait 900ms\n expect n1.running }", None),
         ("for 2s", "at 1s { pause n1\n wait 2s\n resume n1 }", None),
         ("for 2s", "at 1s stays for 1s n1.running", None),
+        ("for 2s", "at 1s stays for 60s n1.running", "stays"),
+        ("for 2500ms", "repeat every 1s { stays for 900ms n1.running }", None),
     ],
 )
 def test_what_a_block_ends_too_soon_for_is_not_green(project, head, body, left):
@@ -219,6 +221,15 @@ def test_what_a_block_ends_too_soon_for_is_not_green(project, head, body, left):
     said = run(project, text)
     assert said.startswith("<inconclusive>" if left else "<passed>"), said
     assert not left or f"too soon for `{left}" in said
+
+
+def test_a_stays_that_ends_with_its_block_is_judged(project):
+    text = 'scenario "close" { run load for 2s { at 1010ms stays for 1s n1.running } }'
+    (project / "plans/store.py").write_text(STORE)
+    [summary] = ran(project, HEAD + text)
+    [judged] = summary.expectations
+    assert summary.verdict.value == "passed"
+    assert judged.measured.endswith("watched for 0.990 s")
 
 
 def test_a_fault_that_until_leaves_out_gets_a_remark(project):

@@ -64,6 +64,7 @@ class Block:
         reached = None if until is None else asyncio.get_running_loop().create_future()
         missed: PlancError | None = None
         record = DrivenBlock(stage.world.now(), 0.0, [], driven=bool(workloads))
+        earlier = len(stage.summary.expectations)
         try:
             async with asyncio.TaskGroup() as group:
                 running.group = group
@@ -88,7 +89,10 @@ class Block:
                 # What is under way at the end finds a mended system.
                 await finished(running.performer.heal_opened())
             record.loads = [task.result() for task in loads]
-            record.left = list(running.performer.agenda.left())
+            # A `stays` is judged also when it lacks its last moment.
+            judged = {each.line for each in stage.summary.expectations[earlier:]}
+            left = running.performer.agenda.left()
+            record.left = [(at, words) for at, words in left if str(stage.line(at)) not in judged]
             stage.summary.remarks += running.undue
         except BaseExceptionGroup as troubles:
             raise first_of(troubles) from None

@@ -11,8 +11,8 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.watching import spoken
@@ -87,6 +87,8 @@ _BETWEEN_CALLS = 0.1
 """Seconds from the end of a call that did not end as wanted to the next one."""
 _AT_ONCE = 0.0005
 """Seconds that nobody calls a wait."""
+_NEARLY = 0.9
+"""The share of a `stays` that will do: one that is to end with its block begins late."""
 
 
 async def eventually(condition: Any, within: float, stage: Stage) -> Verdict:
@@ -127,15 +129,27 @@ def evidence(last: Look) -> list[str]:
     return list(dict.fromkeys([*mistake, *last.seen, *last.doubts]))
 
 
-async def stays(condition: Any, seconds: float, stage: Stage) -> Verdict:
-    """Judge whether a condition holds from now on for so many seconds."""
+async def stays(
+    condition: Any, seconds: float, stage: Stage, cut: Callable[[Verdict], object] | None = None
+) -> Verdict:
+    """Judge whether a condition holds from now on for so many seconds.
+
+    `cut` gets the verdict where a block ends the watch just before its time is up.
+    """
     monitor = Monitor(condition, True, stage, None)
+    wanted = f"true for {seconds:g} s: {describe(condition)}"
     try:
         async with asyncio.timeout(seconds):
             await monitor.watch(until_broken=True)
     except TimeoutError:
         pass
-    return monitor.verdict(f"true for {seconds:g} s: {describe(condition)}")
+    except asyncio.CancelledError:
+        watched = stage.world.now() - monitor.since
+        if cut is not None and watched >= seconds * _NEARLY:
+            verdict = monitor.verdict(wanted)
+            cut(replace(verdict, measured=f"{verdict.measured}; watched for {watched:.3f} s"))
+        raise
+    return monitor.verdict(wanted)
 
 
 @dataclass(slots=True)

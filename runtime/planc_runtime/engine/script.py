@@ -282,8 +282,8 @@ class Script:
 
     async def _stays(self, spot: Spot | None, condition: Any, seconds: Any) -> None:
         length = number(seconds, self._stage.scope())
-        verdict = await conditions.stays(condition, length, self._stage)
-        self._stage.judged(spot, f"stays for {length:g}s {describe(condition)}", verdict)
+        record = partial(self._stage.judged, spot, f"stays for {length:g}s {describe(condition)}")
+        record(await conditions.stays(condition, length, self._stage, cut=record))
 
     async def _expect(self, spot: Spot | None, expectation: Any, window: Window | None) -> None:
         verdict = await judge(expectation, window, self._stage)

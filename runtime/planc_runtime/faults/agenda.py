@@ -9,7 +9,7 @@ from planc_runtime.plan.spot import Spot
 
 _NEEDLESS = frozenset({"start", "resume", "wait", "mark"})
 """What the end of a block does by itself, or what asks nothing of the system."""
-_ANSWERED_AT_THEIR_END = frozenset({"expect", "eventually", "wait_until"})
+_ANSWERED_AT_THEIR_END = frozenset({"expect", "eventually", "stays", "wait_until"})
 
 
 class Agenda:

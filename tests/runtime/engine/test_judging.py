@@ -209,6 +209,7 @@ def test_a_generator_that_fell_behind_is_a_doubt(
         class block:
             loads = [Load("load", lags=[0.0] * 90 + [late] * 10)]  # noqa: RUF012
             judged = False
+            left = ()
 
         blocks = [block]  # noqa: RUF012
 

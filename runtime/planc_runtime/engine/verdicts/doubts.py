@@ -33,6 +33,7 @@ SILENCE = frozenset({"timeout", "connection lost", "connection refused", "no con
 
 def doubts(stage: Stage) -> Iterator[str]:
     """Yield a sentence for everything that takes the worth from a green verdict."""
+    yield from left_undone(stage)
     yield from _missed_faults(stage)
     yield from _unmet_faults(stage)
     yield from _unreached(stage)

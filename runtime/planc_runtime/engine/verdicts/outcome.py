@@ -12,7 +12,7 @@ from planc_runtime.engine import replay
 from planc_runtime.engine.nodes.texts import filled, plain
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.verdicts.concerns import NeverCame
-from planc_runtime.engine.verdicts.doubts import doubts, lag_p99, left_undone
+from planc_runtime.engine.verdicts.doubts import doubts, lag_p99
 from planc_runtime.errors import (
     CannotRun,
     Inconclusive,
@@ -192,7 +192,7 @@ def conclude(stage: Stage) -> None:
     _blame_deaths(stage)
     failed = [e for e in summary.expectations if e.result is Result.FAILED]
     unknown = [e for e in summary.expectations if e.result is Result.INCONCLUSIVE]
-    found = list(dict.fromkeys((*left_undone(stage), *doubts(stage))))
+    found = list(dict.fromkeys(doubts(stage)))
     if failed and summary.verdict is not ScenarioVerdict.FAILED:
         summary.verdict = ScenarioVerdict.FAILED
         summary.because = _because(failed)
