@@ -1,10 +1,11 @@
 """
-The keys of a workload are named after the workload: what one writes no other reads. A workload
-that only reads therefore sees keys that nobody has ever written, and every system agrees about
-those, however broken. A verdict about consistency over such reads is green without having looked.
+Without `as`, the keys of a workload are named after the workload: what one writes no other reads.
+A workload that only reads then sees keys that nobody has ever written, and every system agrees
+about those, however broken. A verdict about consistency over such reads is green without having
+looked.
 
-Put reads and writes into the mix of one workload. Whoever wants many readers and few writers says
-so with shares.
+Put reads and writes into the mix of one workload, or let two share their keys: `keys 20 uniform as
+accounts` in both.
 """
 
 from __future__ import annotations
@@ -67,25 +68,37 @@ def check(plan: Subject) -> Iterator[Finding]:
             continue
         for statement, expectation, _ in scene.expectations(m.ExpectHistory):
             if expectation.property in _JUDGED and not expectation.negated:
-                loads = _judged(scene, expectation)
-                if loads and all(_sees_nothing(load) for load in loads) and _reads(loads):
+                groups = _judged(scene, expectation)
+                loads = [load for group in groups for load in group]
+                if all(_see_nothing(group) for group in groups) and _reads(loads):
                     yield _finding(statement, loads)
 
 
-def _judged(scene: Scene, expectation: m.ExpectHistory) -> list[Load]:
+def _judged(scene: Scene, expectation: m.ExpectHistory) -> list[list[Load]]:
+    """Return the loads whose history is meant, those together that share their keys."""
+    sharing: dict[str, list[Load]] = {}
+    for load in scene.loads:
+        keys = load.workload.keys
+        sharing.setdefault((keys and keys.name) or load.workload.name, []).append(load)
     of = expectation.workload
-    return [load for load in scene.loads if of is None or load.workload.key == of.key]
+    return [
+        group
+        for group in sharing.values()
+        if of is None or any(load.workload.key == of.key for load in group)
+    ]
 
 
-def _sees_nothing(load: Load) -> bool:
-    """Say whether a workload does not both read and write its keys."""
-    done = {name for name, share in load.mix.items() if share > 0}
-    if load.client is None or load.client.over == "python":
-        return False
-    meanings = _meanings(load)
-    if len(meanings) < len(done) or any(each.key is None for each in meanings):
-        return False
-    verbs = {each.verb for each in meanings}
+def _see_nothing(loads: list[Load]) -> bool:
+    """Say whether workloads do not both read and write the keys that they share."""
+    verbs = set()
+    for load in loads:
+        done = {name for name, share in load.mix.items() if share > 0}
+        if load.client is None or load.client.over == "python":
+            return False
+        meanings = _meanings(load)
+        if len(meanings) < len(done) or any(each.key is None for each in meanings):
+            return False
+        verbs |= {each.verb for each in meanings}
     return verbs <= set(_PURE) or verbs.isdisjoint((*_PURE, "cas"))
 
 
@@ -104,6 +117,6 @@ def _finding(statement: m.Expect, loads: list[Load]) -> Finding:
     return Finding(
         statement.span,
         "every read of this history is of a key that nobody writes",
-        help="put reads and writes into the mix of one workload: its keys are its own",
+        help="put reads and writes into the mix of one workload, or share `keys ... as NAME`",
         related=tuple(Related(each.workload.span, "only reads") for each in readers),
     )
