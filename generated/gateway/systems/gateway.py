@@ -15,6 +15,7 @@ gateway = planc.service(
         "rate": 20,
         "exchange": "http://127.0.0.1:1",
         "recovery": "immediate",
+        "report_size": 0,
     },
     needs=[
         planc.module("uvicorn", wheel="uvicorn"),
@@ -86,6 +87,15 @@ gateway = planc.service(
         "impatient": planc.plant(
             "asks a service that is down again and again at the same pace",
         ),
+        "counts_refused_lines": planc.plant(
+            "gives a number of the audit log to a line that a full disk refused",
+        ),
+        "unopened_is_missing": planc.plant(
+            "takes a document that it cannot open for one that is not there",
+        ),
+        "keeps_places": planc.plant(
+            "does not give back the place of a report for which there was no memory",
+        ),
     },
 )  # :3
 
@@ -115,7 +125,7 @@ secure_gateway = planc.service(
             "goes on with its old certificate until it is started anew",
         ),
     },
-)  # :48
+)  # :52
 
 exchange = planc.service(
     "exchange",
@@ -132,7 +142,7 @@ exchange = planc.service(
         within=20.0,
     ),
     stop=planc.stop("SIGTERM", kill_after=3.0),
-)  # :64
+)  # :68
 
 office = planc.service(
     "office",
@@ -144,7 +154,7 @@ office = planc.service(
         planc.module("starlette", wheel="starlette"),
     ],
     stop=planc.stop("SIGTERM", kill_after=3.0),
-)  # :73
+)  # :77
 
 door = planc.client(
     "door",
@@ -174,7 +184,7 @@ door = planc.client(
             returns=planc.var("json"),
         ),
     ],
-)  # :81
+)  # :85
 
 session = planc.client(
     "session",
@@ -194,7 +204,7 @@ session = planc.client(
             returns=planc.var("json")["token"],
         ),
     ],
-)  # :86
+)  # :90
 
 operator = planc.client(
     "operator",
@@ -211,7 +221,7 @@ operator = planc.client(
     ],
     headers={"Authorization": planc.text("Bearer ", planc.var("token"))},
     token=planc.token(session, "token", "admin"),
-)  # :90
+)  # :94
 
 archive = planc.client(
     "archive",
@@ -236,7 +246,7 @@ archive = planc.client(
     ],
     headers={"Authorization": planc.text("Bearer ", planc.var("token"))},
     token=planc.token(session, "token", "admin"),
-)  # :97
+)  # :101
 
 editor = planc.client(
     "editor",
@@ -261,7 +271,7 @@ editor = planc.client(
     ],
     headers={"Authorization": planc.text("Bearer ", planc.var("token"))},
     token=planc.token(session, "token", "editor"),
-)  # :103
+)  # :107
 
 guest = planc.client(
     "guest",
@@ -302,7 +312,7 @@ guest = planc.client(
     ],
     headers={"Authorization": planc.text("Bearer ", planc.var("token"))},
     token=planc.token(session, "token", "editor"),
-)  # :110
+)  # :114
 
 clerk = planc.client(
     "clerk",
@@ -318,14 +328,14 @@ clerk = planc.client(
         ),
     ],
     timeout=1.0,
-)  # :117
+)  # :121
 
 anybody = planc.client(
     "anybody",
     over="http",
     port="https",
     operations=[planc.operation("health", [], planc.http("GET", "/health"))],
-)  # :123
+)  # :127
 
 with_tls_1_3 = planc.client(
     "with_tls_1_3",
@@ -333,7 +343,7 @@ with_tls_1_3 = planc.client(
     port="https",
     operations=[planc.operation("health", [], planc.http("GET", "/health"))],
     tls=planc.tls(version="1.3"),
-)  # :127
+)  # :131
 
 with_tls_1_2 = planc.client(
     "with_tls_1_2",
@@ -341,7 +351,7 @@ with_tls_1_2 = planc.client(
     port="https",
     operations=[planc.operation("health", [], planc.http("GET", "/health"))],
     tls=planc.tls(version="1.2"),
-)  # :132
+)  # :136
 
 with_tls_1_1 = planc.client(
     "with_tls_1_1",
@@ -349,7 +359,7 @@ with_tls_1_1 = planc.client(
     port="https",
     operations=[planc.operation("health", [], planc.http("GET", "/health"))],
     tls=planc.tls(version="1.1"),
-)  # :137
+)  # :141
 
 colleague = planc.client(
     "colleague",
@@ -357,7 +367,7 @@ colleague = planc.client(
     port="https",
     operations=[planc.operation("health", [], planc.http("GET", "/health"))],
     tls=planc.tls(shows="mutual"),
-)  # :142
+)  # :146
 
 latecomer = planc.client(
     "latecomer",
@@ -365,7 +375,7 @@ latecomer = planc.client(
     port="https",
     operations=[planc.operation("health", [], planc.http("GET", "/health"))],
     tls=planc.tls(shows="expired"),
-)  # :147
+)  # :151
 
 stranger = planc.client(
     "stranger",
@@ -373,4 +383,4 @@ stranger = planc.client(
     port="https",
     operations=[planc.operation("health", [], planc.http("GET", "/health"))],
     tls=planc.tls(shows="foreign"),
-)  # :152
+)  # :156

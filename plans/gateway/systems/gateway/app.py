@@ -7,6 +7,7 @@ rights of the role (403), the audit log, and only then reaches what lies sealed 
 from __future__ import annotations
 
 import asyncio
+import errno
 import json
 import signal
 import time
@@ -33,6 +34,7 @@ from gateway.vault import Damaged, Vault
 PASSWORD = "open sesame"
 ACTIONS = {"GET": "read", "PUT": "write", "DELETE": "delete"}
 LARGEST = 64 * 1024
+LACKING = {errno.ENOSPC: "disk", errno.EMFILE: "descriptors", errno.ENOMEM: "memory"}
 
 
 @dataclass(frozen=True)
@@ -47,6 +49,8 @@ class Settings:
     waiting: int = 4
     work: float = 0.2
     """Seconds that a report takes."""
+    report_size: int = 0
+    """Bytes that it takes meanwhile."""
     exchange: str = ""
     recovery: str = "immediate"
     pause: float = 0.5
@@ -201,8 +205,9 @@ class Gateway:
 
     async def report(self, request: Request) -> Response:
         async with self.desk.seat():
+            pages = bytes(self.told.report_size)
             await asyncio.sleep(self.told.work)
-        return JSONResponse({"ok": True})
+        return JSONResponse({"ok": True, "size": len(pages)})
 
     async def quote(self, request: Request) -> Response:
         async def ask() -> Any:
@@ -232,6 +237,13 @@ class Gateway:
             status = trouble.status if isinstance(trouble, Refused) else status
             return JSONResponse({"error": words or str(trouble)}, status or 500)
 
+        async def exhausted(request: Request, trouble: Exception) -> Response:
+            code = trouble.errno if isinstance(trouble, OSError) else errno.ENOMEM
+            if code not in LACKING:
+                raise trouble
+            print(f"out of {LACKING[code]}", flush=True)
+            return JSONResponse({"error": f"out of {LACKING[code]}"}, 503)
+
         async def broken(request: Request, trouble: Exception) -> Response:
             return JSONResponse({"error": "something went wrong"}, 500)
 
@@ -248,6 +260,7 @@ class Gateway:
             ],
             exception_handlers={
                 **dict.fromkeys((Refused, NotLetIn, Busy, Damaged), refused),
+                **dict.fromkeys((OSError, MemoryError), exhausted),
                 Exception: broken,
             },
         )

@@ -17,9 +17,10 @@ class Audit:
         self._vault = vault
         self._planted = planted
         self._path = path
-        self._file = path.open("ab")
+        self._file = path.open("ab", buffering=0)
         # A line that the power cut short was never answered for.
-        os.truncate(path, path.read_bytes().rfind(b"\n") + 1)
+        self._end = path.read_bytes().rfind(b"\n") + 1
+        os.truncate(path, self._end)
         self._lines = len(self.entries())
 
     def note(self, **entry: Any) -> None:
@@ -28,8 +29,18 @@ class Audit:
             return
         self._lines += 1
         text = json.dumps({"number": self._lines, **entry}).encode()
-        self._file.write(base64.b64encode(self._vault.seal(text, str(self._lines))) + b"\n")
-        self._file.flush()
+        line, end = base64.b64encode(self._vault.seal(text, str(self._lines))) + b"\n", self._end
+        try:
+            while line:
+                written = self._file.write(line)
+                line, self._end = line[written:], self._end + written
+        except OSError:
+            self._file.truncate(end)
+            self._end = end
+            # Right: a line that the disk refused has taken no number.
+            if "counts_refused_lines" not in self._planted:
+                self._lines -= 1
+            raise
         # Right: a line that the disk does not have yet is lost with the power.
         if "audit_not_synced" not in self._planted:
             os.fsync(self._file.fileno())

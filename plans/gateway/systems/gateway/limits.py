@@ -68,5 +68,10 @@ class Desk:
         try:
             async with self._free:
                 yield
+        except MemoryError:
+            # Right: whatever goes wrong, the place is given back.
+            if "keeps_places" in self._planted:
+                self.inside += 1
+            raise
         finally:
             self.inside -= 1

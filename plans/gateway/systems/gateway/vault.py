@@ -40,8 +40,12 @@ class Vault:
         os.replace(draft, path)
 
     def read(self, name: str) -> bytes | None:
-        path = self._path(name)
-        return self.open(path.read_bytes(), name) if path.exists() else None
+        # Right: a file that cannot be opened may be there all the same.
+        missing = OSError if "unopened_is_missing" in self._planted else FileNotFoundError
+        try:
+            return self.open(self._path(name).read_bytes(), name)
+        except missing:
+            return None
 
     def delete(self, name: str) -> bool:
         path = self._path(name)
