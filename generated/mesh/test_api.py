@@ -99,30 +99,57 @@ async def test_what_nobody_thought_of_is_500_and_a_redis_that_is_away_503(
 
 @planc.scenario(
     PLAN,
+    "who has asked too much gets 429, and is told when to come back",
+    covers=["mesh-api"],
+    catches=["always_200"],
+    timeout=40.0,
+)  # :48
+async def test_who_has_asked_too_much_gets_429_and_is_told_when_to_come(
+    s: planc.Scenario,
+) -> None:
+    mesh = await s.cluster(
+        "mesh",
+        planc.nodes(1, mesh_2.store, name="redis"),
+        planc.nodes(1, mesh_2.api, name="gate"),
+        set={"most_asked": 0},
+    )  # :52
+    reply = await s.http(
+        "POST",
+        planc.text(planc.url(planc.node(mesh, "gate"), "http"), "/enqueue"),
+        json={"topic": "work", "task": {"do": "echo"}},
+    )  # :58
+    await s.expect(
+        planc.both(reply["status"] == 429, reply["headers"]["retry-after"] == "1"),
+    )  # :59
+    await s.expect(planc.status_of(planc.node(mesh, "gate"))["open"] == 0)  # :60
+
+
+@planc.scenario(
+    PLAN,
     "results come page by page, each of them once",
     clusters=[mesh],
     covers=["mesh-api"],
     catches=["repeats_the_last"],
     timeout=40.0,
-)  # :48
+)  # :63
 async def test_results_come_page_by_page_each_of_them_once(s: planc.Scenario) -> None:
-    for value in await s.each([1, 2, 3, 4, 5]):  # :53
+    for value in await s.each([1, 2, 3, 4, 5]):  # :68
         await s.call(
             mesh_2.desk,
             "submit",
             planc.record({"do": "echo", "value": value}),
-        )  # :54
+        )  # :69
     await s.eventually(
         planc.status_of(planc.node(mesh, "gate"))["done"] == 5,
         within=5.0,
-    )  # :56
+    )  # :71
     first_page = await s.http(
         "GET",
         planc.text(
             planc.url(planc.node(mesh, "gate"), "http"),
             "/results?topic=work&count=3",
         ),
-    )  # :57
+    )  # :72
     second_page = await s.http(
         "GET",
         planc.text(
@@ -130,9 +157,9 @@ async def test_results_come_page_by_page_each_of_them_once(s: planc.Scenario) ->
             "/results?topic=work&count=3&after=",
             first_page["json"]["after"],
         ),
-    )  # :58
-    await s.expect(planc.len_(first_page["json"]["results"]) == 3)  # :59
-    await s.expect(planc.len_(second_page["json"]["results"]) == 2)  # :60
+    )  # :73
+    await s.expect(planc.len_(first_page["json"]["results"]) == 3)  # :74
+    await s.expect(planc.len_(second_page["json"]["results"]) == 2)  # :75
 
 
 @planc.scenario(
@@ -143,23 +170,23 @@ async def test_results_come_page_by_page_each_of_them_once(s: planc.Scenario) ->
     catches=["stays_listed"],
     timeout=40.0,
     needs=["crash", "stop"],
-)  # :63
+)  # :78
 async def test_agents_are_listed_while_they_are_there(s: planc.Scenario) -> None:
     await s.expect(
         planc.answers(
             planc.do_call(mesh_2.desk, "agents"),
             planc.var("value") == {"a1": 0, "a2": 0},
         ),
-    )  # :68
-    await s.do(planc.stop(planc.node(mesh, "a1")))  # :69
+    )  # :83
+    await s.do(planc.stop(planc.node(mesh, "a1")))  # :84
     await s.expect(
         planc.answers(
             planc.do_call(mesh_2.desk, "agents"),
             planc.var("value") == {"a2": 0},
         ),
-    )  # :70
-    await s.do(planc.crash(planc.node(mesh, "a2")))  # :71
+    )  # :85
+    await s.do(planc.crash(planc.node(mesh, "a2")))  # :86
     await s.eventually(
         planc.answers(planc.do_call(mesh_2.desk, "agents"), planc.var("value") == {}),
         within=3.0,
-    )  # :72
+    )  # :87

@@ -87,6 +87,30 @@ async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
 
 @planc.scenario(
     PLAN,
+    "at fifty tasks a second two agents do not fall behind",
+    covers=["mesh-throughput"],
+    catches=["naps"],
+    timeout=60.0,
+)  # :58
+async def test_at_fifty_tasks_a_second_two_agents_do_not_fall_behind(
+    s: planc.Scenario,
+) -> None:
+    mesh = await s.cluster(
+        "mesh",
+        planc.nodes(1, mesh_2.store, name="redis"),
+        planc.nodes(1, mesh_2.api, name="gate"),
+        planc.nodes(2, mesh_2.agent, name="a"),
+        set={"sync": "everysec"},
+    )  # :62
+    async with s.run(ten, seconds=15.0, rate=50.0):  # :69
+        pass
+    await s.expect(planc.status_of(planc.node(mesh, "gate"))["open"] < 50)  # :70
+    await s.expect(planc.throughput() >= 48.0)  # :71
+    await s.expect(planc.error_rate() < 0.01)  # :72
+
+
+@planc.scenario(
+    PLAN,
     "memory does not grow with the tasks",
     clusters=[mesh],
     covers=["mesh-memory"],
@@ -95,22 +119,22 @@ async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
     only_on=["local", "docker"],
     needs=["memory_growth"],
     python=[mesh_2.visitor],
-)  # :58
+)  # :75
 async def test_memory_does_not_grow_with_the_tasks(s: planc.Scenario) -> None:
     async with s.run(
         letters,
         until=planc.status_of(planc.node(mesh, "gate"))["done"] > 200,
         seconds=30.0,
-    ):  # :65
+    ):  # :82
         pass
-    s.mark("warm")  # :66
+    s.mark("warm")  # :83
     async with s.run(
         letters,
         until=planc.status_of(planc.node(mesh, "gate"))["done"] > 800,
         seconds=60.0,
-    ):  # :67
+    ):  # :84
         pass
-    s.mark("end")  # :68
+    s.mark("end")  # :85
     await s.expect(
         planc.memory_growth(
             planc.items(
@@ -125,4 +149,4 @@ async def test_memory_does_not_grow_with_the_tasks(s: planc.Scenario) -> None:
             window=planc.between_marks("warm", "end"),
         )
         < 3145728,
-    )  # :70
+    )  # :87
