@@ -489,5 +489,5 @@ def test_rows_are_listed_with_what_covers_them(planc: Planc, project: Path) -> N
     assert "con-split  halves stop" in text
     assert "con-new  a | b\n    no scenario covers it" in text
     table = planc("list", "--rows", "--format", "markdown").out
-    assert "| `con-new` | a \\| b |  |  |" in table
+    assert "| `con-new` | a \\| b |  |  |  |" in table
     assert planc("list", "--format", "markdown").status == 2

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -38,6 +38,8 @@ class CompiledScenario:
     """Abilities of a backend."""
     cases: int = 0
     """Tests that it becomes; 0 without a table."""
+    system: str = ""
+    """What it tests: its services, with the programs behind them: "api, store (redis-server)"."""
 
 
 @dataclass(frozen=True)
@@ -240,6 +242,7 @@ def _plan(result: Result, plan: PlanResult) -> CompiledPlan:
             catches=tuple(row["catches"]),
             needs=tuple(row["abilities"]),
             cases=len(row["cases"]),
+            system=_system(row["services"]),
         )
         for row in index["scenarios"]
     )
@@ -251,6 +254,14 @@ def _plan(result: Result, plan: PlanResult) -> CompiledPlan:
         tags=tuple(index["tags"]),
         scenarios=scenarios,
     )
+
+
+def _system(services: Mapping[str, Sequence[str]]) -> str:
+    named = []
+    for name, programs in sorted(services.items()):
+        others = ", ".join(program for program in programs if program != name)
+        named.append(f"{name} ({others})" if others else name)
+    return ", ".join(named)
 
 
 def key_of(path: str) -> str:

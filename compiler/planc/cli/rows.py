@@ -20,6 +20,7 @@ class Covering:
     line: int
     scenario: str
     catches: tuple[str, ...]
+    system: str = ""
 
 
 @dataclass(frozen=True)
@@ -37,21 +38,27 @@ def covered(plans: Iterable[CompiledPlan], rows: Mapping[str, str] | None) -> li
         for each in plan.scenarios:
             for row in each.covers:
                 if rows is None or row in found:
-                    covering = Covering(plan.source, each.line, each.title, each.catches)
+                    covering = Covering(
+                        plan.source, each.line, each.title, each.catches, each.system
+                    )
                     found.setdefault(row, []).append(covering)
     said = rows or {}
     return [Row(row, said.get(row, ""), tuple(by)) for row, by in found.items()]
 
 
 def markdown(rows: Iterable[Row]) -> Iterator[str]:
-    """Yield a table for people: a line for each row, with its plans and the bugs they catch."""
-    yield "| row | what | plans | planted bugs that they catch |"
-    yield "| --- | --- | --- | --- |"
+    """Yield a table for people: a line for each row and system, with plans and what they catch."""
+    yield "| row | what | plans | system | planted bugs that they catch |"
+    yield "| --- | --- | --- | --- | --- |"
     for row in rows:
-        plans = dict.fromkeys(f"`{by.plan}`" for by in row.covered_by)
-        bugs = dict.fromkeys(f"`{bug}`" for by in row.covered_by for bug in by.catches)
-        cells = (f"`{row.id}`", row.says, ", ".join(plans), ", ".join(bugs))
-        yield f"| {' | '.join(cell.replace('|', chr(92) + '|') for cell in cells)} |"
+        says = row.says
+        for system in dict.fromkeys(by.system for by in row.covered_by) or [""]:
+            on_it = [by for by in row.covered_by if by.system == system]
+            plans = dict.fromkeys(f"`{by.plan}`" for by in on_it)
+            bugs = dict.fromkeys(f"`{bug}`" for by in on_it for bug in by.catches)
+            cells = (f"`{row.id}`", says, ", ".join(plans), system, ", ".join(bugs))
+            yield f"| {' | '.join(cell.replace('|', chr(92) + '|') for cell in cells)} |"
+            says = ""
 
 
 def catalogue(project: Project) -> dict[str, str] | None:

@@ -41,6 +41,7 @@ def _scenario(plan: m.Plan, scenario: m.Scenario, test: str) -> dict[str, Any]:
         "catches": list(scenario.catches),
         "clusters": [plan.declaration(key).name for key in scenario.clusters]
         + [cluster.name for cluster in scenario.own_clusters],
+        "services": _services(plan, scenario),
         "mocks": [plan.declaration(key).name for key in scenario.mocks],
         "abilities": list(scenario.abilities),
         "needs": _needs(plan, scenario),
@@ -50,6 +51,25 @@ def _scenario(plan: m.Plan, scenario: m.Scenario, test: str) -> dict[str, Any]:
         "skip_on": dict(scenario.skip_on),
         "parameters": _parameters(scenario),
         "cases": _cases(plan, scenario),
+    }
+
+
+def _clusters(plan: m.Plan, scenario: m.Scenario) -> list[m.Cluster]:
+    shared = (plan.declaration(key) for key in scenario.clusters)
+    return [each for each in (*shared, *scenario.own_clusters) if isinstance(each, m.Cluster)]
+
+
+def _services_of(plan: m.Plan, cluster: m.Cluster) -> list[m.Service]:
+    named = (plan.declaration(nodes.service.key) for nodes in cluster.members)
+    return [each for each in named if isinstance(each, m.Service)]
+
+
+def _services(plan: m.Plan, scenario: m.Scenario) -> dict[str, list[str]]:
+    """Return the services that a scenario starts, each with the programs that it needs."""
+    return {
+        service.name: [need.name for need in service.needs if need.form == "binary"]
+        for cluster in _clusters(plan, scenario)
+        for service in _services_of(plan, cluster)
     }
 
 
@@ -64,11 +84,9 @@ def _needs(plan: m.Plan, scenario: m.Scenario) -> list[list[Any]]:
         if trouble.ability is not None:
             form = FAULTS[trouble.name].form
             found.setdefault(trouble.ability, [trouble.ability, form, list(trouble.span)])
-    shared = (plan.declaration(key) for key in scenario.clusters)
-    for cluster in (*shared, *scenario.own_clusters):
-        if isinstance(cluster, m.Cluster):
-            for ability, form, span in [*_network(cluster), *_addresses(plan, cluster)]:
-                found.setdefault(ability, [ability, form, list(span)])
+    for cluster in _clusters(plan, scenario):
+        for ability, form, span in [*_network(cluster), *_addresses(plan, cluster)]:
+            found.setdefault(ability, [ability, form, list(span)])
     for ability, form, span in _ipv6(scenario):
         found.setdefault(ability, [ability, form, list(span)])
     return list(found.values())
@@ -91,9 +109,8 @@ def _network(cluster: m.Cluster) -> list[tuple[str, str, Span]]:
 
 def _addresses(plan: m.Plan, cluster: m.Cluster) -> Iterator[tuple[str, str, Span]]:
     """Yield the IPv6 addresses that the services of a cluster speak of."""
-    for nodes in cluster.members:
-        if isinstance(service := plan.declaration(nodes.service.key), m.Service):
-            yield from _ipv6(service)
+    for service in _services_of(plan, cluster):
+        yield from _ipv6(service)
 
 
 def _ipv6(part: m.Service | m.Scenario) -> Iterator[tuple[str, str, Span]]:

@@ -63,9 +63,9 @@ def _show_rows(rows: Sequence[Row], form: str) -> None:
         console.print(Text.assemble((row.id, "bold"), f"  {row.says}".rstrip()), soft_wrap=True)
         for by in row.covered_by:
             console.print(Text(f"    {by.plan}:{by.line}  {by.scenario}"), soft_wrap=True)
-            if by.catches:
-                line = Text(f"        catches {', '.join(by.catches)}", "bright_black")
-                console.print(line, soft_wrap=True)
+            for name, words in (("on", by.system), ("catches", ", ".join(by.catches))):
+                if words:
+                    console.print(Text(f"        {name} {words}", "bright_black"), soft_wrap=True)
         if not row.covered_by:
             console.print(Text("    no scenario covers it", "yellow"), soft_wrap=True)
     without = sum(not row.covered_by for row in rows)
