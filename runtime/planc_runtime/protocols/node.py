@@ -115,6 +115,8 @@ class Launch:
     """Measure the node's Python code (contexts, data files under the report's folder)."""
     service: str = ""
     """The service that the node is one of, for backends that have settings by service."""
+    programs: tuple[Path, ...] = ()
+    """Folders of this machine put first on the PATH: a script must find what the service needs."""
 
 
 @runtime_checkable

@@ -91,7 +91,7 @@ class Recipes:
         own = program is not None
         shown = [*launch.path, *([launch.cwd] if launch.cwd else [])]
         if program is not None:
-            shown += [*_project(), *_beside(program)]
+            shown += [*_project(), *_beside(program), *launch.programs]
         elif launch.entry:
             shown.append(root.PACKAGES)
         found = {str(path): root.bound(path) for path in shown if path.is_dir()}

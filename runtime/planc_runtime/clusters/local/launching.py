@@ -38,6 +38,8 @@ def environment(launch: Launch, directory: Path) -> dict[str, str]:
     ours = {name: text for name, text in os.environ.items() if not name.startswith("PYTEST_")}
     env = {**ours, **launch.env}
     env.setdefault("PYTHONUNBUFFERED", "1")
+    if launch.programs and "PATH" not in launch.env:
+        env["PATH"] = os.pathsep.join([*map(str, launch.programs), env.get("PATH", os.defpath)])
     path = [str(folder) for folder in launch.path]
     if launch.entry:
         env["PLANC_NODE"] = launch.info.to_json()

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.engine.modules import project_path
 from planc_runtime.engine.nodes.commands import run_beside
 from planc_runtime.engine.nodes.copies import copies_of
-from planc_runtime.engine.nodes.needs import check_needs, program_of
+from planc_runtime.engine.nodes.needs import check_needs, program_folders, program_of
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.order import clusters_in, first_ones
 from planc_runtime.engine.nodes.papers import SECRET
@@ -161,6 +161,7 @@ def _launch(cluster: Cluster, node: ClusterNode, peers: tuple[Peer, ...], stage:
         coverage=stage.options.coverage,
         service=service.name,
         cwd=None if service.cwd is None else folder / filled(service.cwd, scope),
+        programs=() if stage.world.name == "sim" else program_folders(service, stage.root),
     )
 
 

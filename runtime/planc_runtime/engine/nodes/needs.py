@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import importlib.util
 import os
+import shutil
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -82,6 +83,14 @@ def program_of(service: Service, name: str, root: Path) -> str:
             if found is not None:
                 return str(found)
     return name
+
+
+def program_folders(service: Service, root: Path) -> tuple[Path, ...]:
+    """Return the folders of the programs that a service needs and the PATH would not lead to."""
+    names = (need.name for need in _flat(service.needs) if isinstance(need, BinaryNeed))
+    found = {name: program_of(service, name, root) for name in names}
+    elsewhere = (at for name, at in found.items() if at not in (name, shutil.which(name)))
+    return tuple(dict.fromkeys(Path(at).absolute().parent for at in elsewhere))
 
 
 def _flat(needs: Sequence[Any]) -> Iterator[BinaryNeed | ModuleNeed]:
