@@ -2,6 +2,8 @@
 
 What is done to processes and disks does not depend on the rung: on those that a run would not take
 by itself, only what goes over the network is tried, unless PLANC_EVERY_RUNG says otherwise.
+Containers stand in the lab of `local`: of what goes over the network, they are cut off and slowed
+down with each change, and put through the rest at night.
 """
 
 import os
@@ -22,6 +24,7 @@ class Place(NamedTuple):
     """Forced, where the backend has several; None is the one that a run would take."""
 
 
+DOCKER = Place("docker")
 PLACES = [
     *map(Place, sorted(BUILT_IN)),
     *(Place("local", rung) for rung in rungs.RUNGS),
@@ -35,7 +38,12 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     everywhere = bool(exercised & rungs.ABILITIES) or "PLANC_EVERY_RUNG" in os.environ
     places = [place for place in PLACES if place.rung is None or everywhere]
     ids = [place.backend + (f"-{place.rung}" if place.rung else "") for place in places]
-    metafunc.parametrize("backend", places, indirect=True, ids=ids)
+    seldom = bool(exercised) and exercised <= rungs.ABILITIES - {"partition", "slow"}
+    tried = [
+        pytest.param(place, marks=[pytest.mark.nightly] if seldom and place == DOCKER else [])
+        for place in places
+    ]
+    metafunc.parametrize("backend", tried, indirect=True, ids=ids)
 
 
 @pytest.fixture

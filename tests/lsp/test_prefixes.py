@@ -18,9 +18,13 @@ from planc.lsp.signatures import signature
 
 ROOT = Path(__file__).parents[2]
 PLANS = sorted((ROOT / "plans").rglob("*.plan"))
+TRIED = [
+    pytest.param(path, id=path.stem, marks=[pytest.mark.nightly] if number % 9 else [])
+    for number, path in enumerate(PLANS)
+]
 
 
-@pytest.mark.parametrize("path", PLANS[::3], ids=lambda path: path.stem)
+@pytest.mark.parametrize("path", TRIED)
 def test_no_prefix_is_without_an_answer(path: Path) -> None:
     name = path.relative_to(ROOT).as_posix()
     text = path.read_text("utf-8")
