@@ -236,6 +236,28 @@ def test_a_severity_has_a_rate_of_its_own(tmp_path: Path) -> None:
     assert judged(skipped, tmp_path, critical="100%").state is State.UNKNOWN
 
 
+def test_a_severity_says_what_it_did_not_judge(tmp_path: Path) -> None:
+    outcomes = [outcome("passed", "test_b[1]"), outcome("skipped", "test_b[2]")]
+    gate = judged(outcomes, tmp_path, critical="100%")
+    assert gate.measured.endswith("; 1 skipped")
+    assert gate.details == ["p.plan:1  t: skipped"]
+    assert "1 of the scenarios" in judged(outcomes, tmp_path, high="100%").details[0]
+
+    missed = [{"line": "p.plan:1", "title": "t", "severity": "high", "because": "it ended"}]
+    wanted = Gates.model_validate({"critical": "100%", "high": "100%"})
+    gates = judge(wanted, Measured(outcomes, COMPILED, tmp_path, not_reached=missed))
+    assert [gate.state for gate in gates] == [State.PASSED, State.UNKNOWN]
+
+
+@pytest.mark.parametrize(("gated", "expected"), [("high", 0), ("critical", 1)])
+def test_failures_within_the_rate_of_their_severity_do_not_count(
+    tmp_path: Path, gated: str, expected: int
+) -> None:
+    outcomes = [*runs("test_a", "failed", "passed", "passed"), outcome("passed", "test_b")]
+    wanted, measured = Gates.model_validate({gated: "60%"}), Measured(outcomes, COMPILED, tmp_path)
+    assert status(wanted, judge(wanted, measured), outcomes, 1, measured) == expected
+
+
 @pytest.mark.parametrize(
     ("better", "interval", "state"),
     [

@@ -10,7 +10,10 @@ from typing import Any
 import pytest
 
 from planc.cli.project import Compiled, Project
+from planc.cli.running import phases as phased
+from planc.cli.running.events import Outcome, Progress
 from planc.cli.running.phases import check_phases, expressions
+from planc.cli.running.session import Ended, Settings
 
 Planc = Callable[..., Any]
 
@@ -41,25 +44,55 @@ def run(project: Path, planc: Planc) -> Callable[[int], Any]:
 
 
 def test_each_phase_runs_what_no_other_has() -> None:
-    assert list(expressions(["a or b", "c"], None)) == [
+    assert list(expressions(["a or b", "c"])) == [
         "(a or b)",
         "not (a or b) and (c)",
         "not (a or b) and not (c)",
     ]
-    assert list(expressions(["a"], "not d")) == ["(not d) and (a)", "(not d) and not (a)"]
 
 
-def test_all_phases_are_one_run(run: Callable[..., Any]) -> None:
+def test_all_phases_are_one_run(run: Callable[..., Any], project: Path) -> None:
     done, ran, left = run(1)
     assert done.status == 0, done
     assert "3 passed" in done.out
     assert (sorted(ran), left) == (["other", "quick", "slow"], [])
+    assert (project / "reports/pytest.log").read_text().count("1 passed") == 3
 
 
-def test_nothing_begins_after_a_phase_that_failed(run: Callable[..., Any]) -> None:
-    done, ran, left = run(2)
+def test_nothing_begins_after_a_phase_that_failed(run: Callable[..., Any], project: Path) -> None:
+    (project / "planc.yaml").write_text("gates: {total-success-rate: 0%, medium: 0%}\n")
+    done, ran, left = run(2, "-x", "-n", "1", "--", "-m", "quick or slow")
     assert done.status == 1
     assert (ran, sorted(left)) == (["quick"], ["other", "slow"])
+    summary = json.loads((project / "reports/summary.json").read_text())
+    assert [each["because"] for each in summary["did_not_run"]] == ["the phase `quick` failed", ""]
+    assert [each["verdict"] for each in summary["phases"]] == ["failed", *["did not run"] * 2]
+    assert {each["verdict"] for each in summary["gates"]} == {"can't tell"}
+
+
+@pytest.mark.parametrize(
+    ("verdict", "status", "extra", "begun"),
+    [
+        ("inconclusive", 1, [], 3),
+        ("inconclusive", 1, ["-x"], 1),
+        ("skipped", 0, ["-x"], 3),
+        ("passed", 1, [], 1),
+    ],
+)
+def test_what_ends_a_run_besides_a_failure(
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    verdict: str,
+    status: int,
+    extra: list[str],
+    begun: int,
+) -> None:
+    monkeypatch.setattr(phased, "assemble", lambda *_: "")
+    monkeypatch.setattr(phased, "not_reached", lambda _: [{}])
+    outcome = Outcome("m.py::test_a", "p", "t", "p.plan:1", verdict, "", 0.1, "f", "")
+    phase = Ended(status, Progress(1, outcomes=[outcome], finished=True), 0.1, interrupted=False)
+    settings = Settings((), tmp_path, "sim", tmp_path, extra=extra)
+    assert len(phased.in_phases(settings, ["a", "b"], lambda _: phase).outcomes) == begun
 
 
 @pytest.mark.parametrize(

@@ -43,6 +43,10 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         "--planc-phase", type=int, default=0, metavar="N",
         help="this is the Nth part of a run, whose reports are made when all have ended",
     )  # fmt: skip
+    option(
+        "--planc-phase-tags", default=None, metavar="EXPR",
+        help="of what is chosen, this part runs the scenarios with these tags",
+    )  # fmt: skip
     option("--planc-progress", default=None, metavar="FILE", help="write progress lines (- : out)")
 
 

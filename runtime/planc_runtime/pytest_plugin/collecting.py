@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import sys
 import traceback
 from collections.abc import Iterable
@@ -13,7 +14,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.pytest_plugin.declared import REPEAT, declaration_of, test_name
+from planc_runtime.pytest_plugin.declared import REPEAT, declaration_of, test_name, title_of
 from planc_runtime.pytest_plugin.turns import EXCLUSIVE
 from planc_vocabulary.formats import TooNew
 
@@ -94,10 +95,15 @@ def _case_id(row: Iterable[Any]) -> str:
 
 
 def pytest_itemcollected(item: pytest.Item) -> None:
-    """Give a scenario its tags as markers, known to pytest also when it is strict about them."""
+    """Give a scenario its tags as markers, known to pytest also when it is strict about them.
+
+    `-k` looks at its whole title, of which the name of its test may be only the beginning.
+    """
     declaration = declaration_of(item)
     if declaration is None:
         return
+    title = title_of(item, declaration)
+    item.extra_keyword_matches.update((title, re.sub(r"\W+", "_", title)))
     known = item.config.stash.setdefault(_TAGS, set())
     for tag in dict.fromkeys((*declaration.plan.tags, *declaration.tags)):
         if tag not in known:

@@ -21,6 +21,22 @@ def declaration_of(item: object) -> ScenarioDeclaration | None:
     return getattr(getattr(item, "function", None), DECLARATION, None)
 
 
+def title_of(item: pytest.Item, declaration: ScenarioDeclaration) -> str:
+    """Return a scenario's title, with the values of this test's case in it."""
+    title = declaration.title
+    if isinstance(title, str):
+        return title
+    from planc_runtime.engine.nodes.texts import filled
+    from planc_runtime.errors import PlancError
+    from planc_runtime.plan.scope import Scope
+
+    try:
+        return filled(title, Scope(dict(getattr(getattr(item, "callspec", None), "params", {}))))
+    except PlancError:
+        # What is wrong with it is told when it runs.
+        return str(title.describe()).strip('"')
+
+
 def test_name(item: pytest.Item) -> str:
     """Return a test's name with its case, and without the number of its repetition."""
     return unnumbered(item.name)

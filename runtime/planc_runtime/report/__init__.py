@@ -7,8 +7,8 @@ also when the run that should have made it was killed.
 
 from __future__ import annotations
 
-from planc_runtime.report.assemble import Assembled, assemble, begin, go_on
-from planc_runtime.report.extent import leave_out
+from planc_runtime.report.assemble import Assembled, assemble, begin, go_on, leave_out
+from planc_runtime.report.extent import LeftOut
 from planc_runtime.report.joining import settle
 
-__all__ = ["Assembled", "assemble", "begin", "go_on", "leave_out", "settle"]
+__all__ = ["Assembled", "LeftOut", "assemble", "begin", "go_on", "leave_out", "settle"]

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import argparse
+import json
 import sys
 from pathlib import Path
 
 from planc_runtime.errors import PlancError
 from planc_runtime.report import gates, joining
-from planc_runtime.report.assemble import assemble, never_began
+from planc_runtime.report.assemble import assemble, in_phases, never_began
+from planc_runtime.report.extent import Phase
 from planc_runtime.report.model import GREEN
 from planc_runtime.report.text import table
 
@@ -35,6 +37,8 @@ def main(argv: list[str] | None = None) -> int:
         "--add-others", action="store_true", help="take in what runs at the same time have left"
     )
     parser.add_argument("--plans", nargs="*", default=[], metavar="KEY", help="what it had to run")
+    parser.add_argument("--phases", type=json.loads, metavar="JSON", help="how each phase ended")
+    parser.add_argument("--stopped", default="", metavar="WHY", help="why no other phase began")
     options = parser.parse_args(argv)
     reports: Path = options.reports
     if not reports.is_dir():
@@ -53,6 +57,8 @@ def main(argv: list[str] | None = None) -> int:
         if options.replace_by:
             joining.replace(reports, *options.replace_by)
             return 0
+        if options.phases:
+            in_phases(reports, map(Phase.model_validate, options.phases), options.stopped)
         assembled = assemble(reports)
     except PlancError as error:
         print(f"error: {error.message}\nhelp: {error.help}", file=sys.stderr)

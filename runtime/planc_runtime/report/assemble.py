@@ -9,7 +9,7 @@ from pathlib import Path
 from planc_runtime.files import write_whole
 from planc_runtime.history.summary import Record
 from planc_runtime.report import extent, gates, html, junit, machine, markdown, trends
-from planc_runtime.report.collect import read_run
+from planc_runtime.report.collect import SCENARIOS, line_number, read_run
 from planc_runtime.report.courses import courses
 from planc_runtime.report.files import probe, reporting
 from planc_runtime.report.jsonl import join_lines, remove_tree
@@ -26,19 +26,19 @@ class Assembled:
     index: Path
 
 
-def go_on(reports: Path, plans: Iterable[str]) -> None:
+def go_on(reports: Path, plans: Iterable[str], *, anew: bool = False) -> None:
     """Prepare the folder for the next phase of a run: what the phases before have left stays."""
     known = extent.read(reports)
     before = known.plans if known else []
     with reporting(reports):
         for key in set(plans) - set(before):
             clear(reports, key)
-        told = known or extent.Extent()
+        told = known or extent.Extent(anew=anew)
         told.plans = sorted({*before, *plans})
         extent.write(reports, told)
 
 
-def begin(reports: Path, plans: Iterable[str]) -> None:
+def begin(reports: Path, plans: Iterable[str], *, anew: bool = False) -> None:
     """Prepare the folder for a run of these plans (their keys).
 
     What an earlier run left of them goes, so that what stands there is one run's, and so do the
@@ -48,9 +48,41 @@ def begin(reports: Path, plans: Iterable[str]) -> None:
         probe(reports)
         remove_tree(reports / gates.FILE)
         keys = sorted(plans)
-        extent.write(reports, extent.Extent(plans=keys))
+        extent.write(reports, extent.Extent(plans=keys, anew=anew))
         for key in keys:
             clear(reports, key)
+
+
+def leave_out(reports: Path, scenarios: Iterable[extent.LeftOut], *, goes_on: bool = False) -> None:
+    """Add scenarios that did not run to what is known of this run.
+
+    A run that goes on where an earlier phase ended has left out what neither of them ran. Plans
+    that it was to run and did not reach are its own. Raises CannotRun when it can't be written.
+    """
+    known = extent.read(reports)
+    if known is None:
+        return
+    rows = sorted(scenarios, key=lambda row: (row.plan, line_number(row.line)))
+    if goes_on:
+        before = {(row.plan, row.line, row.title) for row in known.did_not_run}
+        rows = [row for row in rows if (row.plan, row.line, row.title) in before]
+    if rows != known.did_not_run:
+        known.did_not_run = rows
+        with reporting(reports):
+            extent.write(reports, known)
+        go_on(reports, {row.plan for row in rows if row.because})
+
+
+def in_phases(reports: Path, phases: Iterable[extent.Phase], stopped: str) -> None:
+    """Add the phases of this run, and why it stopped if it did. Raises CannotRun."""
+    known = extent.read(reports)
+    if known is None:
+        return
+    known.phases = list(phases)
+    for row in known.did_not_run:
+        row.because = row.because and (stopped or row.because)
+    with reporting(reports):
+        extent.write(reports, known)
 
 
 def clear(reports: Path, key: str) -> None:
@@ -94,16 +126,21 @@ def assemble(reports: Path) -> Assembled:
         run = read_run(reports)
         judged = gates.read(reports)
         views = [_assemble_plan(plan, judged) for plan in run.current]
+        for plan in run.not_begun:
+            # By this folder the results of a plan are found when the plan is gone.
+            (plan.folder / SCENARIOS).mkdir(parents=True, exist_ok=True)
+            _summarise(plan)
         views += [html.view(plan, None) for plan in run.earlier]
-        known = trends.remember(reports, run.plans)
+        known = trends.remember(reports, run.plans, anew=bool(run.extent and run.extent.anew))
         found = list(courses(run, known))
-        summary, told = _json(machine.run_summary(run, found)), markdown.render(run)
+        summary = _json(machine.run_summary(run, found, trends.trouble_of(known)))
+        told = markdown.render(run)
         if judged is not None:
             summary = gates.in_json(summary, judged)
             told = gates.in_markdown(told, judged)
         write_whole(reports / "summary.json", summary)
         write_whole(reports / "summary.md", told)
-        write_whole(reports / TRENDS, html.render_trends(run, found, known))
+        write_whole(reports / TRENDS, html.render_trends(run, known, judged))
         write_whole(reports / INDEX, html.render_index(run, views, known, judged))
     return Assembled(run, reports / INDEX)
 
@@ -111,11 +148,15 @@ def assemble(reports: Path) -> Assembled:
 def _assemble_plan(plan: PlanReport, judged: gates.Gates | None) -> html.PlanView:
     join_lines(plan)
     measured = measure(plan)
-    write_whole(plan.folder / "junit.xml", junit.render(plan))
-    write_whole(plan.folder / "summary.json", _json(machine.plan_summary(plan)))
+    _summarise(plan)
     view = html.view(plan, measured)
     write_whole(plan.folder / INDEX, html.render_plan(view, judged))
     return view
+
+
+def _summarise(plan: PlanReport) -> None:
+    write_whole(plan.folder / "junit.xml", junit.render(plan))
+    write_whole(plan.folder / "summary.json", _json(machine.plan_summary(plan)))
 
 
 def _json(record: Record) -> str:

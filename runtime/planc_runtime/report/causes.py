@@ -28,6 +28,12 @@ class Cause:
         return self.scenarios[0].summary.verdict
 
     @property
+    def severity(self) -> str:
+        """Return that of the most severe of them."""
+        known = {each.summary.severity for each in self.scenarios}
+        return next((each for each in reversed(SEVERITIES) if each in known), SEVERITIES[0])
+
+    @property
     def sentence(self) -> str:
         """Return the reason of the first, which speaks for all."""
         return in_short(self.scenarios[0].summary)
@@ -48,6 +54,5 @@ def causes(scenarios: Iterable[ScenarioReport]) -> list[Cause]:
 
 
 def _place(cause: Cause) -> tuple[int, int, int]:
-    known = [each.summary.severity for each in cause.scenarios]
-    worst = max((SEVERITIES.index(each) for each in known if each in SEVERITIES), default=0)
+    worst = SEVERITIES.index(cause.severity)
     return GRAVEST_FIRST.index(cause.verdict), -worst, -len(cause.scenarios)

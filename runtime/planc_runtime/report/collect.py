@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 
 from planc_runtime.history.summary import ScenarioSummary, ScenarioVerdict
@@ -21,8 +22,12 @@ TAIL = 64 * 1024
 
 def read_run(reports: Path) -> RunReport:
     """Return everything that stands below a reports' folder, plans in order of their keys."""
-    plans = tuple(read_plan(reports, folder) for folder in plan_folders(reports))
-    return RunReport(reports, plans, extent.read(reports))
+    known = extent.read(reports)
+    plans = tuple(
+        replace(plan, not_reached=known.not_reached(plan.key)) if known else plan
+        for plan in (read_plan(reports, folder) for folder in plan_folders(reports))
+    )
+    return RunReport(reports, plans, known)
 
 
 def plan_folders(reports: Path) -> Iterator[Path]:
@@ -79,5 +84,10 @@ def _last_sign(folder: Path) -> str:
 
 
 def _plan_order(scenario: ScenarioReport) -> tuple[int, str]:
-    _, _, line = scenario.summary.line.rpartition(":")
-    return (int(line) if line.isdecimal() else 0, scenario.name)
+    return (line_number(scenario.summary.line), scenario.name)
+
+
+def line_number(place: str) -> int:
+    """Return the number in "first.plan:22"."""
+    _, _, line = place.rpartition(":")
+    return int(line) if line.isdecimal() else 0

@@ -2,6 +2,8 @@
 
 One run differs from the next by itself. So the last five runs are set against those before them, by
 the comparison that `not slower than baseline` makes of blocks; with few runs the answer is open.
+They are set against the first five as well: else what creeps is never seen, and what has become
+worse is the norm after some more runs.
 """
 
 from __future__ import annotations
@@ -12,19 +14,35 @@ from statistics import median
 
 from planc_runtime.checkers.measures.compare import LEAST_BLOCKS, compare
 from planc_runtime.history.summary import Record
-from planc_runtime.report.model import PlanReport, RunReport
-from planc_runtime.report.trends import Trend, judged
+from planc_runtime.report.model import RunReport
+from planc_runtime.report.text import figure
+from planc_runtime.report.trends import RECENT, Point, Series, Trend
 
-RECENT = 5
 NEEDED = RECENT + LEAST_BLOCKS
 """Runs after which something can be told."""
+_IN_A_ROW = 3
 
 
-class Course(Record):
+class Comparison(Record):
+    """The last runs beside some others; nothing while there are too few."""
+
+    before: float | None = None
+    """The median of the others."""
+    ratio: float | None = None
+    interval: tuple[float, float | None] | None = None
+    """How many times as large it is, with 95 % confidence; an end that is open is null."""
+    change: str = ""
+    """Both medians with their unit: "from 12 ms to 31 ms"."""
+    by_seed: bool = False
+    """Whether the seed alone may make the difference: a replay on sim is no second opinion."""
+
+
+class Course(Comparison):
     """What one expectation measured in the last runs, beside those before them."""
 
     plan: str
     scenario: str
+    title: str = ""
     text: str
     unit: str
     better: str
@@ -32,48 +50,67 @@ class Course(Record):
     runs: int
     now: float
     """The median of the last runs."""
-    before: float | None = None
-    """Nothing while there are too few runs."""
-    ratio: float | None = None
-    interval: tuple[float, float | None] | None = None
-    """How many times as large it is, with 95 % confidence; an end that is open is null."""
+    last: float
+    """What this run measured."""
+    lately: float | None = None
+    """The best of the last three runs, in times the worst of those before the last five."""
+    since_first: Comparison | None = None
+    """Beside the first runs, once those are not all that came before."""
 
 
 def courses(run: RunReport, trends: Mapping[str, Trend]) -> Iterator[Course]:
     """Yield the measures of this run of which it is known what is better."""
     for plan in run.current:
-        better = _better(plan)
         for series in trends.get(plan.key, Trend()).series:
-            direction = better.get((series.scenario, series.text))
-            if direction is None:
-                continue
-            course = Course(
-                plan=plan.key,
-                scenario=series.scenario,
-                text=series.text,
-                unit=series.unit,
-                better=direction,
-                runs=len(series.values),
-                now=median(series.values[-RECENT:]),
-            )
-            yield _compared(course, series.values) if course.runs >= NEEDED else course
+            if series.figure.better and series.points:
+                yield course(plan.key, series)
 
 
-def _compared(course: Course, values: Sequence[float]) -> Course:
-    before = values[:-RECENT]
-    ratio = compare(before, values[-RECENT:])
-    told = {
-        "before": median(before),
-        "ratio": ratio.value if isfinite(ratio.value) else None,
-        "interval": (ratio.low, ratio.high if isfinite(ratio.high) else None),
-    }
-    return course.model_copy(update=told)
+def course(plan: str, series: Series) -> Course:
+    of, points = series.figure, _comparable(series.points)
+    before, now = points[:-RECENT], points[-RECENT:]
+    return Course(
+        plan=plan,
+        scenario=of.scenario,
+        title=of.title,
+        text=of.text,
+        unit=of.unit,
+        better=of.better,
+        runs=len(points),
+        now=median(point.value for point in now),
+        last=of.value,
+        lately=_lately(before, now, of.better) if len(points) >= NEEDED else None,
+        since_first=_compared(series.first, now, of.unit) if len(before) > RECENT else None,
+        **dict(_compared(before, now, of.unit) if len(points) >= NEEDED else Comparison()),
+    )
 
 
-def _better(plan: PlanReport) -> dict[tuple[str, str], str]:
-    return {
-        (scenario.name, text): str(direction)
-        for scenario in plan.scenarios
-        for text, data in judged(scenario.summary)
-        if (direction := data.get("better"))
-    }
+def _lately(before: Sequence[Point], now: Sequence[Point], better: str) -> float | None:
+    best, worst = (max, min) if better == "higher" else (min, max)
+    then = worst(point.value for point in before)
+    return best(point.value for point in now[-_IN_A_ROW:]) / then if then else None
+
+
+def _comparable(points: Sequence[Point]) -> Sequence[Point]:
+    """Where one seed is the rule, leave out runs with others."""
+    seeds = points[-1].seeds
+    same = [point for point in points if point.seeds in (seeds, "")]
+    is_rule = sum(point.seeds == seeds for point in points[-RECENT:]) > RECENT / 2
+    return same if seeds and is_rule and len(same) >= NEEDED else points
+
+
+def _compared(before: Sequence[Point], now: Sequence[Point], unit: str) -> Comparison:
+    old, new = ([point.value for point in side] for side in (before, now))
+    ratio = compare(old, new)
+    # One side has one seed, and the other does not show by several what seeds can do.
+    seeds = [{point.seeds for point in side} for side in (before, now)]
+    fewer, more = sorted(map(len, seeds))
+    beyond = more >= LEAST_BLOCKS and (max(old) < min(new) or max(new) < min(old))
+    known = "" not in seeds[0] | seeds[1]
+    return Comparison(
+        before=median(old),
+        ratio=ratio.value if isfinite(ratio.value) else None,
+        interval=(ratio.low, ratio.high if isfinite(ratio.high) else None),
+        change=f"from {figure(median(old), unit)} to {figure(median(new), unit)}",
+        by_seed=known and fewer == 1 and seeds[0] != seeds[1] and not beyond,
+    )

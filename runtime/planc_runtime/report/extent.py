@@ -6,14 +6,12 @@ last one ran, that a scenario did not run at all, or that none did. Without it a
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from pathlib import Path
 
 from pydantic import Field, ValidationError
 
 from planc_runtime.files import write_whole
 from planc_runtime.history.summary import Record
-from planc_runtime.report.files import reporting
 
 FILE = "run.json"
 DID_NOT_RUN = "did not run"
@@ -25,6 +23,24 @@ class LeftOut(Record):
     plan: str
     title: str
     line: str = ""
+    plan_title: str = ""
+    source: str = ""
+    severity: str = ""
+    because: str = ""
+    """Why it was not reached although it was chosen; empty where nobody asked for it."""
+
+
+class Phase(Record):
+    """One group of a run in phases."""
+
+    name: str
+    verdict: str
+    """That of a scenario, "did not run", or "empty" where it selected nothing."""
+    counts: dict[str, int] = Field(default_factory=dict)
+
+    @property
+    def totals(self) -> str:
+        return ", ".join(f"{number} {verdict}" for verdict, number in self.counts.items())
 
 
 class Extent(Record):
@@ -33,6 +49,13 @@ class Extent(Record):
     did_not_run: list[LeftOut] = Field(default_factory=list)
     because: str = ""
     """Why nothing ran at all."""
+    phases: list[Phase] = Field(default_factory=list)
+    anew: bool = False
+    """Whether what it measures is the measure from now on, whatever earlier runs did."""
+
+    def not_reached(self, plan: str) -> tuple[LeftOut, ...]:
+        """Return the scenarios of a plan that were chosen and did not run."""
+        return tuple(row for row in self.did_not_run if row.plan == plan and row.because)
 
 
 def read(reports: Path) -> Extent | None:
@@ -45,21 +68,3 @@ def read(reports: Path) -> Extent | None:
 
 def write(reports: Path, extent: Extent) -> None:
     write_whole(reports / FILE, extent.model_dump_json(indent=2) + "\n")
-
-
-def leave_out(
-    reports: Path, scenarios: Iterable[tuple[str, str, str]], *, goes_on: bool = False
-) -> None:
-    """Add scenarios that did not run (plan, title, line) to what is known of this run.
-
-    A run that goes on where an earlier phase ended has left out what neither of them ran. Raises
-    CannotRun when it can't be written.
-    """
-    known = read(reports)
-    rows = [LeftOut(plan=plan, title=title, line=line) for plan, title, line in scenarios]
-    if goes_on and known is not None:
-        rows = [row for row in rows if row in known.did_not_run]
-    if known is not None and rows != known.did_not_run:
-        known.did_not_run = rows
-        with reporting(reports):
-            write(reports, known)

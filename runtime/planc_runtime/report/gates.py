@@ -55,7 +55,9 @@ class Gates(Record):
     def totals(self) -> str:
         """Return the counts in one line, the gravest first: "1 failed, 3 passed"."""
         verdicts = [gate.verdict for gate in self.gates]
-        order = sorted(set(verdicts), key=lambda verdict: (verdict == "passed", verdict))
+        order = sorted(
+            set(verdicts), key=lambda verdict: (verdict == "passed", verdict != "failed")
+        )
         return ", ".join(f"{verdicts.count(verdict)} {verdict}" for verdict in order)
 
 
@@ -92,6 +94,7 @@ def _changes(reports: Path, found: Gates) -> Iterator[tuple[Path, Any]]:
     yield reports / "summary.json", lambda text: in_json(text, found)
     yield reports / "summary.md", lambda text: in_markdown(text, found)
     yield reports / "index.html", lambda text: in_page(text, gates_card(found))
+    yield reports / "trends.html", lambda text: in_page(text, gates_line(found, ""))
     known = extent.read(reports)
     for folder in plan_folders(reports):
         if known is not None and folder.relative_to(reports).as_posix() not in known.plans:
@@ -115,7 +118,7 @@ def in_json(text: str, found: Gates) -> str:
 def in_markdown(text: str, found: Gates) -> str:
     """Return summary.md with the gates below its title."""
     title, _, rest = text.partition("\n")
-    rest = re.sub(r"\A\n### Gates\b.*?\n(?=### )", "\n", rest, flags=re.DOTALL)
+    rest = re.sub(r"\A\n### Gates\b.*?\n(?=### |<details>)", "\n", rest, flags=re.DOTALL)
     return f"{title}\n\n{markdown(found)}{rest}"
 
 

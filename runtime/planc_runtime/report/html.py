@@ -18,14 +18,15 @@ from markupsafe import Markup, escape
 from planc_runtime.report import embed
 from planc_runtime.report.causes import Cause, causes
 from planc_runtime.report.compiled import Compiled
-from planc_runtime.report.courses import NEEDED, Course
+from planc_runtime.report.curves import curves
 from planc_runtime.report.drawing import DRAWN
 from planc_runtime.report.exposure import exposure
 from planc_runtime.report.gates import BEGIN, END, Gates
 from planc_runtime.report.model import GRAVEST_FIRST, RunReport
-from planc_runtime.report.spark import Spark, line, spark
+from planc_runtime.report.severities import USUAL, by_severity
+from planc_runtime.report.spark import Spark, spark
 from planc_runtime.report.text import behind, in_short, seconds, totals
-from planc_runtime.report.trends import Trend
+from planc_runtime.report.trends import Trend, trouble_of
 from planc_runtime.report.views import Link, PlanView, view
 
 __all__ = ["PlanView", "render_index", "render_plan", "view"]
@@ -63,6 +64,7 @@ def render_index(
             earlier=groups[1],
             causes=_causes(run, groups[0]),
             tiles=tiles,
+            severities=by_severity(run),
             sparks=sparks,
             exposure=over_all,
             totals=totals(run),
@@ -71,16 +73,21 @@ def render_index(
     )
 
 
-def render_trends(run: RunReport, found: Sequence[Course], trends: Mapping[str, Trend]) -> str:
+def render_trends(run: RunReport, trends: Mapping[str, Trend], gates: Gates | None = None) -> str:
     """Return the page of all curves: what was measured, run after run."""
-    of = {(each.plan, each.scenario, each.text): each for each in found}
-    plans = []
-    for plan in run.current:
-        series = trends[plan.key].series if plan.key in trends else ()
-        lines = [(line(each), of.get((plan.key, each.scenario, each.text))) for each in series]
-        if lines:
-            plans.append((plan, lines))
-    return _environment().get_template("trends.html.j2").render(plans=plans, needed=NEEDED)
+    drawn = [(plan, trends[plan.key].way, curves(plan.key, trends[plan.key])) for plan in run.plans]
+    drawn = [each for each in drawn if each[2]]
+    drawn.sort(key=lambda each: (each[0] not in run.current, each[2][0].goes != "worse"))
+    return (
+        _environment()
+        .get_template("trends.html.j2")
+        .render(
+            run=run,
+            plans=drawn,
+            trouble=trouble_of(trends),
+            gates=_placed(gates_line(gates, "") if gates else ""),
+        )
+    )
 
 
 def _causes(run: RunReport, views: Sequence[PlanView]) -> list[tuple[Cause, list[Link]]]:
@@ -149,6 +156,7 @@ def _environment() -> Environment:
     environment.filters["at"] = lambda value: "–" if value is None else f"{value:.3f} s"
     environment.globals["style"] = Markup(embed.style())
     environment.globals["script"] = Markup(embed.script())
+    environment.globals["usual"] = USUAL
     environment.globals["drawn"] = DRAWN
     environment.globals["policy"] = embed.policy()
     return environment

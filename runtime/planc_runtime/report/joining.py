@@ -40,6 +40,8 @@ def replace(reports: Path, folder: Path, *more: Path) -> Assembled:
             plans=sorted(plan for told in parts.values() for plan in told.plans),
             did_not_run=[each for told in parts.values() for each in told.did_not_run],
             because=max(told.because for told in parts.values()),
+            phases=[each for told in parts.values() for each in told.phases],
+            anew=any(told.anew for told in parts.values()),
         )
         begin(reports, whole.plans)
         with reporting(reports):

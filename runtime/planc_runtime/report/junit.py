@@ -12,11 +12,13 @@ import xml.etree.ElementTree as ET
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
+from itertools import chain, count
 
 from junit_xml import TestCase, TestSuite
 
 from planc_runtime.history.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.power import power_of
+from planc_runtime.report.extent import DID_NOT_RUN
 from planc_runtime.report.model import PlanReport, ScenarioReport
 from planc_runtime.report.text import describe, in_short
 
@@ -32,6 +34,7 @@ UNKNOWN_TO_SCHEMA = "disabled"
 def render(plan: PlanReport) -> str:
     """Return the XML text for a plan."""
     cases = list(map(partial(_case, plan), plan.scenarios, _names(plan.scenarios)))
+    cases += _not_reached(plan, {case.name for case in cases})
     suite = TestSuite(plan.title, cases, package=plan.key, properties=_properties(plan))
     element = suite.build_xml_doc()
     element.attrib.pop(UNKNOWN_TO_SCHEMA, None)
@@ -65,7 +68,7 @@ def _case(plan: PlanReport, scenario: ScenarioReport, name: str) -> TestCase:
     summary = scenario.summary
     case = TestCase(
         name,
-        classname=plan.key.replace("/", "."),
+        classname=_class_name(plan),
         elapsed_sec=summary.wall,
         stdout=_system_out(summary),
     )
@@ -80,6 +83,21 @@ def _case(plan: PlanReport, scenario: ScenarioReport, name: str) -> TestCase:
         case ScenarioVerdict.FAILED | ScenarioVerdict.INCONCLUSIVE:
             case.add_failure_info(because, describe(summary), summary.verdict.value)
     return case
+
+
+def _not_reached(plan: PlanReport, taken: set[str]) -> Iterator[TestCase]:
+    """Yield what was to run and did not as skipped: a test that is missing would go unnoticed."""
+    for row in plan.not_reached:
+        others = (f"{row.title} ({DID_NOT_RUN}, {number})" for number in count(1))
+        name = next(name for name in chain([row.title], others) if name not in taken)
+        taken.add(name)
+        case = TestCase(name, classname=_class_name(plan))
+        case.add_skipped_info(f"{DID_NOT_RUN}: {row.because}")
+        yield case
+
+
+def _class_name(plan: PlanReport) -> str:
+    return plan.key.replace("/", ".")
 
 
 def _properties(plan: PlanReport) -> dict[str, str]:

@@ -8,7 +8,7 @@ from pydantic import Field
 
 from planc_runtime.history.summary import Record, ScenarioSummary, ScenarioVerdict
 from planc_runtime.report.courses import Course
-from planc_runtime.report.extent import DID_NOT_RUN, LeftOut
+from planc_runtime.report.extent import DID_NOT_RUN, LeftOut, Phase
 from planc_runtime.report.model import PlanReport, RunReport
 from planc_runtime.report.tables import Table, tables
 
@@ -18,10 +18,13 @@ class PlanSummary(Record):
     title: str
     source: str
     owner: str = ""
-    verdict: ScenarioVerdict
+    verdict: str
+    """That of the gravest scenario, or "did not run"."""
     counts: dict[str, int]
     covers: list[str] = Field(default_factory=list)
     scenarios: list[ScenarioSummary] = Field(default_factory=list)
+    did_not_run: list[LeftOut] = Field(default_factory=list)
+    """Scenarios that were chosen and not reached."""
     tables: list[Table] = Field(default_factory=list)
     """What scenarios measured in each of their cases."""
 
@@ -34,6 +37,7 @@ class ScenarioLine(Record):
     title: str
     test: str
     line: str
+    severity: str
     backend: str
     seed: int
     verdict: ScenarioVerdict
@@ -60,10 +64,13 @@ class RunSummary(Record):
     plans: list[PlanLine]
     did_not_run: list[LeftOut] = Field(default_factory=list)
     """Scenarios of these plans that were left out, or not reached."""
+    phases: list[Phase] = Field(default_factory=list)
     earlier: list[PlanLine] = Field(default_factory=list)
     """What earlier runs left of other plans."""
     trends: list[Course] = Field(default_factory=list)
     """Where its measures go, beside those of the runs before."""
+    trends_trouble: str = ""
+    """Why nothing is known of those."""
 
 
 def plan_summary(plan: PlanReport) -> PlanSummary:
@@ -72,23 +79,26 @@ def plan_summary(plan: PlanReport) -> PlanSummary:
         title=plan.title,
         source=plan.source,
         owner=plan.owner,
-        verdict=plan.verdict,
+        verdict=plan.verdict if plan.scenarios else DID_NOT_RUN,
         counts={verdict.value: number for verdict, number in sorted(plan.counts.items())},
         covers=list(plan.covers),
         scenarios=[scenario.summary for scenario in plan.scenarios],
+        did_not_run=list(plan.not_reached),
         tables=tables(plan),
     )
 
 
-def run_summary(run: RunReport, trends: Iterable[Course] = ()) -> RunSummary:
+def run_summary(run: RunReport, trends: Iterable[Course] = (), trouble: str = "") -> RunSummary:
     return RunSummary(
         verdict=DID_NOT_RUN if run.never_began else run.verdict,
         because=run.never_began,
         counts={verdict.value: number for verdict, number in sorted(run.counts.items())},
         plans=[_plan_line(run, plan) for plan in run.current],
         did_not_run=list(run.did_not_run),
+        phases=list(run.phases),
         earlier=[_plan_line(run, plan) for plan in run.earlier],
         trends=list(trends),
+        trends_trouble=trouble,
     )
 
 

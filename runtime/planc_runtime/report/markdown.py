@@ -14,7 +14,9 @@ from html import escape as as_markup
 
 from planc_runtime.history.summary import ScenarioVerdict
 from planc_runtime.report.causes import Cause, causes
+from planc_runtime.report.extent import DID_NOT_RUN
 from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
+from planc_runtime.report.severities import USUAL, by_severity
 from planc_runtime.report.tables import Line, Table, tables
 from planc_runtime.report.text import describe, in_short, seconds, totals
 from planc_vocabulary.quoting import quoted
@@ -82,18 +84,41 @@ def _render(run: RunReport, room: Room) -> str:
         lines += [*_details(cause), ""]
     if len(found) > room.detailed:
         lines += ["The details of all others are in index\\.html", ""]
+    lines += _overview(run)
     for plan in run.gravest_first:
         lines += _plan(plan, room)
     lines += _left_out(run)
     return "\n".join(lines).rstrip() + "\n"
 
 
+def _overview(run: RunReport) -> Iterator[str]:
+    """Lay out how each phase ended, and each severity."""
+    if run.phases:
+        yield from ("### Phases", "", "| phase | verdict | scenarios |", "| --- | --- | --- |")
+        yield from (f"| {escape(p.name)} | {p.verdict} | {p.totals} |" for p in run.phases)
+        yield ""
+    if severities := by_severity(run):
+        yield from ("### By severity", "", "| severity | scenarios |", "| --- | --- |")
+        for severity, counts in severities:
+            yield f"| {severity} | {', '.join(f'{n} {verdict}' for verdict, n in counts)} |"
+        yield ""
+
+
 def _left_out(run: RunReport) -> list[str]:
     """Name what did not run, as far as it is read."""
-    rows = [f"- {escape(f'{each.line}  {each.title}')}" for each in run.did_not_run[:LEFT_OUT]]
-    more = len(run.did_not_run) - LEFT_OUT
+    missed = [each for rows in run.missed.values() for each in rows]
+    rows = [
+        f"- {escape(f'{each.line}  {each.title}')}{_severity(each.severity)}"
+        + (f": {escape(each.because)}" if each.because else "")
+        for each in missed[:LEFT_OUT]
+    ]
+    more = len(missed) - LEFT_OUT
     rows += [f"- and {more} more"] if more > 0 else []
     return ["### Did not run", "", *rows, ""] if rows else []
+
+
+def _severity(severity: str) -> str:
+    return "" if severity in (USUAL, "") else f" {code(severity)}"
 
 
 def _plan(plan: PlanReport, room: Room) -> Iterator[str]:
@@ -108,6 +133,8 @@ def _plan(plan: PlanReport, room: Room) -> Iterator[str]:
         yield ""
     if hidden := len(plan.scenarios) - len(shown):
         yield from (f"{hidden:,} passed or skipped", "")
+    if plan.not_reached:
+        yield from (f"{len(plan.not_reached):,} {DID_NOT_RUN}", "")
     for table in tables(plan) if room.tables else ():
         yield from _table(table)
 
@@ -137,7 +164,7 @@ def _row(scenario: ScenarioReport) -> str:
     summary = scenario.summary
     cells = [
         f"{SIGN[summary.verdict]} {summary.verdict}",
-        escape(summary.title),
+        escape(summary.title) + _severity(summary.severity),
         escape(f"{summary.backend}, {summary.seed}"),
         seconds(summary.wall),
         escape(in_short(summary)),

@@ -9,7 +9,8 @@ from functools import cached_property
 from pathlib import Path
 
 from planc_runtime.history.summary import ScenarioSummary, ScenarioVerdict
-from planc_runtime.report.extent import Extent, LeftOut
+from planc_runtime.report.extent import Extent, LeftOut, Phase
+from planc_vocabulary.severities import SEVERITIES
 
 GRAVEST_FIRST = (
     ScenarioVerdict.FAILED,
@@ -45,6 +46,8 @@ class PlanReport:
     """Its place below the reports' folder: "consensus/first"."""
     folder: Path
     scenarios: tuple[ScenarioReport, ...]
+    not_reached: tuple[LeftOut, ...] = ()
+    """What the last run was to run of it, and did not."""
 
     @property
     def title(self) -> str:
@@ -60,7 +63,7 @@ class PlanReport:
 
     @cached_property
     def verdict(self) -> ScenarioVerdict:
-        return gravest(self.scenarios)
+        return gravest(self.scenarios, cut_short=bool(self.not_reached))
 
     @cached_property
     def counts(self) -> Counter[ScenarioVerdict]:
@@ -73,6 +76,11 @@ class PlanReport:
     @property
     def _first(self) -> ScenarioSummary:
         """Any scenario that got far enough to know its plan's title speaks for all of them."""
+        if not self.scenarios:
+            row = self.not_reached[0]
+            return ScenarioSummary(
+                plan=self.key, plan_title=row.plan_title, source=row.source, title="", test=""
+            )
         known = (each.summary for each in self.scenarios if each.summary.plan_title)
         return next(known, self.scenarios[0].summary)
 
@@ -106,6 +114,37 @@ class RunReport:
         return self.extent.did_not_run if self.extent else ()
 
     @property
+    def not_reached(self) -> list[LeftOut]:
+        """Those of them that were chosen."""
+        return [row for row in self.did_not_run if row.because]
+
+    @property
+    def missed(self) -> dict[str, list[LeftOut]]:
+        """What did not run by the reason, the most severe first; at last what was not chosen."""
+        worst = {severity: -place for place, severity in enumerate(SEVERITIES)}
+        found: dict[str, list[LeftOut]] = {}
+        for row in sorted(
+            self.did_not_run, key=lambda r: (not r.because, worst.get(r.severity, 0))
+        ):
+            found.setdefault(row.because or "not chosen", []).append(row)
+        return found
+
+    @cached_property
+    def not_begun(self) -> tuple[PlanReport, ...]:
+        """The plans that the last run was to run, and of which it reached no scenario."""
+        if self.extent is None:
+            return ()
+        keys = {row.plan for row in self.not_reached} - {plan.key for plan in self.plans}
+        return tuple(
+            PlanReport(key, self.folder / key, (), self.extent.not_reached(key))
+            for key in sorted(keys)
+        )
+
+    @property
+    def phases(self) -> Sequence[Phase]:
+        return self.extent.phases if self.extent else ()
+
+    @property
     def never_began(self) -> str:
         """Why nothing ran at all; empty when something did."""
         return self.extent.because if self.extent else ""
@@ -116,16 +155,21 @@ class RunReport:
 
     @cached_property
     def verdict(self) -> ScenarioVerdict:
-        return gravest(self.scenarios)
+        return gravest(self.scenarios, cut_short=bool(self.not_reached))
 
     @cached_property
     def counts(self) -> Counter[ScenarioVerdict]:
         return count(self.scenarios)
 
 
-def gravest(scenarios: Iterable[ScenarioReport]) -> ScenarioVerdict:
-    """Return the verdict over all of them; nothing at all proves nothing."""
+def gravest(scenarios: Iterable[ScenarioReport], *, cut_short: bool = False) -> ScenarioVerdict:
+    """Return the verdict over all of them; nothing at all proves nothing.
+
+    `cut_short`: more were to run, so that those which did can't make it green.
+    """
     seen = {scenario.summary.verdict for scenario in scenarios}
+    if cut_short and seen <= GREEN:
+        return ScenarioVerdict.INTERRUPTED
     return next((v for v in GRAVEST_FIRST if v in seen), ScenarioVerdict.INCONCLUSIVE)
 
 

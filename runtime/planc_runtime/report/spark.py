@@ -6,7 +6,7 @@ import time
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
-from planc_runtime.report.text import seconds
+from planc_runtime.report.text import figure, seconds
 from planc_runtime.report.trends import Run, Series, Trend
 
 WIDTH, HEIGHT = 220.0, 34.0
@@ -52,14 +52,19 @@ def spark(trend: Trend) -> Spark:
     marks = [_mark(number, run) for number, run in enumerate(trend.runs)]
     green = sum(run.verdict in ("passed", "skipped") for run in trend.runs)
     words = f"{green} of the last {len(trend.runs)} runs green"
-    lines = [line(series) for series in trend.series]
+    lines = [line(series) for series in trend.series if len(series.points) > 1]
     return Spark(STEP * len(marks), marks, lines, words)
+
+
+def when(at: float) -> str:
+    return time.strftime("%Y-%m-%d %H:%M", time.localtime(at))
 
 
 def _mark(number: int, run: Run) -> Mark:
     height = LOW if run.verdict in ("passed", "skipped") else HIGH
-    when = time.strftime("%Y-%m-%d %H:%M", time.localtime(run.at))
-    title = f"{when}: {run.verdict}, {run.passed} of {run.scenarios} green, {seconds(run.wall)}"
+    title = (
+        f"{when(run.at)}: {run.verdict}, {run.passed} of {run.scenarios} green, {seconds(run.wall)}"
+    )
     return Mark(number * STEP, HEIGHT - height, height, run.verdict, title)
 
 
@@ -78,16 +83,8 @@ def line(series: Series) -> Line:
 
     points = [place(number, value) for number, value in enumerate(values)]
     path = "M" + " L".join(f"{x:.1f},{y:.1f}" for x, y in points)
-    shown = [figure(value, series.unit) for value in (low, high)]
-    text = series.text.removeprefix("expect ")
-    title = f"{text}: {len(values)} runs, from {shown[0]} to {shown[1]}"
-    return Line(text, series.scenario, path, points[-1], figure(values[-1], series.unit), title)
-
-
-def figure(value: float, unit: str) -> str:
-    """Return a measured number with its unit: "143 ms", "99.87 %", "1.2 /s"."""
-    if unit == "s":
-        return seconds(value)
-    if unit == "ratio":
-        return f"{100 * value:.2f} %"
-    return f"{value:,.4g} {unit}".strip()
+    of = series.figure
+    least, most, last = (figure(value, of.unit) for value in (low, high, values[-1]))
+    text = of.text.removeprefix("expect ")
+    title = f"{of.title}: {text}: {len(values)} runs, from {least} to {most}"
+    return Line(text, of.title, path, points[-1], last, title)

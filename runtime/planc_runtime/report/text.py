@@ -88,6 +88,15 @@ def table(run: RunReport) -> str:
     return "\n".join([*lines, totals(run)])
 
 
+def figure(value: float, unit: str) -> str:
+    """Return a measured number with its unit: "143 ms", "99.87 %", "1.2 /s"."""
+    if unit == "s":
+        return seconds(value)
+    if unit == "ratio":
+        return f"{100 * value:.2f} %"
+    return f"{value:{',.0f' if abs(value) >= 1000 else '.4g'}} {unit}".strip()
+
+
 def seconds(value: float) -> str:
     """Return a duration the way people write it: "340 ms", "12.3 s", "2 min 5 s"."""
     if 0 < value < 0.01:

@@ -11,22 +11,25 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import json
+import re
 import sqlite3
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from functools import cached_property
+from itertools import islice
 from pathlib import Path
-from typing import Any
 
-from planc_runtime.history.summary import FILE_NAME, ScenarioSummary
-from planc_runtime.power import power_of
-from planc_runtime.protocols.amounts import written
-from planc_runtime.protocols.text import scalar_text
+from planc_runtime.history.summary import FILE_NAME
+from planc_runtime.report.figures import Figure, Key, figures, keyed, name_of
+from planc_runtime.report.measured import FOLDER as COVERAGE
 from planc_runtime.report.model import PlanReport
-from planc_vocabulary.formats import TRENDS
+from planc_vocabulary.formats import TRENDS, TooNew
 
 FILE = "trends.sqlite"
 SHOWN = 40
 """Earlier runs that a trend line goes back."""
+RECENT = 5
+"""The last runs, which are set against others."""
 PATIENCE = 2.0
 """Seconds to wait for another run that writes."""
 SCHEMA = """
@@ -39,7 +42,22 @@ CREATE TABLE IF NOT EXISTS numbers (
     run TEXT NOT NULL REFERENCES runs (id), scenario TEXT NOT NULL, text TEXT NOT NULL,
     value REAL NOT NULL, unit TEXT NOT NULL, PRIMARY KEY (run, scenario, text)
 );
+CREATE TABLE IF NOT EXISTS ways (
+    run TEXT PRIMARY KEY REFERENCES runs (id), conditions TEXT NOT NULL, planted TEXT NOT NULL,
+    anew INTEGER NOT NULL, seeds TEXT NOT NULL
+);
 """
+"""A run of an earlier release has no row in `ways`, and counts as made in any way."""
+_STRETCH = re.compile(r"(?<=-)stretch [\d.e+]+$")
+"""How the command that replays a scenario ends."""
+_WRITABLE = "let planc write to it and to its folder"
+_WAY_OUT = {
+    "SQLITE_BUSY": "another program holds it; this run is added when its reports are made again",
+    "SQLITE_READONLY": _WRITABLE,
+    "SQLITE_CANTOPEN": _WRITABLE,
+    "SQLITE_FULL": "free some space",
+}
+_DAMAGED = "put back a sound copy, or delete it to begin anew"
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,37 +71,69 @@ class Run:
 
 
 @dataclass(frozen=True, slots=True)
+class Point:
+    at: float
+    value: float
+    seeds: str = ""
+    """Empty where they are not known, or do not decide."""
+
+
+@dataclass(frozen=True, slots=True)
 class Series:
     """What one expectation of one scenario measured, run after run."""
 
-    scenario: str
-    text: str
-    unit: str
-    values: Sequence[float]
+    figure: Figure
+    """What it is in this run."""
+    points: Sequence[Point]
+    """Of the last runs that measured it."""
+    first: Sequence[Point] = ()
+    """Of the first that did, since somebody asked for a new baseline."""
+
+    @property
+    def values(self) -> list[float]:
+        return [point.value for point in self.points]
 
 
 @dataclass(frozen=True, slots=True)
 class Trend:
     runs: Sequence[Run] = ()
     series: Sequence[Series] = ()
+    way: str = ""
+    """How all of these runs were made: "local, stretch 10"."""
+    trouble: str = ""
+    """Why nothing is known of them."""
 
 
-def remember(reports: Path, plans: Sequence[PlanReport]) -> dict[str, Trend]:
+def remember(reports: Path, plans: Sequence[PlanReport], *, anew: bool = False) -> dict[str, Trend]:
     """Add these runs to the file and return the trend of each plan, by its key.
 
-    Returns nothing for what could not be read; never raises for the file's sake.
+    `anew`: what they measured is not compared with earlier runs, now or later. Never raises for the
+    file's sake: a trend says what is wrong with it.
     """
     try:
         with contextlib.closing(sqlite3.connect(reports / FILE, timeout=PATIENCE)) as db:
-            _add(db, plans)
+            _add(db, plans, anew)
             return {plan.key: _trend(db, plan) for plan in plans}
-    except (sqlite3.Error, OSError):
-        return {}
+    except (sqlite3.Error, OSError, ValueError) as error:
+        return {plan.key: Trend(trouble=_trouble(error)) for plan in plans}
 
 
-def _add(db: sqlite3.Connection, plans: Sequence[PlanReport]) -> None:
+def trouble_of(trends: Mapping[str, Trend]) -> str:
+    """Return why these trends are empty; nothing where the file is sound."""
+    return max((trend.trouble for trend in trends.values()), default="")
+
+
+def _trouble(error: Exception) -> str:
+    if isinstance(error, TooNew):
+        return str(error)
+    name = getattr(error, "sqlite_errorname", "")
+    way_out = next((words for start, words in _WAY_OUT.items() if name.startswith(start)), _DAMAGED)
+    return f"{FILE} can't be used ({error}): {way_out}"
+
+
+def _add(db: sqlite3.Connection, plans: Sequence[PlanReport], anew: bool) -> None:
     if (version := db.execute("PRAGMA user_version").fetchone()[0]) > TRENDS:
-        raise sqlite3.DatabaseError(f"{FILE} is of version {version}")
+        raise TooNew(FILE, version, TRENDS)
     db.executescript(SCHEMA)
     if version < TRENDS:
         db.execute(f"PRAGMA user_version = {TRENDS}")
@@ -92,24 +142,20 @@ def _add(db: sqlite3.Connection, plans: Sequence[PlanReport]) -> None:
         if db.execute("SELECT 1 FROM runs WHERE id = ?", (run,)).fetchone():
             continue
         wall = sum(each.summary.wall for each in plan.scenarios)
-        backend = ", ".join(sorted({each.summary.backend for each in plan.scenarios}))
         green = sum(each.green for each in plan.scenarios)
-        row = (
-            run,
-            plan.key,
-            _moment(plan),
-            backend,
-            plan.verdict.value,
-            green,
-            len(plan.scenarios),
-        )
+        row = (run, plan.key, _moment(plan), _backend(plan), plan.verdict.value, green)
+        bug = _planted(plan)
+        way = (run, _conditions(plan), bug, anew and not bug, json.dumps(_seeds(plan)))
         with db:
-            db.execute("INSERT INTO runs VALUES (?, ?, ?, ?, ?, ?, ?, ?)", (*row, wall))
+            db.execute(
+                "INSERT INTO runs VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
+                (*row, len(plan.scenarios), wall),
+            )
+            db.execute("INSERT OR REPLACE INTO ways VALUES (?, ?, ?, ?, ?)", way)
             db.executemany(
                 "INSERT OR REPLACE INTO numbers VALUES (?, ?, ?, ?, ?)",
-                ((run, each.name, *number) for each in plan.scenarios
-                 for number in _numbers(each.summary)),
-            )  # fmt: skip
+                ((run, each.scenario, each.text, each.value, each.unit) for each in figures(plan)),
+            )
 
 
 def _digest(plan: PlanReport) -> str:
@@ -130,47 +176,82 @@ def _moment(plan: PlanReport) -> float:
     return max(times)
 
 
-def judged(summary: ScenarioSummary) -> Iterator[tuple[str, Mapping[str, Any]]]:
-    """Yield what was expected and what is known of it, of each value that a search tried too."""
-    for expectation in summary.expectations:
-        data = expectation.data
-        yield expectation.text, data
-        if isinstance(tried := data.get("tried"), list):
-            unit = data.get("unit")
-            for each in tried:
-                value = written(each["value"], unit) if unit else scalar_text(each["value"])
-                for said in each["expectations"]:
-                    yield f"{said['text']} at {data['name']} {value}", said["data"]
+def _conditions(plan: PlanReport) -> str:
+    """Return what besides the backend makes a run no measure for others."""
+    found = set()
+    for each in plan.scenarios:
+        found.update(_STRETCH.findall(each.summary.replay))
+        # Measuring costs real time only.
+        if each.summary.backend not in ("", "sim") and (each.folder / COVERAGE).is_dir():
+            found.add("coverage")
+    return ", ".join(sorted(found))
 
 
-def _numbers(summary: ScenarioSummary) -> Iterator[tuple[str, float, str]]:
-    for text, data in judged(summary):
-        value, unit = data.get("value"), data.get("unit")
-        if isinstance(value, int | float) and isinstance(unit, str):
-            yield text, float(value), unit
-        if power := power_of(data):
-            yield f"power of {text.removeprefix('expect ')}", power.share, "ratio"
+def _backend(plan: PlanReport) -> str:
+    return ", ".join(sorted({each.summary.backend for each in plan.scenarios} - {""}))
+
+
+def _planted(plan: PlanReport) -> str:
+    return max(each.summary.planted or "" for each in plan.scenarios)
+
+
+def _seeds(plan: PlanReport) -> dict[str, str]:
+    """Return the seeds of each scenario where they decide everything: on sim."""
+    found: dict[str, list[int]] = {}
+    for each in plan.scenarios:
+        if each.summary.backend == "sim":
+            found.setdefault(name_of(each.summary), []).append(each.summary.seed)
+    return {name: f"{min(seeds)}..{max(seeds)}" for name, seeds in found.items()}
 
 
 def _trend(db: sqlite3.Connection, plan: PlanReport) -> Trend:
-    """Read the last runs on the same backend as this one: others are no measure for it."""
-    backend = ", ".join(sorted({each.summary.backend for each in plan.scenarios}))
+    """Read the runs that were made as this one was: others are no measure for it.
+
+    A run with a planted bug is set against healthy ones, and is itself no measure for any.
+    """
     rows = db.execute(
-        "SELECT id, at, verdict, passed, scenarios, wall FROM runs"
-        " WHERE plan = ? AND backend = ? ORDER BY at DESC, id LIMIT ?",
-        (plan.key, backend, SHOWN),
-    ).fetchall()[::-1]
-    ids = json.dumps([row[0] for row in rows])
-    found: dict[tuple[str, str, str], list[float]] = {}
-    for scenario, text, unit, value in db.execute(
-        "SELECT scenario, text, unit, value FROM numbers JOIN runs ON runs.id = run"
-        " WHERE run IN (SELECT value FROM json_each(?)) ORDER BY at, runs.id",
-        (ids,),
-    ):
-        found.setdefault((scenario, text, unit), []).append(value)
-    present = {(each.name, text) for each in plan.scenarios
-               for text, _, _ in _numbers(each.summary)}  # fmt: skip
-    series = [
-        Series(s, t, u, v) for (s, t, u), v in found.items() if len(v) > 1 and (s, t) in present
-    ]
-    return Trend([Run(*row[1:]) for row in rows], series)
+        "SELECT id, coalesce(planted, ''), anew, coalesce(seeds, '{}'),"
+        " at, verdict, passed, scenarios, wall FROM runs LEFT JOIN ways ON ways.run = id"
+        " WHERE plan = ? AND backend = ? AND (conditions IS NULL OR conditions = ?)"
+        " ORDER BY runs.rowid",
+        (plan.key, _backend(plan), _conditions(plan)),
+    ).fetchall()
+    kept = [_Kept(db, *row[:4], Run(*row[4:])) for row in rows]
+    runs = [each for each in kept if not each.planted]
+    if bug := _planted(plan):
+        runs += [each for each in kept if each.planted == bug][-RECENT:]
+    series = [_series(key, each, runs) for key, each in keyed(figures(plan)).items()]
+    way = ", ".join(filter(None, (_backend(plan), _conditions(plan), bug and f"{bug} planted")))
+    return Trend([each.run for each in runs[-SHOWN:]], series, way)
+
+
+@dataclass
+class _Kept:
+    """A run in the file. Of a thousand, only those at both ends have their numbers read."""
+
+    db: sqlite3.Connection
+    id: str
+    planted: str
+    anew: bool | None
+    seeds: str
+    run: Run
+
+    @cached_property
+    def points(self) -> dict[Key, Point]:
+        rows = self.db.execute(
+            "SELECT scenario, text, unit, value FROM numbers WHERE run = ? ORDER BY rowid",
+            (self.id,),
+        )
+        seeds = json.loads(self.seeds)
+        return {
+            key: Point(self.run.at, each.value, seeds.get(key.scenario, ""))
+            for key, each in keyed(Figure(*row) for row in rows).items()
+        }
+
+
+def _series(key: Key, figure: Figure, runs: Sequence[_Kept]) -> Series:
+    fresh = [at for at, each in enumerate(runs) if each.anew and key in each.points]
+    runs = runs[fresh[-1] :] if fresh else runs
+    last = islice((each.points[key] for each in reversed(runs) if key in each.points), SHOWN)
+    first = islice((each.points[key] for each in runs if key in each.points), RECENT)
+    return Series(figure, list(last)[::-1], list(first))

@@ -101,6 +101,13 @@ def test_cases_have_names_that_can_be_read(pytest_in: Run) -> None:
     ]
 
 
+def test_all_words_of_a_title_select_its_test(pytest_in: Run) -> None:
+    out = pytest_in("--collect-only", "-q", "-k", "size_5_by and not guest").stdout
+    assert [line.partition("::")[2] for line in out.splitlines() if "::" in line] == [
+        "test_cases[5-admin-200]"
+    ]
+
+
 def test_cases_run_with_their_values_in_their_titles(pytest_in: Run, tmp_path: Path) -> None:
     pytest_in("-k", "cases")
     summaries = sorted((tmp_path / "reports/demo/tiny/scenarios").glob("*/summary.json"))

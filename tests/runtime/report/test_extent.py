@@ -7,9 +7,9 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from lxml import html
+from lxml import etree, html
 
-from planc_runtime.report import assemble, begin, leave_out
+from planc_runtime.report import LeftOut, assemble, begin, leave_out
 from planc_runtime.report.__main__ import main
 
 Leave = Callable[..., Path]
@@ -47,7 +47,9 @@ def test_other_plans_are_no_part_of_a_run(leave: Leave, reports: Path) -> None:
 def test_what_was_left_out_did_not_run(leave: Leave, reports: Path) -> None:
     begin(reports, ["shop/till"])
     leave(plan="shop/till")
-    leave_out(reports, [("shop/till", "the <b>sum</b> is right", "till.plan:9")])
+    leave_out(
+        reports, [LeftOut(plan="shop/till", title="the <b>sum</b> is right", line="till.plan:9")]
+    )
     assemble(reports)
 
     assert headline(reports) == "1 passed, 1 did not run"
@@ -88,3 +90,32 @@ def test_runs_with_planted_bugs_are_runs_of_their_own(leave: Leave, reports: Pat
     assemble(reports)
 
     assert headline(reports) == "1 passed"
+
+
+def test_what_was_not_reached_is_neither_green_nor_gone(leave: Leave, reports: Path) -> None:
+    leave(plan="shop/stock")
+    assemble(reports)
+    begin(reports, ["shop/till"])
+    leave(plan="shop/till", title="sums")
+    leave_out(
+        reports,
+        [
+            LeftOut(plan="shop/till", title="sums", because="it ended"),
+            LeftOut(plan="shop/stock", title="counts", severity="low", because="it ended"),
+            LeftOut(plan="shop/other", title="nobody asked"),
+        ],
+    )
+    assemble(reports)
+
+    assert (summary(reports)["verdict"], summary(reports)["earlier"]) == ("interrupted", [])
+    assert summary(reports / "shop/stock")["verdict"] == "did not run"
+    assert not (reports / "shop/stock/index.html").exists()
+    assert not (reports / "shop/other").exists()
+    for plan, name in (("stock", "counts"), ("till", "sums (did not run, 1)")):
+        cases = etree.parse(str(reports / "shop" / plan / "junit.xml"))
+        assert cases.xpath("//testcase[skipped/@message='did not run: it ended']/@name") == [name]
+    rows = html.parse(str(reports / "index.html")).xpath("//*[@id='severities']//li")
+    assert [" ".join(row.itertext()).split()[:3] for row in rows] == [
+        ["critical", "1", "passed"],
+        ["low", "1", "did"],
+    ]

@@ -88,7 +88,7 @@ def test_a_file_that_is_damaged_or_gone_costs_the_trend_only(
     if content is not None:
         (reports / FILE).write_bytes(content)
     document = run(leave, reports, 1)
-    assert "The store survives" in document.xpath("string(//h2)")
+    assert "The store survives" in document.xpath("string(//h2/a)")
     assert not document.xpath("//div[@class='trend']//rect")
 
 

@@ -17,7 +17,7 @@ from planc.cli.project import Compiled, key_of
 from planc.cli.running import verdicts
 from planc.cli.running.events import Outcome
 from planc.cli.running.place import LOG, shown
-from planc.cli.running.session import Ended, Settings
+from planc.cli.running.session import INTERRUPTED, Ended, Settings
 from planc.diagnostics import Severity
 from planc_vocabulary.places import Place
 
@@ -28,9 +28,10 @@ MANY = 5
 """Files whose paths are still listed one by one."""
 TAIL = 40
 """Lines of pytest's own output that are shown when it could not run."""
-INTERRUPTED = 2
 NO_TESTS = 5
-"""pytest's exit statuses: somebody stopped it; nothing was selected."""
+"""pytest's exit status when nothing was selected."""
+UNWRITTEN = 2
+"""The exit status of what makes reports when it can't."""
 
 
 def conclude(ended: Ended, settings: Settings, compiled: Compiled, repeat: int) -> int:
@@ -52,10 +53,13 @@ def conclude(ended: Ended, settings: Settings, compiled: Compiled, repeat: int) 
     return status_of(ended, settings)
 
 
-def assemble(settings: Settings) -> None:
-    """Make the reports of a run that died before it could."""
-    command = [sys.executable, "-m", "planc_runtime.report", str(settings.reports)]
-    subprocess.run(command, check=False, capture_output=True, cwd=settings.root)
+def assemble(settings: Settings, *options: str) -> str:
+    """Make the reports of a run that did not make its own; return what was in the way."""
+    command = [sys.executable, "-m", "planc_runtime.report", str(settings.reports), *options]
+    done = subprocess.run(
+        command, check=False, capture_output=True, cwd=settings.root, text=True, errors="replace"
+    )
+    return done.stderr.strip() if done.returncode == UNWRITTEN else ""
 
 
 def broken(result: Result, reports: Path) -> None:
@@ -97,7 +101,7 @@ def _add_unfinished(ended: Ended, settings: Settings, compiled: Compiled) -> Non
 
 def _show_paths(ended: Ended, settings: Settings, compiled: Compiled) -> None:
     print()
-    missed = verdicts.did_not_run(settings.reports)
+    missed = len(verdicts.did_not_run(settings.reports))
     left_out = f", {missed} did not run," if missed else ""
     print(f"{verdicts.totals(ended.outcomes)}{left_out} in {ended.wall:.1f} s", end="")
     print(f" on {settings.backend}, {verdicts.seeds(ended.outcomes)}")

@@ -41,6 +41,8 @@ class Measured:
     """Compares the plans with those at a git ref."""
     gone: Callable[[], Mapping[str, str]] = dict
     """Rows that the catalogue had, each with where that was."""
+    not_reached: Sequence[Mapping[str, str]] = ()
+    """Scenarios that were chosen, and before which the run ended."""
 
 
 def judge(wanted: Gates, measured: Measured) -> list[Gate]:
@@ -55,9 +57,21 @@ def judge(wanted: Gates, measured: Measured) -> list[Gate]:
     ):
         if share is not None:
             gates.append(rate(ran, share, each=each))
+    gates = [_unless_cut_short(gate, measured.not_reached) for gate in gates]
     for severity in reversed(SEVERITIES):
         if (share := getattr(wanted, severity)) is not None:
             gates.append(_severity(measured, severity, share))
+    gates += [
+        _unless_cut_short(gate, measured.not_reached) for gate in _measures(wanted, measured, ran)
+    ]
+    if wanted.weakening is not None and measured.weakening is not None:
+        gates.append(_weakening(measured.weakening(wanted.weakening), wanted.weakening))
+    return gates
+
+
+def _measures(wanted: Gates, measured: Measured, ran: Sequence[Outcome]) -> list[Gate]:
+    """Judge what the scenarios have left besides their verdicts."""
+    gates = []
     if wanted.code_coverage is not None:
         # What stands there of a plan that did not run is of another run.
         files = [measured.reports / plan / "coverage.xml" for plan in {each.plan for each in ran}]
@@ -68,13 +82,25 @@ def judge(wanted: Gates, measured: Measured) -> list[Gate]:
         gates.append(power(ran, measured.reports, wanted.power))
     if wanted.trend is not None:
         gates.append(trend(measured.reports, wanted.trend))
-    if wanted.weakening is not None and measured.weakening is not None:
-        gates.append(_weakening(measured.weakening(wanted.weakening), wanted.weakening))
     return gates
 
 
+def _unless_cut_short(gate: Gate, not_reached: Sequence[Mapping[str, str]]) -> Gate:
+    """Let no gate pass on a part of what it was to judge."""
+    if not not_reached:
+        return gate
+    reasons = dict.fromkeys(row["because"] for row in not_reached)
+    measured = f"{gate.measured}; {len(not_reached)} did not run: {', '.join(reasons)}"
+    state = State.UNKNOWN if gate.state is State.PASSED else gate.state
+    return replace(gate, state=state, measured=measured)
+
+
 def status(
-    wanted: Gates, gates: Sequence[Gate], outcomes: Sequence[Outcome], otherwise: int
+    wanted: Gates,
+    gates: Sequence[Gate],
+    outcomes: Sequence[Outcome],
+    otherwise: int,
+    measured: Measured | None = None,
 ) -> int:
     """Return the run's exit status: a rate that is gated is no longer judged one by one."""
     states = {gate.state for gate in gates}
@@ -85,25 +111,62 @@ def status(
     if otherwise != CLEAN and all(each.green for each in outcomes):
         # Not a scenario failed but what was left of one, or the run itself: no rate excuses that.
         return otherwise
-    if wanted.success_rate is not None or wanted.total_success_rate is not None:
-        otherwise = CLEAN
-    elif wanted.inconclusive_rate is not None or wanted.total_inconclusive_rate is not None:
-        bad = any(not each.green and each.verdict != "inconclusive" for each in outcomes)
-        otherwise = FINDINGS if bad else CLEAN
+    if measured is not None and measured.not_reached and otherwise != CLEAN:
+        # Nor what kept others from running.
+        return otherwise
+    severities = {} if measured is None else _severities(measured.compiled)
+    left = {
+        each.verdict
+        for each in outcomes
+        if not each.green
+        and not _is_gated(wanted, each, severities.get((each.plan, each.function)))
+    }
+    if otherwise != CLEAN:
+        otherwise = FINDINGS if left - {"inconclusive"} else INCONCLUSIVE if left else CLEAN
     return INCONCLUSIVE if otherwise == CLEAN and State.UNKNOWN in states else otherwise
+
+
+def _is_gated(wanted: Gates, outcome: Outcome, severity: str | None) -> bool:
+    """Say whether a rate is asked for in which this outcome counts."""
+    shares = [wanted.success_rate, wanted.total_success_rate, getattr(wanted, severity or "", None)]
+    if outcome.verdict == "inconclusive":
+        shares += [wanted.inconclusive_rate, wanted.total_inconclusive_rate]
+    return any(share is not None for share in shares)
+
+
+def _severities(compiled: Compiled) -> dict[tuple[str, str], str]:
+    """Return the severity of each scenario, by its plan and its test."""
+    return {(plan.key, each.test): each.severity
+            for plan in compiled.plans for each in plan.scenarios}  # fmt: skip
 
 
 def _severity(measured: Measured, severity: str, share: float) -> Gate:
     """Judge the scenarios of one severity; where none was to run, there is nothing to miss."""
-    known = {(plan.key, each.test): each.severity
-             for plan in measured.compiled.plans for each in plan.scenarios}  # fmt: skip
+    known = _severities(measured.compiled)
     asked = [each for each in measured.outcomes
              if known.get((each.plan, each.function)) == severity]  # fmt: skip
+    missed = [row for row in measured.not_reached if row["severity"] == severity]
     name = f"success rate, {severity}"
-    if not asked:
-        return Gate(name, State.PASSED, "none was to run", f"at least {percent(share)}")
-    ran = [each for each in asked if each.verdict != "skipped"]
-    return replace(rates.success(ran, share), name=name)
+    if not asked and not missed:
+        there = sum(each == severity for each in known.values())
+        why = f"{there or 'none'} of the scenarios of these plans {'are' if there > 1 else 'is'}"
+        why += f" of severity {severity}{', and not chosen' if there else ''}"
+        return Gate(name, State.PASSED, "none was to run", f"at least {percent(share)}", [why])
+    gate = rates.success([each for each in asked if each.verdict != "skipped"], share)
+    skipped = dict.fromkeys(
+        f"{each.line}  {each.title}: skipped" for each in asked if each.verdict == "skipped"
+    )
+    gate = replace(
+        gate,
+        name=name,
+        measured=gate.measured + (f"; {len(skipped)} skipped" if skipped else ""),
+        details=[
+            *gate.details,
+            *(f"{row['line']}  {row['title']}: did not run" for row in missed),
+            *skipped,
+        ],
+    )
+    return _unless_cut_short(gate, missed)
 
 
 def _code(covered: Covered, share: float) -> Gate:

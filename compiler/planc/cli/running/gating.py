@@ -12,6 +12,7 @@ from planc.cli.running import gate_files
 from planc.cli.running.events import Outcome
 from planc.cli.running.gate import Gate, State
 from planc.cli.running.gates import Measured, judge, status
+from planc.cli.running.verdicts import not_reached
 from planc.cli.running.weakening import gone_rows, weakened
 
 if TYPE_CHECKING:
@@ -45,6 +46,7 @@ def pass_gates(
         catalogue=rows,
         weakening=lambda ref: weakened(project.root, ref),
         gone=lambda: gone_rows(project.root, wanted.weakening),
+        not_reached=not_reached(reports),
     )
     gates = judge(wanted, measured)
     if gates:
@@ -52,7 +54,7 @@ def pass_gates(
         trouble = gate_files.add(reports, profile, gates)
         if trouble:
             print(f"warning: the gates are not in the reports: {trouble}", file=sys.stderr)
-    return status(wanted, gates, outcomes, otherwise)
+    return status(wanted, gates, outcomes, otherwise, measured)
 
 
 def show(console: Console, profile: str | None, gates: Sequence[Gate]) -> None:

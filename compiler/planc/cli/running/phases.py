@@ -6,19 +6,28 @@ that none selects come last. After a phase with a failure nothing else is begun.
 
 from __future__ import annotations
 
+import json
 import re
+from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
 
 from planc.cli.errors import UsageError, suggestion
 from planc.cli.project import Compiled, Project
+from planc.cli.running.concluding import assemble
 from planc.cli.running.events import Progress
+from planc.cli.running.place import LOG
 from planc.cli.running.session import Ended, Settings
+from planc.cli.running.verdicts import not_reached
 
 _GOES_ON = frozenset({"passed", "skipped", "inconclusive"})
 """Verdicts after which the next phase is worth its time."""
 _NOTHING = 5
 """pytest's exit status when nothing was selected."""
+_REST = "all others"
+"""The name of the last phase; it is no expression, so no other has it."""
+_EMPTY = "empty"
 _TAG = re.compile(r"[\w-]+")
 
 
@@ -75,30 +84,74 @@ def _tags_of(project: Project) -> Iterator[str]:
                 yield from (name.id for name in part.ids)
 
 
-def expressions(phases: Sequence[str], tags: str | None) -> Iterator[str]:
-    """Yield what each phase selects, and at last the rest; `tags` holds for all of them."""
-    before = f"({tags})" if tags else ""
+def expressions(phases: Sequence[str]) -> Iterator[str]:
+    """Yield what each phase selects, and at last the rest."""
+    before: list[str] = []
     for phase in phases:
-        yield " and ".join(filter(None, (before, f"({phase})")))
-        before = " and ".join(filter(None, (before, f"not ({phase})")))
-    yield before
+        yield " and ".join((*before, f"({phase})"))
+        before.append(f"not ({phase})")
+    yield " and ".join(before)
 
 
-def in_phases(
-    settings: Settings, phases: Sequence[str], tags: str | None, run: Callable[[Settings], Ended]
-) -> Ended:
-    """Run one phase after the other; return them as one run."""
+def in_phases(settings: Settings, phases: Sequence[str], run: Callable[[Settings], Ended]) -> Ended:
+    """Run one phase after the other, and make the reports of all; return them as one run."""
     ended: list[Ended] = []
-    for expression in expressions(phases, tags):
-        number = 1 + sum(each.progress.expected is not None for each in ended)
-        ended.append(
-            run(replace(settings, phase=number, extra=[*settings.extra, "-m", expression]))
-        )
-        last = ended[-1]
-        failed = any(each.verdict not in _GOES_ON for each in last.outcomes)
-        if failed or last.interrupted or last.status not in (0, 1, _NOTHING):
-            break
-    return joined(ended)
+    told: list[dict[str, object]] = []
+    logs, stopped = [], ""
+    for name, tags in zip((*phases, _REST), expressions(phases), strict=True):
+        begun = sum(each.progress.expected is not None for each in ended)
+        if begun and not not_reached(settings.reports) and not _is_cut_off(ended[-1]):
+            told += [{"name": name, "verdict": _EMPTY}] if name != _REST else []
+        elif stopped:
+            told.append({"name": name, "verdict": "did not run"})
+        else:
+            label = "the last phase" if name == _REST else f"the phase `{name}`"
+            print(f"phase: {name}", flush=True)
+            ended.append(last := run(replace(settings, phase=begun + 1, phase_tags=tags)))
+            with suppress(OSError):
+                logs.append((settings.reports / LOG).read_bytes())
+            counts = Counter(each.verdict for each in last.outcomes)
+            told.append({"name": name, "verdict": (verdict := _verdict(last)), "counts": counts})
+            if verdict == _EMPTY:
+                print("  it has no scenario to run")
+            elif why := _why_stop(verdict, last, settings):
+                stopped = f"{label} {why}"
+    with suppress(OSError):
+        (settings.reports / LOG).write_bytes(b"".join(logs))
+    whole = joined(ended)
+    if whole.progress.expected is not None:
+        if stopped and (left := len(not_reached(settings.reports))):
+            print(f"{stopped}: {left} scenario{' does' if left == 1 else 's do'} not run")
+        trouble = assemble(settings, "--phases", json.dumps(told), f"--stopped={stopped}")
+        whole.progress.trouble = whole.progress.trouble or trouble.removeprefix("error: ")
+    return whole
+
+
+def _is_cut_off(phase: Ended) -> bool:
+    """Say whether it ended without a word of what is still to be run."""
+    return phase.status != _NOTHING and not phase.progress.finished
+
+
+def _verdict(phase: Ended) -> str:
+    seen = {each.verdict for each in phase.outcomes}
+    if phase.interrupted:
+        return "interrupted"
+    if phase.status == _NOTHING:
+        return _EMPTY
+    if seen - _GOES_ON:
+        return "failed"
+    if phase.status == 0 or "inconclusive" in seen:
+        return next((each for each in ("inconclusive", "passed") if each in seen), "skipped")
+    return "error"
+
+
+def _why_stop(verdict: str, phase: Ended, settings: Settings) -> str:
+    """Return why nothing else is begun after a phase; nothing where the run goes on."""
+    if verdict not in _GOES_ON:
+        return {"failed": "failed", "interrupted": "was interrupted"}.get(verdict, "could not end")
+    # To pytest, which is told to stop at a failure, what proves nothing is one.
+    cut_short = "-x" in settings.extra or len(phase.outcomes) < (phase.progress.expected or 0)
+    return "was inconclusive" if verdict == "inconclusive" and cut_short else ""
 
 
 def joined(ended: Sequence[Ended]) -> Ended:

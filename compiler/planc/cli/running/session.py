@@ -22,6 +22,8 @@ TICK = 0.2
 """Seconds between two looks at the clock while nothing is said."""
 GIVE_UP = 3
 """The interrupt after which the process is killed instead of asked."""
+INTERRUPTED = 2
+"""pytest's exit status when somebody stopped it."""
 
 
 PYTEST = (sys.executable, "-m", "pytest")
@@ -71,6 +73,8 @@ class Settings:
     """Whether sim writes down all that it runs, so that two runs can be compared."""
     phase: int = 0
     """Which phase of a run this is, from 1; 0 where it has none."""
+    phase_tags: str = ""
+    """What this phase runs of the scenarios that are chosen: an expression over tags."""
     python_path: Sequence[str] = ()
     """Folders in which nodes look for their modules first."""
     terminal: Terminal | None = None
@@ -121,6 +125,8 @@ class Settings:
             options.append(f"--planc-stretch={self.stretch:g}")
         if self.phase:
             options.append(f"--planc-phase={self.phase}")
+        if self.phase_tags:
+            options.append(f"--planc-phase-tags={self.phase_tags}")
         if self.new_baseline:
             options.append("--planc-new-baseline")
         if self.coverage:
@@ -174,7 +180,10 @@ class Session:
                 if terminal is not None and progress.wants_terminal and not terminal.lent:
                     self.watcher.leave()
                     terminal.lend(process.pid)
-        return Ended(process.wait(), progress, time.monotonic() - began, self.stops > 0)
+        status = process.wait()
+        if not self.stops and _stopped_at_a_failure(status, progress):
+            status = 1
+        return Ended(status, progress, time.monotonic() - began, self.stops > 0)
 
     def stop(self) -> None:
         """Pass an interrupt on: asked twice, then killed."""
@@ -207,6 +216,12 @@ class Session:
             # A group of its own, so that an interrupt of the terminal arrives once: from here.
             process_group=0,
         )
+
+
+def _stopped_at_a_failure(status: int, progress: Progress) -> bool:
+    """Say whether `-x` ended several processes: pytest-xdist calls that an interruption."""
+    in_order = progress.finished and not progress.running and not progress.trouble
+    return status == INTERRUPTED and in_order and not all(each.green for each in progress.outcomes)
 
 
 def _pipe(stack: contextlib.ExitStack) -> tuple[IO[bytes], IO[bytes]]:

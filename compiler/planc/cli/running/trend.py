@@ -4,12 +4,18 @@ from __future__ import annotations
 
 import json
 import math
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
 from planc.cli.running.gate import Gate, State, percent
 
-_HELP = "9 runs are needed; keep reports/trends.sqlite between them"
+Told = dict[str, Any]
+"""A measure's course, or one of its comparisons, as summary.json has it."""
+
+_HELP = "9 runs with one backend and stretch are needed; keep reports/trends.sqlite between them"
+_MEASURE = "a plan measures what it expects, as in `expect p99 latency < 250ms`"
+_ACCEPT = "where that is meant to be, `planc run --new-baseline` makes it the measure"
 _ALARMING = 2
 """Times as bad as is allowed. Of many measures, one is always a little beyond it by chance."""
 
@@ -17,43 +23,87 @@ _ALARMING = 2
 def trend(reports: Path, share: float) -> Gate:
     """Judge where measures of time and of rate go: none may certainly be worse by more."""
     wanted = f"no measure worse than before by more than {percent(share)}"
-    found = _courses(reports)
+    found, trouble = _courses(reports)
     told = [each for each in found if each.get("interval")]
+    if trouble:
+        return Gate("trend", State.UNKNOWN, "earlier runs are not known", wanted, [trouble])
+    if not found:
+        return Gate("trend", State.UNKNOWN, "no time or rate was measured", wanted, [_MEASURE])
     if not told:
-        most = max((each.get("runs", 0) for each in found), default=0)
-        nothing = f"{most} runs are too few to compare" if found else "nothing was measured twice"
-        return Gate("trend", State.UNKNOWN, nothing, wanted, [_HELP])
-    worse = [_line(each) for each in told if _is_worse(each, share)]
-    if not worse and (alarming := [_line(each) for each in told if _is_alarming(each, share)]):
-        unsure = f"{len(alarming)} of {len(told)} measures look far worse, but runs differ too much"
-        return Gate("trend", State.UNKNOWN, unsure, wanted, alarming)
-    state = State.FAILED if worse else State.PASSED
-    return Gate("trend", state, f"{len(worse) or 'none'} of {len(told)} measures", wanted, worse)
+        most = max(each.get("runs", 0) for each in found)
+        few = "1 run is" if most == 1 else f"{most} runs are"
+        return Gate("trend", State.UNKNOWN, f"{few} too few to compare", wanted, [_HELP])
+    of = f"of {len(told)} measure{'' if len(told) == 1 else 's'}"
+    new = [f"{_name(each)}: not judged, {each['runs']} of 9 runs are there"
+           for each in found if not each.get("interval")]  # fmt: skip
+    more = f"; {len(new)} more with too few runs" if new else ""
+    if worse := list(_lines(told, lambda each: _is_worse(each, share) and not each.get("by_seed"))):
+        measured = f"{len(worse)} {of} worse{more}"
+        return Gate("trend", State.FAILED, measured, wanted, [*worse, _ACCEPT, *new])
+    if unsure := list(_lines(told, lambda each: _is_doubtful(each, share))):
+        measured = f"{len(unsure)} {of} may be worse, which is not certain{more}"
+        return Gate("trend", State.UNKNOWN, measured, wanted, [*unsure, *new])
+    notes = [*_outliers(told, share), *new]
+    return Gate("trend", State.PASSED, f"none {of} certainly worse{more}", wanted, notes)
 
 
-def _courses(reports: Path) -> list[dict[str, Any]]:
+def _courses(reports: Path) -> tuple[list[Told], str]:
+    """Return the measures of this run, and what kept them from being compared."""
     try:
         summary = json.loads((reports / "summary.json").read_text(encoding="utf-8"))
-        return list(summary.get("trends", []))
+        return list(summary.get("trends", [])), summary.get("trends_trouble", "")
     except (OSError, ValueError):
-        return []
+        return [], "summary.json of this run can't be read"
 
 
-def _is_worse(course: dict[str, Any], share: float) -> bool:
+def _is_worse(course: Told, share: float) -> bool:
     low, high = course["interval"]
     if course["better"] == "higher":
         return high is not None and bool(high < 1 - share)
-    return bool(low > 1 + share)
+    # What was nothing before has grown without bound, which JSON has as a word.
+    return float(low) > 1 + share
 
 
-def _is_alarming(course: dict[str, Any], share: float) -> bool:
+def _is_doubtful(course: Told, share: float) -> bool:
+    """Say whether it looks too bad for a green: far worse, or worse than ever in several runs."""
+    lately = course.get("lately") or 1
+    in_a_row = lately < 1 - share if course["better"] == "higher" else lately > 1 + share
+    return in_a_row or _is_worse(course, share) or _is_alarming(course, share)
+
+
+def _is_alarming(course: Told, share: float) -> bool:
     times: float = math.inf if course["ratio"] is None else course["ratio"]
     if course["better"] == "higher":
         return times * _ALARMING <= 1 - share
     return times >= _ALARMING * (1 + share)
 
 
-def _line(course: dict[str, Any]) -> str:
+def _lines(courses: Sequence[Told], is_bad: Callable[[Told], bool]) -> Iterator[str]:
+    """Yield a line for each measure that is bad beside the runs before, or beside the first."""
+    for course in courses:
+        if is_bad(course):
+            yield _line(course, "before")
+        elif (first := course.get("since_first")) and is_bad(course | first):
+            yield _line(course | first, "in its first five runs")
+
+
+def _outliers(courses: Sequence[Told], share: float) -> Iterator[str]:
+    """Name what this run alone makes look far worse: it proves nothing, but may be the first."""
+    for course in courses:
+        if course.get("before"):
+            alone = course | {"ratio": course["last"] / course["before"], "change": ""}
+            if _is_alarming(alone, share):
+                yield f"{_line(alone | {'by_seed': False}, 'before')} in this run; more will tell"
+
+
+def _line(course: Told, when: str) -> str:
     times = course["ratio"]
-    much = "without bound" if times is None else f"{times:.3g} times"
-    return f"{course['plan']}  {course['text'].removeprefix('expect ')}: {much} what it was before"
+    much = "far above" if times is None else f"{times:.3g} times"
+    change = f", {course['change']}" if course.get("change") else ""
+    seed = "; the seed may be why" if course.get("by_seed") else ""
+    return f"{_name(course)}: {much} what it was {when}{change}{seed}"
+
+
+def _name(course: Told) -> str:
+    title = f"{course['title']}: " if course.get("title") else ""
+    return f"{course['plan']}: {title}{course['text'].removeprefix('expect ')}"

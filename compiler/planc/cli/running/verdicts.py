@@ -157,13 +157,17 @@ def seeds(outcomes: Sequence[Outcome]) -> str:
     return f"seed {known[0]}" if len(known) == 1 else f"seeds {known[0]} to {known[-1]}"
 
 
-def did_not_run(reports: Path) -> int:
-    """Return how many scenarios the run left out, or did not reach."""
+def did_not_run(reports: Path) -> list[dict[str, str]]:
+    """Return the scenarios that the run left out, or did not reach."""
     try:
-        run = json.loads((reports / "run.json").read_text(encoding="utf-8"))
-        return len(run["did_not_run"])
+        return list(json.loads((reports / "run.json").read_text(encoding="utf-8"))["did_not_run"])
     except (OSError, ValueError, KeyError, TypeError):
-        return 0
+        return []
+
+
+def not_reached(reports: Path) -> list[dict[str, str]]:
+    """Return those that were chosen, each with its `line`, `title`, `severity` and `because`."""
+    return [row for row in did_not_run(reports) if row.get("because")]
 
 
 def show_missed(bug: str, outcomes: Sequence[Outcome]) -> None:

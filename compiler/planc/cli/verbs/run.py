@@ -19,7 +19,7 @@ from planc.cli.project import Compiled, Project
 from planc.cli.rows import catalogue
 from planc.cli.running import determinism, verdicts
 from planc.cli.running.chosen import chosen_tests, without_tests
-from planc.cli.running.concluding import assemble, broken, conclude
+from planc.cli.running.concluding import broken, conclude
 from planc.cli.running.display import watching
 from planc.cli.running.gating import pass_gates
 from planc.cli.running.gone import forget
@@ -87,8 +87,8 @@ def main(arguments: Sequence[str]) -> int:
     with taken(reports) as place:
         settings.reports, settings.held = place.folder, place.lock
         if options.check_determinism:
-            return _run_twice(settings, project, place, selection.compiled)
-        ended = _run(settings, project, place, options.phases, options.m, options.dask)
+            return _run_twice(settings, project, place, selection.compiled, options.phases)
+        ended = _run(settings, project, place, options.phases, options.dask)
         status = conclude(ended, settings, selection.compiled, repeat=options.repeat)
         if options.plant:
             verdicts.show_missed(options.plant, ended.outcomes)
@@ -144,7 +144,6 @@ def _run(
     project: Project,
     place: Place,
     phases: Sequence[str] | None = None,
-    tags: str | None = None,
     dask: str | None = None,
 ) -> Ended:
     forget(settings.reports, project.root)
@@ -153,8 +152,7 @@ def _run(
 
         ended = spread(project, settings, dask)
     elif phases:
-        ended = in_phases(settings, phases, tags, _run_once)
-        assemble(settings)
+        ended = in_phases(settings, phases, _run_once)
     else:
         ended = _run_once(settings)
     settle(place, settings, ended)
@@ -168,17 +166,23 @@ def _run_once(settings: Settings) -> Ended:
             return session.run()
 
 
-def _run_twice(settings: Settings, project: Project, place: Place, compiled: Compiled) -> int:
+def _run_twice(
+    settings: Settings,
+    project: Project,
+    place: Place,
+    compiled: Compiled,
+    phases: Sequence[str] | None,
+) -> int:
     """Run everything a second time, with other hashes, and say where that was not the same."""
     settings.traced = True
     with tempfile.TemporaryDirectory(prefix="planc-") as folder:
-        first = _run_once(settings)
+        first = in_phases(settings, phases, _run_once) if phases else _run_once(settings)
         if first.interrupted or not first.outcomes:
             return conclude(first, settings, compiled, repeat=settings.repeat)
         determinism.keep(first.outcomes, settings.reports, Path(folder))
         settings.hash_seed = 1
         print("once more, with another order of hashes:", flush=True)
-        ended = _run(settings, project, place)
+        ended = _run(settings, project, place, phases)
         status = conclude(ended, settings, compiled, repeat=settings.repeat)
         found = list(determinism.differences(ended.outcomes, settings.reports, Path(folder)))
     determinism.show(found, len(ended.outcomes))
@@ -207,7 +211,7 @@ def _parser() -> Parser:
     parser.add_argument("--profile", metavar="NAME", help="a profile of planc.yaml")
     parser.add_argument("--seed", type=whole_number(0), help="replay the run of this seed")
     parser.add_argument(
-        "-k", type=expression, metavar="EXPR", help="only scenarios whose test name matches"
+        "-k", type=expression, metavar="EXPR", help="only scenarios whose title or test matches"
     )
     parser.add_argument(
         "-m", type=expression, metavar="EXPR", help="only scenarios with these tags"
@@ -242,7 +246,9 @@ def _parser() -> Parser:
     parser.add_argument("--reports", type=Path, metavar="DIR")
     parser.add_argument("--plant", metavar="BUG", help="switch a planted bug on")
     parser.add_argument(
-        "--new-baseline", action="store_true", help="forget the runs kept as a baseline"
+        "--new-baseline",
+        action="store_true",
+        help="forget the runs kept as a baseline, and for trends",
     )
     parser.add_argument(
         "--check-determinism",

@@ -1,0 +1,113 @@
+"""The curves of trends.html as geometry, and in words where each one goes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from math import inf, isinf
+
+from planc_runtime.checkers.measures.compare import Answer, Ratio
+from planc_runtime.report.courses import NEEDED, Comparison, Course, course
+from planc_runtime.report.spark import when
+from planc_runtime.report.text import figure
+from planc_runtime.report.trends import RECENT, Series, Trend
+
+LEFT, RIGHT, TOP, BOTTOM = 66.0, 354.0, 8.0, 88.0
+NOTICED = 0.05
+"""A change that is certain and smaller than this gets no word."""
+_ORDER = ("worse", "better", "")
+
+
+@dataclass(frozen=True, slots=True)
+class Dot:
+    x: float
+    y: float
+    title: str
+    recent: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Curve:
+    text: str
+    scenario: str
+    dots: Sequence[Dot]
+    levels: Sequence[tuple[float, str]]
+    """Heights with their values."""
+    before: float | None
+    """The height of the median of earlier runs."""
+    span: tuple[str, str]
+    """When the first and the last run ended."""
+    goes: str
+    """"worse", "better", or nothing."""
+    sentences: Sequence[str]
+
+
+def curves(plan: str, trend: Trend) -> list[Curve]:
+    """Return what was measured at least twice, what has become worse first."""
+    found = [_curve(plan, series) for series in trend.series if len(series.points) > 1]
+    return sorted(found, key=lambda curve: _ORDER.index(curve.goes))
+
+
+def _curve(plan: str, series: Series) -> Curve:
+    of, points = series.figure, series.points
+    # From zero: between its own least and greatest value all noise looks like a cliff.
+    low = min(0.0, *series.values)
+    high = max(0.0, *series.values) or (0.0 if low else 1.0)
+
+    def height(value: float) -> float:
+        return round(BOTTOM - (BOTTOM - TOP) * (value - low) / (high - low), 1)
+
+    dots = [
+        Dot(
+            round(LEFT + (RIGHT - LEFT) * number / (len(points) - 1), 1),
+            height(point.value),
+            f"{when(point.at)}: {figure(point.value, of.unit)}",
+            number >= len(points) - RECENT,
+        )
+        for number, point in enumerate(points)
+    ]
+    told = course(plan, series) if of.better else None
+    last = f"{figure(points[-1].value, of.unit)} in the last of {len(points)} runs"
+    return Curve(
+        text=of.text.removeprefix("expect "),
+        scenario=of.title,
+        dots=dots,
+        levels=[(height(value), figure(value, of.unit)) for value in (low, high)],
+        before=None if told is None or told.before is None else height(told.before),
+        span=(when(points[0].at), when(points[-1].at)),
+        goes=_goes(told) if told else "",
+        sentences=[f"{last}; {of.better} is better", *_sentences(told)] if told else [last],
+    )
+
+
+def _ratio(found: Comparison | None) -> Ratio | None:
+    if found is None or found.interval is None:
+        return None
+    value, low, high = (inf if each is None else each for each in (found.ratio, *found.interval))
+    return Ratio(value, low, high)
+
+
+def _goes(told: Course) -> str:
+    ratios = [ratio for each in (told, told.since_first)
+              if each and not each.by_seed and (ratio := _ratio(each))]  # fmt: skip
+    for word, turned in (("worse", False), ("better", True)):
+        higher = (told.better == "higher") != turned
+        if any(each.answer(NOTICED, higher_is_better=higher) is Answer.WORSE for each in ratios):
+            return word
+    return ""
+
+
+def _sentences(told: Course) -> Iterator[str]:
+    if told.interval is None:
+        yield f"{NEEDED} runs can be compared, {told.runs} are there"
+    for found, others in ((told, "those before"), (told.since_first, "the first five")):
+        if found is None or (ratio := _ratio(found)) is None:
+            continue
+        if ratio.low == ratio.high == 1:
+            yield f"the last five are the same as {others}"
+        elif isinf(ratio.value):
+            yield f"the last five are far above {others}, {found.change}"
+        else:
+            seed = "; their seeds differ" if found.by_seed else ""
+            much, _, sure = ratio.text.partition(" (")
+            yield f"the last five are {much} {others} ({sure}, {found.change}{seed}"

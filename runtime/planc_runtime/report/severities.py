@@ -1,0 +1,25 @@
+"""How a run ended for each severity: one critical failure is not one of two hundred scenarios."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from planc_runtime.report.extent import DID_NOT_RUN
+from planc_runtime.report.model import GRAVEST_FIRST, RunReport
+from planc_vocabulary.severities import SEVERITIES
+
+USUAL = "medium"
+"""That of a scenario of which nothing is said; it needs no mention."""
+
+
+def by_severity(run: RunReport) -> list[tuple[str, list[tuple[str, int]]]]:
+    """Return each severity, the worst first, with its verdicts; nothing where none is named."""
+    seen = Counter((each.summary.severity, str(each.summary.verdict)) for each in run.scenarios)
+    seen.update((row.severity, DID_NOT_RUN) for row in run.did_not_run if row.severity)
+    there = {severity for severity, _ in seen}
+    verdicts = [*map(str, GRAVEST_FIRST), DID_NOT_RUN]
+    return [
+        (severity, [(each, seen[severity, each]) for each in verdicts if seen[severity, each]])
+        for severity in reversed(SEVERITIES)
+        if severity in there and there != {USUAL}
+    ]

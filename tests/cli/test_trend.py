@@ -1,0 +1,158 @@
+"""The gate `trend` on series of runs, from what scenarios leave to the gate's answer."""
+
+from __future__ import annotations
+
+import random
+import sqlite3
+from collections.abc import Iterable
+from contextlib import closing
+from pathlib import Path
+from typing import Any
+
+import pytest
+from tests.runtime.report.conftest import summary
+
+from planc.cli.running.gate import Gate, State
+from planc.cli.running.trend import trend
+from planc_runtime.report import machine, trends
+from planc_runtime.report.courses import courses
+from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
+
+P99 = "expect p99 latency < 1s"
+
+
+class Runs:
+    """Runs of one plan, of which only trends.sqlite and the last summary.json are written."""
+
+    def __init__(self, reports: Path) -> None:
+        self.reports = reports
+        self.number = 0
+
+    def add(self, values: Iterable[Any], *, anew: bool = False, **fields: Any) -> Gate:
+        """Add a run for each value, or list of what one scenario measured; judge the last."""
+        plans = [self._plan(value, **fields) for value in values]
+        trends.remember(self.reports, plans[:1], anew=anew)
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setattr(trends, "_trend", lambda db, plan: None)
+            trends.remember(self.reports, plans)
+        known = trends.remember(self.reports, plans[-1:])
+        run = RunReport(self.reports, (plans[-1],))
+        told = machine.run_summary(run, courses(run, known), trends.trouble_of(known))
+        (self.reports / "summary.json").write_text(told.model_dump_json())
+        return trend(self.reports, 0.1)
+
+    def _plan(
+        self, value: Any, text: str = P99, better: str = "lower", times: int = 1, **fields: Any
+    ) -> PlanReport:
+        self.number += 1
+        expectations = [
+            {"line": "a.plan:3", "text": text, "result": "passed",
+             "data": {"value": each, "unit": "s", "better": better}}
+            for each in (value if isinstance(value, list) else [value])
+        ]  # fmt: skip
+        scenarios = [
+            ScenarioReport(
+                summary(expectations=expectations, repeat=repeat, **fields),
+                self.reports / f"{self.number}+{repeat}",
+            )
+            for repeat in range(times)
+        ]
+        return PlanReport("p", self.reports, tuple(scenarios))
+
+
+@pytest.fixture
+def runs(tmp_path: Path) -> Runs:
+    return Runs(tmp_path)
+
+
+@pytest.mark.parametrize(
+    ("values", "better", "state"),
+    [
+        pytest.param([1] * 10 + [1.3] * 5, "lower", State.FAILED, id="a step"),
+        pytest.param([1] * 6 + [2] * 3, "lower", State.UNKNOWN, id="a step just now"),
+        pytest.param([1] * 10 + [1.3] * 50, "lower", State.FAILED, id="a step long ago"),
+        pytest.param([1.003**n for n in range(60)], "lower", State.FAILED, id="creep"),
+        pytest.param([1] * 10 + [1.3] * 9 + [1] * 3, "lower", State.PASSED, id="mended"),
+        pytest.param([1] * 10 + [0.5] * 5, "lower", State.PASSED, id="faster"),
+        pytest.param([1] * 10 + [0.5] * 5, "higher", State.FAILED, id="less throughput"),
+        pytest.param([0] * 10 + [0.5] * 5, "lower", State.FAILED, id="from nothing"),
+        pytest.param([[1, 5]] * 5 + [[2, 5]] * 5, "lower", State.FAILED, id="the first of two"),
+    ],
+)
+def test_series(runs: Runs, values: list[Any], better: str, state: State) -> None:
+    assert runs.add(values, better=better).state is state
+
+
+def test_noise_is_no_trend(runs: Runs) -> None:
+    noise = random.Random(1)
+    for _ in range(8):
+        values = [noise.lognormvariate(0, 0.15) for _ in range(9)]
+        assert runs.add(values, backend="local").state is State.PASSED
+
+
+def test_one_slow_run_is_named_and_proves_nothing(runs: Runs) -> None:
+    gate = runs.add([1] * 10 + [9])
+    assert gate.state is State.PASSED
+    assert "never lost: p99 latency < 1s: 9 times what it was before in this" in gate.details[0]
+
+
+def test_a_looser_limit_hides_nothing(runs: Runs) -> None:
+    runs.add([0.5] * 9)
+    gate = runs.add([1.5] * 5, text="expect p99 latency <= 2s")
+    assert gate.state is State.FAILED
+    assert gate.details[0].endswith("3 times what it was before, from 500 ms to 1.5 s")
+
+
+def test_a_new_baseline_accepts_what_is_slower(runs: Runs) -> None:
+    assert "--new-baseline" in runs.add([1] * 9 + [2] * 5).details[-1]
+    runs.add([1], test="test_other", anew=True)
+    assert runs.add([2]).state is State.FAILED
+    assert runs.add([2], anew=True).measured == "1 run is too few to compare"
+    assert runs.add([2] * 8).state is State.PASSED
+
+
+@pytest.mark.parametrize(
+    "other",
+    [
+        {"replay": "planc run a.plan::test_kept --on sim --seed 7 --stretch 10"},
+        {"backend": "local"},
+        {"planted": "slow"},
+        {"test": "test_other"},
+    ],
+)
+def test_runs_of_another_kind_neither_count_nor_crowd_out(runs: Runs, other: Any) -> None:
+    runs.add([1] * 8)
+    runs.add([5] * 41, **other)
+    gate = runs.add([1])
+    assert (gate.state, gate.details) == (State.PASSED, [])
+
+
+def test_a_planted_bug_is_set_against_healthy_runs(runs: Runs) -> None:
+    runs.add([1] * 5)
+    assert runs.add([2] * 5, planted="slow").state is State.FAILED
+
+
+def test_repetitions_are_one_measure(runs: Runs) -> None:
+    assert runs.add([1] * 9, times=3).measured == "none of 1 measure certainly worse"
+
+
+def test_a_seed_that_is_replayed_is_one_opinion(runs: Runs) -> None:
+    runs.add([1] * 9, seed=0)
+    gate = runs.add([1.5] * 5, seed=7)
+    assert gate.state is State.UNKNOWN
+    assert "the seed may be why" in gate.details[0]
+    assert runs.add([1.5] * 5, seed=0).state is State.FAILED
+
+
+def test_runs_of_an_earlier_release_count(runs: Runs) -> None:
+    runs.add([1] * 5)
+    with closing(sqlite3.connect(runs.reports / trends.FILE)) as db:
+        db.execute("DROP TABLE ways")
+    assert runs.add([2] * 5).state is State.FAILED
+
+
+def test_a_damaged_file_is_named(runs: Runs) -> None:
+    (runs.reports / trends.FILE).write_text("no database")
+    gate = runs.add([1])
+    assert gate.state is State.UNKNOWN
+    assert "delete it to begin anew" in gate.details[0]
