@@ -164,7 +164,7 @@ def _row(scenario: ScenarioReport) -> str:
     summary = scenario.summary
     cells = [
         f"{SIGN[summary.verdict]} {summary.verdict}",
-        escape(summary.title) + _severity(summary.severity),
+        escape(summary.title),
         escape(f"{summary.backend}, {summary.seed}"),
         seconds(summary.wall),
         escape(in_short(summary)),

@@ -15,7 +15,7 @@ from planc_runtime.history.summary import ExpectationSummary, FaultSummary
 from planc_runtime.history.verdict import Result
 from planc_runtime.protocols.evidence import Hold
 from planc_runtime.report.lanes import class_of
-from planc_runtime.report.spark import figure
+from planc_runtime.report.text import figure
 
 WIDTH, HEIGHT = 1000.0, 150.0
 LEFT, RIGHT, TOP, BOTTOM = 92.0, 70.0, 12.0, 22.0

@@ -216,7 +216,7 @@ def _trend(db: sqlite3.Connection, plan: PlanReport) -> Trend:
         " ORDER BY runs.rowid",
         (plan.key, _backend(plan), _conditions(plan)),
     ).fetchall()
-    kept = [_Kept(db, *row[:4], Run(*row[4:])) for row in rows]
+    kept = [_Kept(db, id, bug, anew, seeds, Run(*run)) for id, bug, anew, seeds, *run in rows]
     runs = [each for each in kept if not each.planted]
     if bug := _planted(plan):
         runs += [each for each in kept if each.planted == bug][-RECENT:]
