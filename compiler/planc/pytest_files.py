@@ -107,6 +107,8 @@ class IndexedPlan:
     key: str
     source: str
     tags: tuple[str, ...]
+    title: str = ""
+    severity: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,6 +121,7 @@ class IndexedScenario:
     catches: tuple[str, ...]
     parameters: tuple[()] = ()
     spot: None = None
+    severity: str = ""
 
 
 def stand_in(index: dict[str, Any], row: dict[str, Any]) -> Callable[[], None]:
@@ -129,8 +132,10 @@ def stand_in(index: dict[str, Any], row: dict[str, Any]) -> Callable[[], None]:
 
     source = index["path"]
     key = (source.partition("/")[2] or source).removesuffix(SUFFIX)
-    plan = IndexedPlan(key, source, tuple(index["tags"]))
-    known = IndexedScenario(plan, row["title"], tuple(row["tags"]), tuple(row["catches"]))
+    plan = IndexedPlan(key, source, tuple(index["tags"]), index["title"], index["severity"])
+    known = IndexedScenario(
+        plan, row["title"], tuple(row["tags"]), tuple(row["catches"]), severity=row["severity"]
+    )
     setattr(scenario, DECLARATION, known)
     scenario.__name__ = row["test"]
     return scenario

@@ -80,17 +80,13 @@ class Session:
         for item in items:
             declaration = declaration_of(item)
             if declaration is not None:
-                # What stands in for a scenario in `pytest plans/` need not know all of it.
-                severities = (
-                    getattr(each, "severity", "") for each in (declaration, declaration.plan)
-                )
                 self._known[item.nodeid] = {
                     "plan": declaration.plan.key,
-                    "plan_title": getattr(declaration.plan, "title", ""),
+                    "plan_title": declaration.plan.title,
                     "source": declaration.plan.source,
                     "title": title_of(item, declaration),
                     "line": _line_of(declaration),
-                    "severity": next(filter(None, severities), ""),
+                    "severity": declaration.severity or declaration.plan.severity,
                     "because": because,
                 }
 
