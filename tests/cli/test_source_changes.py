@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import os
+import sys
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -10,6 +12,10 @@ from typing import Any
 import pytest
 
 from planc.cli.altering.changes import changes, choose
+from planc.cli.altering.copies import Copies, is_own
+from planc.cli.altering.noticing import judged
+from planc.cli.running.events import Outcome, Progress
+from planc.cli.running.session import Ended
 
 Planc = Callable[..., Any]
 
@@ -84,6 +90,101 @@ def test_few_are_spread_over_the_lines() -> None:
     assert len({each.line for each in chosen}) == 5
     assert chosen == choose(found, 5, seed=1)
     assert len(choose(found, 50, seed=1)) == len(found)
+
+
+@pytest.mark.parametrize(
+    ("text", "encoding"),
+    [
+        ('# coding: latin-1\r\nx = f("größer", 1)\r\n', "latin-1"),
+        ('x = f("größer", 1)\n', "utf-8-sig"),
+    ],
+)
+def test_a_file_keeps_its_encoding_and_the_change_its_place(text: str, encoding: str) -> None:
+    source = text.encode(encoding)
+    [change] = changes("a.py", source, EVERY)
+    assert change.applied(source) == text.replace(", 1)", ", 2)").encode(encoding)
+    assert change.after == 'x = f("größer", 2)'
+
+
+def test_a_statement_of_several_lines_ran_where_its_first_did() -> None:
+    [change] = changes("a.py", b"x = f(\n    a < b,\n)\n", {1})
+    assert (change.line, change.after) == (2, "a <= b,")
+
+
+def test_what_only_tells_is_left_alone_and_a_log_of_entries_is_not() -> None:
+    source = b"self._logger.info('%d', n + 1)\nLOG.debug(1)\nlog.append(entry)\n"
+    assert [each.line for each in changes("a.py", source, EVERY)] == [3]
+
+
+def test_every_change_is_a_program() -> None:
+    source = b"def f(x):\n    if[x]:\n        return[x]\n    return-x\n"
+    found = changes("a.py", source, EVERY)
+    assert len(found) == 3
+    for change in found:
+        assert b"returnNone" not in change.applied(source)
+        compile(change.applied(source), "a.py", "exec")
+
+
+@pytest.fixture
+def copies(tmp_path: Path) -> Copies:
+    root = tmp_path / "shop"
+    for name in ("src/shop/app.py", "env/pyvenv.cfg", "env/lib/other.py", "../outside.py"):
+        (root / name).parent.mkdir(parents=True, exist_ok=True)
+        (root / name).write_text("x = a + b\n")
+    (root / "near.py").symlink_to(root / "src/shop/app.py")
+    (root / "far.py").symlink_to("../outside.py")
+    os.mkfifo(root / "pipe")
+    (tmp_path / "scratch").mkdir()
+    return Copies(root, tmp_path / "scratch", root / "reports")
+
+
+def test_a_copy_has_all_that_runs_need_and_knows_what_is_not_its_own(copies: Copies) -> None:
+    with copies.lent() as copy:
+        names = ("near.py", "far.py", "env/lib/other.py")
+        assert all((copy / name).is_file() for name in names)
+        assert [name for name in names if is_own(copy / name, copy)] == ["near.py"]
+
+
+def test_no_two_versions_of_a_file_look_alike_to_python(copies: Copies) -> None:
+    [change] = changes("src/shop/app.py", b"x = a + b\n", EVERY)
+    seconds = set()
+    for _ in range(2):
+        with copies.changed(change) as copy:
+            seconds.add(int((copy / change.path).stat().st_mtime))
+        seconds.add(int((copy / change.path).stat().st_mtime))
+    assert len(seconds) == 4
+
+
+def test_what_is_installed_from_the_project_is_found_in_the_copy(
+    copies: Copies, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(
+        sys, "path", ["", *(str(tmp_path / "shop" / at) for at in ("src", "env/lib"))]
+    )
+    with copies.lent() as copy:
+        assert copies.python_path(copy, ["src/shop/app.py"]) == [str(copy / "src")]
+
+
+@pytest.mark.parametrize(
+    ("verdicts", "status", "interrupted", "told"),
+    [
+        (["passed"], 0, False, "not noticed"),
+        (["inconclusive", "failed"], 1, False, "failed"),
+        (["error"], 1, False, "error"),
+        (["error"], 2, True, "endless"),
+        (["inconclusive"], 1, False, "can't tell"),
+        (["skipped"], 0, False, "can't tell"),
+        (["passed"], -9, False, "can't tell"),
+        ([], 2, False, "can't tell"),
+    ],
+)
+def test_only_a_scenario_notices(
+    verdicts: list[str], status: int, interrupted: bool, told: str
+) -> None:
+    [change] = changes("a.py", b"x = 1", EVERY)
+    outcomes = [Outcome("", "", "a", "p:1", each, "", 0.0, "", "") for each in verdicts]
+    ended = Ended(status, Progress(outcomes=outcomes), 0.0, interrupted)
+    assert judged(change, ended).verdict == told
 
 
 @pytest.mark.usefixtures("project")

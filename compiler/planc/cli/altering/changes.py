@@ -6,6 +6,9 @@ A change replaces a piece of one line, so that all others stay where they are. N
 from __future__ import annotations
 
 import ast
+import io
+import re
+import tokenize
 from collections.abc import Container, Iterator
 from dataclasses import dataclass
 from itertools import pairwise
@@ -27,7 +30,11 @@ _OPERATORS: dict[type[ast.AST], tuple[str, str]] = {
     ast.Add: ("+", "-"),
     ast.Sub: ("-", "+"),
 }
-_TELLING = frozenset({"print", "log", "logger", "logging", "warnings"})
+_TELLING = re.compile(
+    r"print|log|(logging|warnings)\..*"
+    r"|(.*[._])?(log|logger)\.(debug|info|warn|warning|error|exception|critical)",
+    re.IGNORECASE,
+)
 """What only tells: without it a service is no worse."""
 
 
@@ -41,32 +48,53 @@ class SourceChange:
     after: str
     first: int
     last: int
-    """The columns that are replaced, in bytes."""
+    """The columns that are replaced, in bytes of UTF-8."""
     by: str
+    statement: int
+    """The line at which its statement begins: of that one it is known whether it ran."""
 
     def applied(self, source: bytes) -> bytes:
-        lines = source.splitlines(keepends=True)
+        encoding, lines = _in_utf8(source)
         old = lines[self.line - 1]
         lines[self.line - 1] = old[: self.first] + self.by.encode() + old[self.last :]
-        return b"".join(lines)
+        return b"".join(lines).decode().encode(encoding)
 
 
 def changes(path: str, source: bytes, ran: Container[int]) -> list[SourceChange]:
     """Return all small changes of the lines that ran; none where the file cannot be read."""
     try:
+        _, lines = _in_utf8(source)
         tree = ast.parse(source)
     except (SyntaxError, ValueError, RecursionError):
         return []
-    lines = source.splitlines()
     found = []
-    for line, first, last, by in _pieces(tree, lines):
-        if line not in ran:
-            continue
-        text = lines[line - 1]
-        after = text[:first] + by.encode() + text[last:]
-        before, now = (each.decode("utf-8", "replace").strip() for each in (text, after))
-        found.append(SourceChange(path, line, before, now, first, last, by))
+    for statement, node in _parts(tree, 0):
+        for line, first, last, by in _pieces(node, lines) if statement in ran else ():
+            text = lines[line - 1]
+            after = text[:first] + by.encode() + text[last:]
+            before, now = (each.decode("utf-8", "replace").strip() for each in (text, after))
+            found.append(SourceChange(path, line, before, now, first, last, by, statement))
     return found
+
+
+def _in_utf8(source: bytes) -> tuple[str, list[bytes]]:
+    """Return the encoding of a program, and its lines as `ast` counts their columns."""
+    encoding, _ = tokenize.detect_encoding(io.BytesIO(source).readline)
+    return encoding, source.decode(encoding).encode().splitlines(keepends=True)
+
+
+def _parts(node: ast.AST, statement: int) -> Iterator[tuple[int, ast.AST]]:
+    """Yield what can be changed to some effect, each with the first line of its statement."""
+    # Before Python 3.12 columns within an f-string are not to be trusted.
+    if isinstance(node, ast.JoinedStr) or (isinstance(node, ast.Expr) and _tells(node.value)):
+        return
+    if isinstance(node, ast.stmt):
+        statement = node.lineno
+    yield statement, node
+    for field, inner in ast.iter_fields(node):
+        if field not in ("annotation", "returns"):
+            for each in inner if isinstance(inner, list) else [inner]:
+                yield from _parts(each, statement) if isinstance(each, ast.AST) else ()
 
 
 def choose(found: list[SourceChange], most: int, seed: int) -> list[SourceChange]:
@@ -89,29 +117,29 @@ Piece = tuple[int, int, int, str]
 """A line, its first and last column to replace, and by what."""
 
 
-def _pieces(tree: ast.Module, lines: list[bytes]) -> Iterator[Piece]:
-    for node in ast.walk(tree):
-        match node:
-            case ast.Compare(left=left, ops=ops, comparators=others):
-                sides = [left, *others]
-                for operator, one, other in zip(ops, sides, others, strict=False):
-                    yield from _between(operator, one, other, lines)
-            case ast.BoolOp(op=operator, values=values):
-                for one, other in pairwise(values):
-                    yield from _between(operator, one, other, lines)
-            case ast.BinOp(op=ast.Add() | ast.Sub() as operator, left=left, right=right):
-                if not _is_text(left) and not _is_text(right):
-                    yield from _between(operator, left, right, lines)
-            case ast.Constant(value=bool() as value):
-                yield from _whole(node, str(not value))
-            case ast.Constant(value=int() as value):
-                yield from _whole(node, str(value + 1))
-            case ast.Expr(value=ast.Call() | ast.Await() as called) if not _tells(called):
-                yield from _whole(node, "pass")
-            case ast.Return(value=ast.expr() as value) if not _is_none(value):
-                yield from _whole(value, "None")
-            case ast.If(test=test) | ast.While(test=test):
-                yield from _whole(test, f"not ({ast.unparse(test)})")
+def _pieces(node: ast.AST, lines: list[bytes]) -> Iterator[Piece]:
+    match node:
+        case ast.Compare(left=left, ops=ops, comparators=others):
+            sides = [left, *others]
+            for operator, one, other in zip(ops, sides, others, strict=False):
+                yield from _between(operator, one, other, lines)
+        case ast.BoolOp(op=operator, values=values):
+            for one, other in pairwise(values):
+                yield from _between(operator, one, other, lines)
+        case ast.BinOp(op=ast.Add() | ast.Sub() as operator, left=left, right=right):
+            if not _is_text(left) and not _is_text(right):
+                yield from _between(operator, left, right, lines)
+        case ast.Constant(value=bool() as value):
+            yield from _whole(node, str(not value), lines)
+        case ast.Constant(value=int() as value):
+            yield from _whole(node, str(value + 1), lines)
+        case ast.Expr(value=ast.Call() | ast.Await()):
+            yield from _whole(node, "pass", lines)
+        case ast.Return(value=ast.expr() as value) if not _is_none(value):
+            yield from _whole(value, "None", lines)
+        case ast.If(test=test) | ast.While(test=test):
+            text = lines[test.lineno - 1][test.col_offset : test.end_col_offset]
+            yield from _whole(test, f"not ({text.decode('utf-8', 'replace')})", lines)
 
 
 def _between(
@@ -122,22 +150,25 @@ def _between(
         return
     old, new = words
     text = lines[other.lineno - 1][one.end_col_offset : other.col_offset]
-    at = text.find(old.encode())
-    if at >= 0:
-        first = one.end_col_offset + at
-        yield other.lineno, first, first + len(old), new
+    if found := re.search(rb"\s+".join(map(re.escape, old.encode().split())), text):
+        yield (
+            other.lineno,
+            one.end_col_offset + found.start(),
+            one.end_col_offset + found.end(),
+            new,
+        )
 
 
-def _whole(node: ast.expr | ast.stmt, by: str) -> Iterator[Piece]:
-    if node.end_lineno == node.lineno and node.end_col_offset is not None and "\n" not in by:
-        yield node.lineno, node.col_offset, node.end_col_offset, by
+def _whole(node: ast.expr | ast.stmt, by: str, lines: list[bytes]) -> Iterator[Piece]:
+    if node.end_lineno == node.lineno and node.end_col_offset is not None:
+        # `if(x):` and `return[x]` have no space of their own.
+        joined = lines[node.lineno - 1][: node.col_offset][-1:].isalpha()
+        yield node.lineno, node.col_offset, node.end_col_offset, " " * joined + by
 
 
 def _tells(called: ast.expr) -> bool:
-    name = called.value if isinstance(called, ast.Await) else called
-    while isinstance(name, ast.Call | ast.Attribute):
-        name = name.func if isinstance(name, ast.Call) else name.value
-    return isinstance(name, ast.Name) and name.id in _TELLING
+    call = called.value if isinstance(called, ast.Await) else called
+    return isinstance(call, ast.Call) and _TELLING.fullmatch(ast.unparse(call.func)) is not None
 
 
 def _is_text(value: ast.expr) -> bool:

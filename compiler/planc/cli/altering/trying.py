@@ -3,35 +3,35 @@
 from __future__ import annotations
 
 import argparse
-import json
 import os
 import tempfile
-from collections.abc import Mapping, Sequence
+import threading
+from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import asdict, dataclass, replace
+from dataclasses import replace
 from pathlib import Path
 
 from planc.cli import CLEAN, FINDINGS
+from planc.cli.altering import noticing
 from planc.cli.altering.changes import SourceChange, changes, choose
-from planc.cli.altering.copies import Copies
+from planc.cli.altering.copies import Copies, is_own
+from planc.cli.altering.lines import Ran, files_in, lines_run, testers_files
+from planc.cli.altering.noticing import Tried
 from planc.cli.errors import UsageError
-from planc.cli.gaps.finding import top
 from planc.cli.project import Compiled, CompiledPlan, Project
-from planc.cli.running.coverage import lines_covered
-from planc.cli.running.place import shown
+from planc.cli.running.place import LOG, shown
 from planc.cli.running.session import Ended, Settings, stopping
 from planc.cli.running.together import Together
 from planc.cli.running.verdicts import totals
 from planc.files import write_whole
 
 FILE = "source.json"
-
-
-@dataclass(frozen=True)
-class Tried:
-    change: SourceChange
-    noticed_by: str
-    """The scenario that was no longer green; empty where none was."""
+LEAST_PATIENCE = 60.0
+"""Seconds after which a run is taken for endless, unless it takes long when all is healthy."""
+_SLOWER = 5
+"""How many times as long as the healthy run it may take then."""
+_TO_CLEAN_UP = 10.0
+"""Seconds between two requests to stop."""
 
 
 def try_changes(
@@ -47,98 +47,159 @@ def try_changes(
         seed=options.seed,
         coverage=True,
     )
-    runs = Together()
-    with stopping(runs.stop), tempfile.TemporaryDirectory(prefix="planc-source-") as scratch:
-        healthy = runs.run(base)
-        runs.check()
-        print(f"ran healthy: {totals(healthy.outcomes) or 'no scenario ran'}")
-        if not healthy.outcomes or not all(each.green for each in healthy.outcomes):
-            print("what is not green without a change says nothing about one")
-            return FINDINGS
-        ran = _lines(compiled, base)
-        wanted = choose(_possible(base.root, ran), options.most, options.seed or 0)
-        copies = Copies(base.root, Path(scratch), project.reports(options.reports))
-
-        def tried(change: SourceChange) -> Tried:
-            plans = [plan for plan, files in ran if change.line in files.get(change.path, ())]
-            with copies.changed(change) as copy:
-                ended = runs.run(_changed(base, change, plans, copy, Path(scratch)))
-            return Tried(change, _noticed(ended))
-
-        with ThreadPoolExecutor(workers) as pool:
-            found = [each.result() for each in [pool.submit(tried, change) for change in wanted]]
-        runs.check()
-    _show(found)
     path = folder / FILE
-    write_whole(path, json.dumps([_as_json(each) for each in found], indent=2) + "\n")
+    path.unlink(missing_ok=True)
+    with tempfile.TemporaryDirectory(prefix="planc-source-", ignore_cleanup_errors=True) as scratch:
+        runs = _Runs(
+            compiled, base, Copies(base.root, Path(scratch), project.reports(options.reports))
+        )
+        with stopping(runs.stop):
+            possible = runs.possible()
+            if possible is None:
+                return FINDINGS
+            wanted = choose(possible, options.most, options.seed or 0)
+            print(f"trying {len(wanted)} of {len(possible)} changes", flush=True)
+            with ThreadPoolExecutor(workers) as pool:
+                found = list(pool.map(runs.tried, wanted))
+    print(noticing.summary(found))
+    write_whole(path, noticing.as_json(found))
     print(f"report: {shown(path)}")
     return CLEAN
 
 
-Ran = Sequence[tuple[CompiledPlan, Mapping[str, set[int]]]]
-"""The lines of each file that each plan's nodes ran."""
+class _Runs:
+    def __init__(self, compiled: Compiled, base: Settings, copies: Copies) -> None:
+        self._compiled = compiled
+        self._base = base
+        self._copies = copies
+        self._all = Together()
+        self._each: list[Together] = []
+        """One for each run, which can so be stopped alone."""
+        self._files: list[str] = []
+        self._ran: Ran = {}
+        self._patience = threading.TIMEOUT_MAX
 
+    def stop(self) -> None:
+        for each in (self._all, *self._each):
+            each.stop()
 
-def _lines(compiled: Compiled, settings: Settings) -> Ran:
-    found = []
-    for plan in compiled.plans:
-        files = lines_covered([settings.reports / plan.key / "coverage.xml"]).files
-        inside = {
-            os.path.relpath(path, settings.root): {line for line, hit in lines.items() if hit}
-            for path, lines in files.items()
-            if Path(path).is_relative_to(settings.root)
-        }
-        found.append((plan, inside))
-    return found
+    def possible(self) -> list[SourceChange] | None:
+        """Return the changes that can be judged; None where no run is green without one.
 
+        The second healthy run is that of a copy. It shows that the copy's files are what runs, and
+        that a scenario which fails there has more of a reason than the copy, or chance.
+        """
+        base = self._base
+        if not _is_green(self._run(base), base, "healthy"):
+            print("what is not green without a change says nothing about one")
+            return None
+        others = testers_files(self._compiled, base.root) if base.backend == "sim" else set()
+        with self._copies.lent() as copy:
+            files = files_in(lines_run(self._compiled, base)) - others
+            self._files = sorted(each for each in files if is_own(copy / each, copy))
+            if not self._files:
+                raise _nothing_ran()
+            settings = replace(
+                self._in(copy, self._compiled.plans), reports=base.reports.with_name("copied")
+            )
+            ended = self._run(settings)
+            if not _is_green(ended, settings, "healthy in a copy"):
+                print("it fails now and then, or needs something of the project's own place")
+                return None
+            self._patience = max(LEAST_PATIENCE, _SLOWER * ended.wall)
+            self._ran = lines_run(self._compiled, settings)
+            found = []
+            for path in self._files:
+                lines = {line for ran in self._ran.values() for line in ran.get(path, ())}
+                if not lines:
+                    print(f"not tried: {path}, of which nodes do not run the copy")
+                found += changes(path, (copy / path).read_bytes(), lines)
+        if not found and files_in(self._ran).isdisjoint(self._files):
+            raise UsageError(
+                "in a copy of the project the nodes still run the project's own files",
+                "let the service name its code by a relative path, or as a module",
+            )
+        if not found:
+            raise _nothing_ran()
+        return found
 
-def _possible(root: Path, ran: Ran) -> list[SourceChange]:
-    lines: dict[str, set[int]] = {}
-    for _, files in ran:
-        for path, hit in files.items():
-            lines.setdefault(path, set()).update(hit)
-    found = [each for path in sorted(lines)
-             for each in changes(path, (root / path).read_bytes(), lines[path])]  # fmt: skip
-    if not found:
-        raise UsageError(
-            "no line of the project's own Python code ran in a node",
-            "it is for services in Python; `plant` and `catches` work for any",
+    def tried(self, change: SourceChange) -> Tried:
+        self._all.check()
+        plans = [plan for plan in self._compiled.plans
+                 if change.statement in self._ran[plan.key].get(change.path, ())]  # fmt: skip
+        with self._copies.changed(change) as copy:
+            whole = replace(self._in(copy, plans), coverage=False)
+            quick = replace(whole, extra=["-x"])
+            found = noticing.judged(change, self._run(quick))
+            # Real processes may fail without a reason in the code.
+            by_chance = whole.backend != "sim" and found.verdict in (
+                noticing.FAILED,
+                noticing.BROKEN,
+            )
+            if found.verdict == noticing.UNSURE:
+                # A later scenario may be sure.
+                found = noticing.judged(change, self._run(whole))
+            elif by_chance and not noticing.judged(change, self._run(quick)).noticed:
+                why = "it was not green in one run, and was not noticed in the next"
+                found = replace(found, verdict=noticing.UNSURE, because=why)
+        if found.verdict == noticing.ENDLESS and self._is_slow(plans):
+            why = "it took too long, but so does a run without it: the machine is busy"
+            found = replace(found, verdict=noticing.UNSURE, because=why)
+        said = "noticed" if found.noticed else found.verdict
+        print(f"{said:<12} {change.path}:{change.line}\n", end="", flush=True)
+        return found
+
+    def _is_slow(self, plans: Sequence[CompiledPlan]) -> bool:
+        """Say whether a run without a change takes so long now that it comes near the limit."""
+        with self._copies.lent() as copy:
+            return (
+                self._run(replace(self._in(copy, plans), coverage=False)).wall > self._patience / 3
+            )
+
+    def _in(self, copy: Path, plans: Sequence[CompiledPlan]) -> Settings:
+        base = self._base
+        return replace(
+            base,
+            modules=[copy / plan.module.absolute().relative_to(base.root) for plan in plans],
+            reports=copy.with_name(f"{copy.name}-reports"),
+            root=copy,
+            python_path=self._copies.python_path(copy, self._files),
         )
-    return found
+
+    def _run(self, settings: Settings) -> Ended:
+        """Run to the end, or interrupt what takes too long; raises UsageError when all were."""
+        alone, over = Together(), threading.Event()
+        self._each.append(alone)
+        self._all.check()
+
+        def watch() -> None:
+            patience = self._patience
+            while not over.wait(patience):
+                alone.stop()
+                patience = _TO_CLEAN_UP
+
+        threading.Thread(target=watch, daemon=True).start()
+        try:
+            ended = alone.run(settings)
+        finally:
+            over.set()
+        self._all.check()
+        return ended
 
 
-def _changed(
-    base: Settings, change: SourceChange, plans: Sequence[CompiledPlan], copy: Path, scratch: Path
-) -> Settings:
-    return replace(
-        base,
-        modules=[copy / plan.module.absolute().relative_to(base.root) for plan in plans],
-        reports=scratch / f"reports-{copy.name}",
-        root=copy,
-        coverage=False,
-        # An installed package would be found where it was installed from.
-        python_path=[top(str(copy / change.path))],
-        extra=["-x"],
+def _is_green(ended: Ended, settings: Settings, name: str) -> bool:
+    """Tell of a run without a change, and say whether all went well in it."""
+    print(f"ran {name}: {totals(ended.outcomes) or 'no scenario ran'}", flush=True)
+    wrong = [each for each in ended.outcomes if not each.green]
+    for each in wrong:
+        print(f"  {each.verdict}  {each.line}  {each.title}: {each.because}")
+    if wrong or not ended.outcomes:
+        print(f"  its output is in {shown(settings.reports / LOG)}")
+    return bool(ended.outcomes) and not wrong
+
+
+def _nothing_ran() -> UsageError:
+    return UsageError(
+        "no line of the project's own Python code ran in a node",
+        "it is for services in Python; `plant` and `catches` work for any",
     )
-
-
-def _noticed(ended: Ended) -> str:
-    for each in ended.outcomes:
-        if not each.green:
-            return f"{each.line}  {each.title}"
-    return "" if ended.outcomes else "nothing could run"
-
-
-def _show(found: Sequence[Tried]) -> None:
-    missed = [each.change for each in found if not each.noticed_by]
-    print(f"\n{len(found) - len(missed)} of {len(found)} changes of the code were noticed")
-    if missed:
-        print("\nno scenario notices:")
-    for each in missed:
-        print(f"  {each.path}:{each.line}\n    - {each.before}\n    + {each.after}")
-
-
-def _as_json(tried: Tried) -> dict[str, object]:
-    told = {name: value for name, value in asdict(tried.change).items()
-            if name in ("path", "line", "before", "after")}  # fmt: skip
-    return {**told, "noticed_by": tried.noticed_by}

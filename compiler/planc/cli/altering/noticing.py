@@ -1,0 +1,77 @@
+"""What became of a change, and how that is told."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from planc.cli.altering.changes import SourceChange
+from planc.cli.running.session import Ended
+
+UNNOTICED, UNSURE = "not noticed", "can't tell"
+FAILED, BROKEN, ENDLESS = "failed", "error", "endless"
+_HOW = {
+    FAILED: "a scenario failed",
+    BROKEN: "a scenario could not be run, as when a node does not start",
+    ENDLESS: "the run did not end",
+}
+
+
+@dataclass(frozen=True)
+class Tried:
+    change: SourceChange
+    verdict: str
+    scenario: str = ""
+    """The one that was no longer green."""
+    because: str = ""
+
+    @property
+    def noticed(self) -> bool:
+        return self.verdict in _HOW
+
+
+def judged(change: SourceChange, ended: Ended) -> Tried:
+    """Read a run; one that was interrupted has taken too long."""
+    for verdict in (FAILED, ENDLESS, BROKEN, "inconclusive"):
+        if verdict == ENDLESS and ended.interrupted:
+            last = [*ended.outcomes, *ended.progress.running.values()][-1:]
+            return Tried(
+                change, ENDLESS, "".join(f"{it.line}  {it.title}" for it in last) or "the run"
+            )
+        for each in ended.outcomes:
+            if each.verdict == verdict:
+                told = verdict if verdict in _HOW else UNSURE
+                return Tried(change, told, f"{each.line}  {each.title}", each.because)
+    if ended.status or not any(each.verdict == "passed" for each in ended.outcomes):
+        why = ended.progress.trouble or "the scenarios did not all run to a verdict"
+        return Tried(change, UNSURE, because=why)
+    return Tried(change, UNNOTICED)
+
+
+def summary(found: Sequence[Tried]) -> str:
+    noticed = [each.verdict for each in found if each.noticed]
+    lines = ["", f"{len(noticed)} of {len(found)} changes of the code were noticed"]
+    lines += [f"  {noticed.count(how)}: {said}" for how, said in _HOW.items() if how in noticed]
+    for verdict, heading in ((UNSURE, "can't tell of:"), (UNNOTICED, "no scenario notices:")):
+        these = [each for each in found if each.verdict == verdict]
+        lines += ["", heading] if these else []
+        for each in these:
+            change = each.change
+            lines += [f"  {change.path}:{change.line}", f"    - {change.before}"]
+            lines.append(f"    + {change.after}")
+            lines += [f"    {said}" for said in (each.scenario, each.because) if said]
+    return "\n".join(lines)
+
+
+def as_json(found: Sequence[Tried]) -> str:
+    told = [
+        {
+            **{name: getattr(each.change, name) for name in ("path", "line", "before", "after")},
+            "noticed_by": each.scenario if each.noticed else "",
+            "verdict": each.verdict,
+            "because": each.because,
+        }
+        for each in found
+    ]
+    return json.dumps(told, indent=2) + "\n"
