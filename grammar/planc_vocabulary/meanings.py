@@ -17,6 +17,8 @@ from planc_vocabulary.parameters import ROLES, role_called
 _FORM = re.compile(r"(\w+)\(((?:\w+(?:, ?\w+)*)?)\)")
 VALUES = frozenset({"value", "number", "new"})
 """Roles that are one to the judges: what is written."""
+GENERATED_ROLES = frozenset({"value", "new"})
+"""Roles that are given the generated values of a load."""
 _UNTOLD = frozenset({"part", "other"})
 
 

@@ -312,6 +312,9 @@ module.exports = grammar({
       $.setting_nodes,
       $.values_unique,
       $.values_size,
+      $.values_like,
+      $.values_unlike,
+      $.values_python,
       $.steps,
       $.setting_operations,
       $.setting_timeout,
@@ -336,6 +339,12 @@ module.exports = grammar({
     values_unique: $ => seq('values', 'unique'),
 
     values_size: $ => seq('values', 'size', $._expr),
+
+    values_like: $ => seq('values', 'like', $._expr),
+
+    values_unlike: $ => seq('values', 'unlike', $._expr),
+
+    values_python: $ => seq('values', 'from', 'python', $.text),
 
     steps: $ => seq('steps', $._expr, optional(seq('of', list($.mix_part)))),
 

@@ -8,11 +8,13 @@ from planc import model as m
 from planc.analysis import numbers
 from planc.analysis.likeness import report_nothing
 from planc.analysis.problems import Problems
+from planc.analysis.schema_files import schema_file
 from planc.analysis.scope import Scope
 from planc.analysis.types import fits, named
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.vocabulary import FUNCTIONS, FunctionWord
+from planc.vocabulary.functions import SCHEMA_FILE
 
 if TYPE_CHECKING:
     from planc.analysis.expressions import Expressions
@@ -36,6 +38,8 @@ class Functions:
             return self.of.anything(node.span)
         if not self.arity(node, word):
             return self.of.anything(node.span)
+        if name == SCHEMA_FILE:
+            return schema_file(self.of, node)
         arguments = self.arguments(node, word, scope)
         self.check_roles(node, name, arguments)
         self.check_by(node, word, arguments)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from planc import model as m
 from planc.analysis import numbers
 from planc.analysis.calls import Calls
+from planc.analysis.described import described
 from planc.analysis.endings import observed
 from planc.analysis.expectations import Expectations
 from planc.analysis.expressions import Expressions
@@ -248,7 +249,7 @@ class Statements:
     ) -> m.For:
         made = self.generated(node.generated, scope) if node.generated else None
         if made is not None:
-            found = self.described(values, made.form, scope)
+            found = described(self.of, values, made.form, scope)
         elif node.largest:
             found = self.searched(values, scope)
         else:
@@ -268,18 +269,6 @@ class Statements:
     def generated(self, node: n.Generated, scope: Scope) -> m.Generated:
         count = self.of.amount(node.count, scope, "number", "the number of values", least=1)
         return m.Generated(span=node.span, count=count, form=node.form)
-
-    def described(self, values: n.Expr, form: str, scope: Scope) -> m.Expression:
-        """Read what says which values are made: a schema, or the name of a function."""
-        if form == "python" and isinstance(values, n.Text):
-            call = Calls(self.of).python(n.PythonCall(values.span, values, None), scope)
-            return m.Constant(span=values.span, type="text", value=call.reference)
-        found = self.of.analyse(values, scope)
-        if not fits(found.type, "record") and not fits(found.type, "text"):
-            message = f"a schema is a record or the name of a type, this is {named(found.type)}"
-            help = 'for instance { name: "string", age: { type: "integer", minimum: 0 } }'
-            self.problems.report("wrong-type", values.span, message, help=help)
-        return found
 
     def searched(self, values: n.Expr, scope: Scope) -> m.Expression:
         """Read the values among which the largest is looked for: they have an order."""

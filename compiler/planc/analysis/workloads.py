@@ -6,12 +6,15 @@ from planc import model as m
 from planc.analysis import numbers
 from planc.analysis.bodies import Body
 from planc.analysis.calls import Calls
+from planc.analysis.described import described
 from planc.analysis.expressions import Expressions
 from planc.analysis.meaning_checks import check_load
 from planc.analysis.scope import Scope
 from planc.analysis.symbols import Symbol
+from planc.diagnostics import Severity
 from planc.syntax import nodes as n
 from planc_vocabulary import STEPS, VERBS, protocol_called, read_meaning, verb_called
+from planc_vocabulary.meanings import GENERATED_ROLES
 
 
 def workload(of: Expressions, symbol: Symbol) -> m.Workload | None:
@@ -104,7 +107,22 @@ class _Workload:
             names = {name for name, _ in mix} or {each.name for each in client.operations}
             done = [each for each in client.operations if each.name in names]
             lines = [each.span if each else None for each in (keys, values)]
+            if values is not None and values.described is not None:
+                self.check_takers(done, values)
+                lines[1] = None
             check_load(self.problems, done, *lines)
+
+    def check_takers(self, operations: list[m.Operation], values: m.Values) -> None:
+        """A load that sends none of its generated values would pass without having tried one."""
+        roles = {role for each in operations for role in read_meaning(each.means).roles}
+        if operations and roles.isdisjoint(GENERATED_ROLES):
+            self.problems.report(
+                "unused-values",
+                values.span,
+                "no operation of this load takes a generated value",
+                help="say which parameter it is: `value NAME`",
+                severity=Severity.ERROR,
+            )
 
     def check_meeting(self, reference: m.Reference, cluster: m.Reference) -> None:
         """The client's port must be one of the cluster's services."""
@@ -254,6 +272,9 @@ class _Workload:
         line = self.body.only(n.Values)
         if line is None:
             return None
+        if line.described is not None:
+            by = described(self.of, line.described, line.kind, self.scope)
+            return m.Values(span=line.span, form=line.kind, described=by)
         if line.kind == "unique" or line.size is None:
             return m.Values(span=line.span, form="unique")
         size = self.of.amount(line.size, self.scope, "size", "the size of a value", positive=True)

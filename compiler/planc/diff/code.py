@@ -21,6 +21,7 @@ SUFFIX = ".py"
 _NAMED = re.compile(rb'"([A-Za-z_][\w.]*):[\w.]+"')
 _SCRIPT = re.compile(r"[\w./-]+\.py\b")
 _COPIED = re.compile(rb'\bfile\s*"[^"\n]*"\s*from\s*"([^"\n]+)"')
+_SCHEMA = re.compile(rb'\bschema_file\s*\(\s*"([^"#\n]+)')
 _IMPORT = re.compile(
     rb"^[ \t]*(?:from[ \t]+([.\w]+)[ \t]+import[ \t]+(\([^)]*\)|[^\n#;]+)|import[ \t]+([^\n#;]+))",
     re.MULTILINE,
@@ -64,6 +65,11 @@ def places(part: Part) -> Iterator[tuple[Place, m.Item]]:
                 yield Place(item.folder, _module(named)), item
             case m.PythonCall(reference=named):
                 yield Place(folder, _module(named)), item
+            case (
+                m.For(generated=m.Generated(form="python"), values=m.Constant(value=str() as named))
+                | m.Values(form="python", described=m.Constant(value=str() as named))
+            ):
+                yield Place(folder, _module(named)), item
             case m.ExpectHistory(model=str() as named) if ":" in named:
                 yield Place(folder, _module(named)), item
             case m.Constant(value=str() as text):
@@ -87,8 +93,10 @@ def mentioned(data: bytes, folder: str) -> set[Place]:
 
 
 def copied(data: bytes, folder: str) -> set[str]:
-    """Return where in the project the files may lie that the text of a plan seems to copy."""
-    names = [each.decode("utf-8", "replace") for each in _COPIED.findall(data)]
+    """Return where in the project the files may lie that the text of a plan seems to take in."""
+    names = [
+        each.decode("utf-8", "replace") for each in (*_COPIED.findall(data), *_SCHEMA.findall(data))
+    ]
     paths = {posixpath.normpath(posixpath.join(at, name)) for name in names for at in (folder, "")}
     return {path for path in paths if not path.startswith(("/", "../"))}
 

@@ -13,35 +13,36 @@ from typing import Any
 from planc.diff import accepted
 from planc.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Verdict, by_set, by_size, joined
 from planc.diff.values import UNKNOWN
+from planc_vocabulary.schemas import ANYTHING, NOTHING, TYPES, BadSchema, Shape, spelled_out
 
-Shape = Mapping[str, Any]
-ANYTHING: Shape = {}
-_TYPES = ("object", "array", "string", "number", "integer", "boolean", "null")
-_WORDS = {
-    "additionalProperties", "const", "enum", "items", "maxItems", "maxLength", "maximum",
-    "minItems", "minLength", "minimum", "pattern", "properties", "required", "title", "description",
-    "type",
+_COMPARED = {
+    "const", "enum", "items", "maxItems", "maxLength", "maximum", "minItems", "minLength",
+    "minimum", "pattern", "properties", "required", "type",
 }  # fmt: skip
+"""Of a change of other words it is only said that it is one."""
 
 
 def verdict(old: Any, new: Any) -> Verdict | None:
     """Return which of two schemas accepts more; None when both are the same."""
     if old is UNKNOWN or new is UNKNOWN:
         return DIFFERENT
-    before, after = _spelled_out(old), _spelled_out(new)
-    if before is None or after is None:
-        return DIFFERENT
-    return None if before == after else joined(_steps(before, after))
+    try:
+        before, after = spelled_out(old), spelled_out(new)
+    except BadSchema:
+        return None if old == new else DIFFERENT
+    return _compared(before, after) or (None if old == new else NEUTRAL)
 
 
-def _spelled_out(schema: Any) -> Shape | None:
-    if isinstance(schema, str):
-        return {"type": schema}
-    if not isinstance(schema, Mapping):
+def _compared(old: Shape, new: Shape) -> Verdict | None:
+    if old == new:
         return None
-    if schema and not set(schema) & _WORDS:
-        return {"type": "object", "properties": schema, "required": list(schema)}
-    return schema
+    return DIFFERENT if _others(old) != _others(new) else joined(_steps(old, new))
+
+
+def _others(shape: Shape) -> Shape:
+    closing = ("additionalProperties", NOTHING), ("additionalProperties", ANYTHING)
+    return {word: value for word, value in shape.items()
+            if word not in _COMPARED and (word, value) not in closing}  # fmt: skip
 
 
 def _steps(old: Shape, new: Shape) -> Iterator[Verdict]:
@@ -62,14 +63,14 @@ def _steps(old: Shape, new: Shape) -> Iterator[Verdict]:
         yield by_size(old.get(word, none), new.get(word, none), more) or NEUTRAL
     yield _pattern(old.get("pattern"), new.get("pattern"))
     yield by_set(old.get("required", ()), new.get("required", ()), STRONGER) or NEUTRAL
-    yield verdict(old.get("items", ANYTHING), new.get("items", ANYTHING)) or NEUTRAL
+    yield _compared(old.get("items", ANYTHING), new.get("items", ANYTHING)) or NEUTRAL
     yield from _properties(old, new)
 
 
 def _properties(old: Shape, new: Shape) -> Iterator[Verdict]:
     """Compare property by property; one that is not named is anything, or must not be there."""
     before, after = old.get("properties", {}), new.get("properties", {})
-    closed = [each.get("additionalProperties", True) is False for each in (old, new)]
+    closed = [each.get("additionalProperties") == NOTHING for each in (old, new)]
     if closed[0] != closed[1]:
         yield WEAKER if closed[0] else STRONGER
     for name in {*before, *after}:
@@ -78,7 +79,7 @@ def _properties(old: Shape, new: Shape) -> Iterator[Verdict]:
         if a is None or b is None:
             yield WEAKER if a is None else STRONGER
         else:
-            yield verdict(a, b) or NEUTRAL
+            yield _compared(a, b) or NEUTRAL
 
 
 def _pattern(old: str | None, new: str | None) -> Verdict:
@@ -96,7 +97,7 @@ def _choices(schema: Shape) -> list[Any] | None:
 
 
 def _types(schema: Shape) -> set[str]:
-    wanted = schema.get("type", _TYPES)
+    wanted = schema.get("type", TYPES)
     found = {wanted} if isinstance(wanted, str) else set(wanted)
     return found | {"integer"} if "number" in found else found
 

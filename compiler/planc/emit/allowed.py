@@ -12,6 +12,7 @@ from collections.abc import Iterator
 
 from planc.emit.expressions import RENAMED
 from planc.vocabulary import FAULTS, FUNCTIONS
+from planc.vocabulary.functions import SCHEMA_FILE
 
 NODES = frozenset(
     {
@@ -28,10 +29,10 @@ NODES = frozenset(
 PLANC = frozenset(
     {
         *FAULTS,
-        *(RENAMED.get(name, name) for name in FUNCTIONS),
+        *(RENAMED.get(name, name) for name in FUNCTIONS if name != SCHEMA_FILE),
         "plan", "service", "binary", "module", "ready", "status", "stop", "plant", "cluster",
         "nodes", "links", "client", "operation", "workload", "ramp", "keys", "unique", "sized",
-        "steps", "amount",
+        "generated", "steps", "amount",
         "mock", "route", "reply", "machine", "transition", "schedule",
         "interleaving", "turn", "http", "tcp_open", "log_line",
         "command", "redis", "line", "query", "transaction", "python", "let", "var", "text",

@@ -199,6 +199,8 @@ class Declarations:
         return planc("steps", *ends, *constants(dict(steps.shares)))
 
     def values(self, values: m.Values) -> Call:
+        if values.described is not None:
+            return planc("generated", keyword(values.form, self.of.lower(values.described)))
         if values.low is None:
             return planc("unique")
         high = [self.of.number(values.high)] if values.high is not None else []

@@ -225,9 +225,12 @@ class TransactionSteps(Item):
 
 
 class Values(Item):
-    form: Literal["unique", "size"]
+    form: str
+    """unique, size; like, unlike or python for those that are `described`."""
     low: Expression | None = None
     high: Expression | None = None
+    described: Expression | None = None
+    """A schema, or the name of something in Python."""
 
 
 class Workload(Declaration):

@@ -98,7 +98,10 @@ class _Telling(Statements):
             pace = (f"asking at {self.text(load.rate.start)}, rising to "
                     f"{self.text(load.rate.end)}, whether or not answers come")  # fmt: skip
         mix = [f"{share * 100:.6g}% {name}" for name, share in load.mix]
-        return f"{who}, {pace}{': ' + listed(mix) if mix else ''}."
+        told = f"{who}, {pace}{': ' + listed(mix) if mix else ''}."
+        if load.values is None or load.values.described is None:
+            return told
+        return f"{told} It writes {self.generated(load.values.form, load.values.described)}."
 
     # --- scenarios ------------------------------------------------------------------------------
 

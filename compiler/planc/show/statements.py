@@ -95,12 +95,15 @@ class Statements:
                    for each in part.choices]  # fmt: skip
         return f"let chance pick {count} of: {'; '.join(chances)}"
 
+    def generated(self, form: str, described: m.Expression) -> str:
+        what = "that {} describes" if form == "python" else f"{form} {{}}"
+        return f"generated values {what.format(self.text(described))}"
+
     def loop(self, part: m.For) -> str:
         if part.generated:
-            count, form = self.text(part.generated.count), part.generated.form
-            what = "that {} describes" if form == "python" else f"{form} {{}}"
-            values, done = what.format(self.text(part.values)), self.block(part.body)
-            return f"for each `{part.name}` of {count} generated values {values} {done}"
+            count, done = self.text(part.generated.count), self.block(part.body)
+            values = self.generated(part.generated.form, part.values)
+            return f"for each `{part.name}` of {count} {values} {done}"
         if part.largest:
             values, done = self.text(part.values), self.block(part.body)
             return f"find the largest `{part.name}` of {values} for which this holds: {done}"

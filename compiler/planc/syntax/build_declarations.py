@@ -246,6 +246,15 @@ class Declarations(Statements):
     def values_size(self, span: Span, children: Children) -> n.Values:
         return n.Values(span, "size", children[0])
 
+    def values_like(self, span: Span, children: Children) -> n.Values:
+        return n.Values(span, "like", described=children[0])
+
+    def values_unlike(self, span: Span, children: Children) -> n.Values:
+        return n.Values(span, "unlike", described=children[0])
+
+    def values_python(self, span: Span, children: Children) -> n.Values:
+        return n.Values(span, "python", described=children[0])
+
     # --- faults, mocks, machines, scenarios ---
 
     def fault_declaration(self, span: Span, children: Children) -> n.FaultDeclaration:

@@ -653,10 +653,11 @@ class Keys(Node):
 
 
 class Values(Node):
-    """`kind`: unique or size."""
+    """`kind`: unique or size; like, unlike or python for those that are `described`."""
 
     kind: str
     size: Expr | None = None
+    described: Expr | None = None
 
 
 class MockReply(Node):

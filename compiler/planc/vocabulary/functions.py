@@ -36,6 +36,9 @@ def _function(
     return FunctionWord(name, words, returns, variadic, needs, by)
 
 
+SCHEMA_FILE = "schema_file"
+"""The function whose result the compiler writes into the module."""
+
 FUNCTIONS: dict[str, FunctionWord] = {
     function.name: function
     for function in (
@@ -65,6 +68,7 @@ FUNCTIONS: dict[str, FunctionWord] = {
         _function("int", "any", "number"),
         _function("float", "any", "number"),
         _function("json", "text", "any"),
+        _function(SCHEMA_FILE, "text", "record"),
         _function("text", "any", "text"),
         _function("lower", "text", "text"),
         _function("upper", "text", "text"),

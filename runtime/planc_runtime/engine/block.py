@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.conditions import Monitor, becomes_true
 from planc_runtime.engine.driving import drive_workload
+from planc_runtime.engine.generated.loads import remarks, values_for
 from planc_runtime.engine.nodes.bringup import first_of
 from planc_runtime.engine.nodes.texts import number
 from planc_runtime.engine.stage import DrivenBlock
@@ -58,6 +59,8 @@ class Block:
         With `until` it is over when that holds; raises what is to be said where it never did.
         """
         stage = self._stage
+        made = {w: await values_for(w, stage, seconds, rate) for w in workloads}
+        begun = len(stage.history)
         monitors = [Monitor(c, wanted, stage, spot) for c, wanted, spot in self._conditions]
         running = Running(stage, stage.world.now() + (math.inf if seconds is None else seconds))
         stage.workloads += workloads
@@ -74,7 +77,9 @@ class Block:
                     running.spawn(running.at(begin, actions))
                 loads = [
                     group.create_task(
-                        drive_workload(w, stage, seconds=seconds, rate=rate, until=reached)
+                        drive_workload(
+                            w, stage, seconds=seconds, rate=rate, until=reached, generated=made[w]
+                        )
                     )
                     for w in workloads
                 ]
@@ -101,6 +106,8 @@ class Block:
             stage.blocks.append(record)
             stage.history.merge(stage.apart)
             stage.apart.clear()
+            for workload in filter(made.get, workloads):
+                stage.summary.remarks += remarks(workload, stage.history.operations[begun:])
             for monitor in monitors:
                 monitor.judge()
             await finished(running.performer.heal_opened())

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.crew import Crew, Member
@@ -28,9 +29,11 @@ async def drive_workload(
     seconds: float | None,
     rate: Any = None,
     until: asyncio.Future[float] | None = None,
+    generated: Sequence[Any] = (),
 ) -> Load:
     """Return what a workload did; see `workloads.drive` for `seconds` and `until`."""
     spec, client = load_spec(workload, stage, rate), workload.client
+    spec = replace(spec, values=replace(spec.values, generated=generated))
     nodes = await asked(workload, stage)
     parts = _processes(workload, spec.clients, stage)
     clients = [client_spec(client, stage, workload.timeout, part) for part in range(parts)]

@@ -13,6 +13,7 @@ from planc_runtime.engine.block import Block, block
 from planc_runtime.engine.conditions import Monitor
 from planc_runtime.engine.endings import ending_of
 from planc_runtime.engine.explore import explore
+from planc_runtime.engine.generated.asking import order
 from planc_runtime.engine.generated.trials import Trials
 from planc_runtime.engine.nodes.texts import filled, number
 from planc_runtime.engine.search import Search
@@ -184,12 +185,7 @@ class Script:
     ) -> AsyncIterator[AbstractAsyncContextManager[Expr]]:
         scope = self._stage.scope()
         wanted: dict[str, Any] = {"seed": self._stage.seed, "count": int(number(count, scope))}
-        if python is not None:
-            folders = [str(folder) for folder in self._stage.folders()]
-            wanted |= {"python": python, "folders": folders}
-        else:
-            word, schema = ("like", like) if unlike is None else ("unlike", unlike)
-            wanted[word] = value_of(schema, scope)
+        wanted |= order(declarations.described(like, unlike, python), self._stage)
         return Trials(self._stage, here(), name, wanted)
 
     async def when(self, condition: Any) -> bool:

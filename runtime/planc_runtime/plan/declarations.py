@@ -11,6 +11,7 @@ from planc_runtime.plan.nouns import (
     Client,
     ClientTls,
     Cluster,
+    Described,
     Interleaving,
     Keys,
     Machine,
@@ -277,6 +278,17 @@ def unique() -> Values:
 def sized(low: Any, high: Any = None) -> Values:
     """Write values of a size in bytes."""
     return Values(low, high)
+
+
+def generated(*, like: Any = None, unlike: Any = None, python: str | None = None) -> Values:
+    """Write values that a schema accepts, or refuses, or that Python describes."""
+    return Values(described=described(like, unlike, python))
+
+
+def described(like: Any, unlike: Any, python: str | None) -> Described:
+    if python is not None:
+        return Described("python", python)
+    return Described("like", like) if unlike is None else Described("unlike", unlike)
 
 
 def workload(

@@ -242,11 +242,20 @@ class Steps:
 
 
 @dataclass(frozen=True, eq=False, slots=True)
+class Described:
+    """Values `like` or `unlike` a schema, or those of a `python` name."""
+
+    form: str
+    by: Any
+
+
+@dataclass(frozen=True, eq=False, slots=True)
 class Values:
-    """Unique values; of a size in bytes where `low` is given."""
+    """Unique values; of a size in bytes where `low` is given. Or those of a description."""
 
     low: Any = None
     high: Any = None
+    described: Described | None = None
 
 
 @dataclass(frozen=True, eq=False, slots=True)

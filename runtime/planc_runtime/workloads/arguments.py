@@ -18,6 +18,7 @@ from planc_runtime.history.padding import FILL
 from planc_runtime.workloads.earlier import Earlier
 from planc_runtime.workloads.spec import KeySpace, LoadSpec, OperationShape, ValueShape
 from planc_vocabulary import STEPS, Meaning, verb_called
+from planc_vocabulary.meanings import GENERATED_ROLES
 
 _NAMES = 1 << 16
 """Names of keys that are made beforehand."""
@@ -48,6 +49,10 @@ class Arguments:
         self._values = values
         turns = itertools.count(spec.part, spec.parts)
         self._keys = Keys(spec.keys.name or spec.name, spec.keys, rng, turns)
+        self._generated = (
+            spec.values.generated[turn % len(spec.values.generated)]
+            for turn in itertools.count(spec.part, spec.parts)
+        )
         self._known: dict[str, Any] = {}
         self._sequences: dict[int, Iterator[int]] = {}
         shares = list(itertools.accumulate(spec.mix.values()))
@@ -80,7 +85,7 @@ class Arguments:
         if roles == ("key",):
             return self._keys.alone(for_write=writes)
         refers = self._earlier.refers(name)
-        if roles == ("key", "value") and not refers and self._spec.values.low is None:
+        if roles == ("key", "value") and not refers and self._spec.values == ValueShape():
             return lambda process: (draw(), str(next(values)))
 
         def arguments(process: int) -> tuple[Any, ...]:
@@ -110,6 +115,8 @@ class Arguments:
     def _argument(self, role: str, key: str, process: int) -> Any:
         if role == "key":
             return key
+        if self._spec.values.generated and role in GENERATED_ROLES:
+            return next(self._generated)
         match role:
             case "part":
                 return key

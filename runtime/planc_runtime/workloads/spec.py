@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from typing import Any
 
 from planc_vocabulary import Meaning, by_names
 
@@ -68,6 +69,8 @@ class ValueShape:
 
     low: int | None = None
     high: int | None = None
+    generated: Sequence[Any] = ()
+    """What is written instead, one after the other and then from the beginning."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,21 +1,38 @@
-"""Strategies of hypothesis for the values that a schema accepts, and for some that it does not."""
+"""Strategies of hypothesis for the values that a schema accepts, and for some that it does not.
+
+A strategy only aims: every value is held against the schema before it is given out.
+"""
 
 from __future__ import annotations
 
-import math
 from collections.abc import Iterator, Mapping
+from functools import partial
+from itertools import islice
 from typing import Any
 
 from hypothesis import strategies as st
 
-from planc_runtime.plan.schema import mismatches, refuses_something, spelled_out, types_of
+from planc_runtime.engine.generated.scalars import (
+    Shapes,
+    Values,
+    near_misses,
+    numbers,
+    said,
+    sizes,
+    texts,
+)
+from planc_runtime.plan.schema import Schema, identity, of_item, of_property
+from planc_vocabulary.schemas import NOTHING, TYPES, Shape, listed
 
-Values = st.SearchStrategy[Any]
-Shape = Mapping[str, Any]
 _MANY = 5
 """Items of a list that says nothing about how many it has."""
-_WHATEVER = {"description": "anything"}
-"""The schema where there is none: a record without a word of schemas names properties."""
+_LONG = 50
+"""Lists beyond this length repeat their items: hypothesis makes no large values."""
+_DEEP = 5
+"""From this depth on a value has only what it must have, so that trees end."""
+_DEEPEST = 20
+_WAYS = 200
+"""How many combinations of the alternatives of one schema are used."""
 _PLAIN: Mapping[str, Values] = {
     "null": st.none(),
     "boolean": st.booleans(),
@@ -28,19 +45,19 @@ _ANYTHING: Values = st.recursive(
     lambda inner: st.lists(inner, max_size=_MANY) | st.dictionaries(st.text(), inner, max_size=3),
     max_leaves=_MANY,
 )
+_WORDS_OF = {
+    "object": "properties required additionalProperties patternProperties propertyNames"
+    " minProperties maxProperties dependentRequired dependentSchemas",
+    "array": "items prefixItems contains minItems maxItems uniqueItems",
+    "string": "pattern format minLength maxLength",
+    "number": "minimum maximum exclusiveMinimum exclusiveMaximum multipleOf",
+}
 
 
 def like(schema: Any) -> Values:
-    """Return values that a schema accepts; objects have no properties but those it names."""
-    shape = spelled_out(schema)
-    if "const" in shape:
-        return st.just(shape["const"])
-    if "enum" in shape:
-        return st.sampled_from(shape["enum"])
-    if not refuses_something(shape):
-        return _ANYTHING
-    made = st.one_of([_of_type(kind, shape) for kind in types_of(shape)])
-    return made.filter(lambda value: not any(mismatches(value, shape)))
+    """Return values that a schema accepts; objects have no properties but those it describes."""
+    whole = Schema(schema)
+    return _Maker(whole).like([whole.top], 0)
 
 
 def unlike(schema: Any) -> Values:
@@ -48,76 +65,216 @@ def unlike(schema: Any) -> Values:
 
     What is nearly right gets further into a service than what is plainly wrong.
     """
-    shape = spelled_out(schema)
-    wrong = [_ANYTHING, *_beyond_bounds(shape)]
-    if "object" in types_of(shape):
-        wrong += [_broken_object(shape)] * 3
-    if refuses_something(spelled_out(shape.get("items", _WHATEVER))):
-        item = like(shape["items"]) | unlike(shape["items"])
-        wrong += [st.lists(item, min_size=1, max_size=_MANY)] * 2
-    return st.one_of(wrong).filter(lambda value: any(mismatches(value, shape)))
+    whole = Schema(schema)
+    return _Maker(whole).unlike([whole.top], 0)
 
 
-def _of_type(kind: str, shape: Shape) -> Values:
-    low, high = shape.get("minimum"), shape.get("maximum")
-    match kind:
-        case "integer" | "number":
-            least = None if low is None else math.ceil(low)
-            most = None if high is None else math.floor(high)
-            whole: Values = st.nothing()
-            if least is None or most is None or least <= most:
-                whole = st.integers(least, most)
-            if kind == "integer":
-                return whole
-            return whole | st.floats(low, high, allow_nan=False, allow_infinity=False)
-        case "string" if "pattern" in shape:
-            # In Python `$` also stands before a last line break, in a schema it does not.
-            texts: Values = st.from_regex(str(shape["pattern"]))
-            return texts.filter(lambda text: not text.endswith("\n"))
-        case "string":
-            return st.text(min_size=shape.get("minLength", 0), max_size=shape.get("maxLength"))
-        case "array":
-            least = shape.get("minItems", 0)
-            most = shape.get("maxItems", least + _MANY)
-            return st.lists(like(shape.get("items", _WHATEVER)), min_size=least, max_size=most)
-        case "object":
-            return _object(shape)
-    return _PLAIN[kind]
+class _Maker:
+    def __init__(self, schema: Schema) -> None:
+        self._schema = schema
+        self._made: dict[tuple[bool, int, str], Values] = {}
+        """Schemas refer to the same others many times over."""
+
+    def like(self, shapes: Shapes, depth: int) -> Values:
+        shapes = [shape for shape in shapes if shape]
+        if not shapes:
+            return _ANYTHING
+        if depth > _DEEPEST or NOTHING in shapes:
+            return st.nothing()
+        key = (True, depth, repr(shapes))
+        if key not in self._made:
+            made = [self._right(way, depth) for way in islice(self._ways(shapes), _WAYS)]
+            self._made[key] = st.one_of(made).filter(partial(self._fits, shapes))
+        return self._made[key]
+
+    def unlike(self, shapes: Shapes, depth: int) -> Values:
+        if not any(shapes):
+            return st.nothing()
+        key = (False, depth, repr(shapes))
+        if key not in self._made:
+            ways = islice(self._ways(shapes), _WAYS)
+            near = st.one_of([each for way in ways for each in self._wrong(way, depth)])
+            # `one_of` would give all its parts the same chance, and repeated ones no more.
+            made = st.integers(0, 4).flatmap(lambda at: near if at else _ANYTHING)
+            made = _ANYTHING if near.is_empty else made
+            self._made[key] = made.filter(lambda value: not self._fits(shapes, value))
+        return self._made[key]
+
+    def _fits(self, shapes: Shapes, value: Any) -> bool:
+        return all(self._schema.accepts(value, shape) for shape in shapes)
+
+    def _ways(self, shapes: Shapes) -> Iterator[Shapes]:
+        """Yield for each choice among alternatives all the schemas that then apply."""
+        if not shapes:
+            yield []
+            return
+        first, rest = dict(shapes[0]), list(shapes[1:])
+        if "$ref" in first:
+            rest.append(self._schema.referred(first))
+        rest += first.get("allOf", ())
+        if "discriminator" in first:
+            rest.append({"required": [first["discriminator"]["propertyName"]]})
+        if "if" in first:
+            met = {"allOf": [first["if"], first.get("then", {})]}
+            rest.append({"anyOf": [met, first.get("else", {})]})
+        if "oneOf" in first:
+            rest.append({"anyOf": first["oneOf"]})
+        for chosen in first.get("anyOf", [None]):
+            for way in self._ways(rest if chosen is None else [chosen, *rest]):
+                yield [first, *way]
+
+    # --- what is right --------------------------------------------------------------------------
+
+    def _right(self, way: Shapes, depth: int) -> Values:
+        if choices := [*([each] for each in said(way, "const")), *said(way, "enum")]:
+            return st.one_of([st.just(each) for each in choices[0] if self._fits(way, each)])
+        return st.one_of([self._of_type(kind, way, depth) for kind in _types(way)])
+
+    def _of_type(self, kind: str, way: Shapes, depth: int) -> Values:
+        match kind:
+            case "integer" | "number":
+                return numbers(way, whole=kind == "integer")
+            case "string":
+                return texts(way)
+            case "array":
+                return self._array(way, depth)
+            case "object":
+                return self._object(way, depth)
+        return _PLAIN[kind]
+
+    def _array(self, way: Shapes, depth: int) -> Values:
+        least, most = sizes(way, "Items")
+        fixed = max(map(len, said(way, "prefixItems")), default=0)
+        if depth >= _DEEP:
+            most = min(most, max(least, len(said(way, "contains"))))
+        if least > most:
+            return st.nothing()
+        if most == 0:
+            return st.builds(list)
+        first = [self.like(_items(way, at), depth + 1) for at in range(int(min(fixed, most)))]
+        wanted = [self.like([*_items(way, fixed), shape["contains"]], depth + 1)
+                  for shape in way if "contains" in shape
+                  for _ in range(shape.get("minContains", 1))]  # fmt: skip
+        given = len(first) + len(wanted)
+        fewest = max(0, least - given)
+        room = max(0, int(most) - given) if most <= _LONG else fewest + _MANY
+        item = self.like(_items(way, fixed), depth + 1)
+        if item.is_empty:
+            others: Values = st.nothing() if fewest else st.builds(list)
+        elif any(said(way, "uniqueItems")):
+            others = st.lists(item, min_size=fewest, max_size=room, unique_by=identity)
+        elif fewest > _LONG:
+            others = st.lists(item, min_size=1).map(lambda some: (some * fewest)[:fewest])
+        else:
+            others = st.lists(item, min_size=fewest, max_size=room)
+        return st.builds(lambda some, more: [*some, *more], st.tuples(*first, *wanted), others)
+
+    def _object(self, way: Shapes, depth: int) -> Values:
+        least, most = sizes(way, "Properties")
+        needed = [name for names in said(way, "required") for name in names]
+        names = needed if depth >= _DEEP and not least else _names(way)
+        known = {name: self.like(_properties(way, name), depth + 1) for name in names}
+        required = {name: known.pop(name) for name in dict.fromkeys(needed)}
+        optional = {name: made for name, made in known.items() if not made.is_empty}
+        named: Values = st.fixed_dictionaries(required, optional=optional)
+        is_map = said(way, "patternProperties", "additionalProperties") and not _names(way)
+        lacking = max(0, least - len(required) - len(optional))
+        if not lacking and not (is_map and depth < _DEEP):
+            return named
+        room = int(max(lacking, min(most - len(required), lacking + 3)))
+        pairs = self._further(way, depth)
+        if pairs.is_empty:
+            return st.nothing() if lacking else named
+        further = st.lists(pairs, min_size=lacking, max_size=room, unique_by=lambda pair: pair[0])
+        return st.builds(lambda some, more: {**dict(more), **some}, named, further)
+
+    def _further(self, way: Shapes, depth: int) -> Values:
+        """Return names that no schema lists, each with its value."""
+        rules = [{"type": "string"}, *said(way, "propertyNames")]
+        patterns = [each for table in said(way, "patternProperties") for each in table]
+        names = [self.like([*rules, {"pattern": each}], depth + 1) for each in patterns]
+        if NOTHING not in said(way, "additionalProperties"):
+            names.append(self.like(rules, depth + 1))
+        return st.one_of(names).flatmap(
+            lambda name: st.tuples(st.just(name), self.like(_properties(way, name), depth + 1))
+        )
+
+    # --- what is nearly right -------------------------------------------------------------------
+
+    def _wrong(self, way: Shapes, depth: int) -> Iterator[Values]:
+        right, kinds = self._right(way, depth), _types(way)
+        yield from near_misses(way, right)
+        if said(way, "not", "oneOf", "if", "dependentSchemas"):
+            yield right
+        for ruled_out in said(way, "not"):
+            yield self.like([ruled_out], depth)
+        if "object" in kinds and said(way, *_WORDS_OF["object"].split()):
+            yield self._object(way, depth).flatmap(partial(self._broken_object, way, depth))
+        if "array" in kinds and said(way, *_WORDS_OF["array"].split()):
+            yield self._array(way, depth).flatmap(partial(self._broken_array, way, depth))
+
+    def _broken_object(self, way: Shapes, depth: int, right: dict[str, Any]) -> Values:
+        def having(name: str, values: Values) -> Values:
+            return values.map(lambda value: {**right, name: value})
+
+        def wrong(name: str) -> Values:
+            return having(name, self.unlike(_properties(way, name), depth + 1))
+
+        def without(name: str) -> dict[str, Any]:
+            return {other: value for other, value in right.items() if other != name}
+
+        made = [st.just(without(name)) for name in right if not self._fits(way, without(name))]
+        if depth < _DEEPEST:
+            made += map(wrong, dict.fromkeys([*_names(way), *right]))
+        if any(said(way, "additionalProperties", "propertyNames")):
+            made.append(st.text().flatmap(lambda name: having(name, _ANYTHING)))
+        if (most := sizes(way, "Properties")[1]) < _LONG:
+            some = next(iter(right.values()), None)
+            made.append(st.just({**{f"p{at}": some for at in range(int(most) + 1)}, **right}))
+        return st.one_of(made)
+
+    def _broken_array(self, way: Shapes, depth: int, right: list[Any]) -> Values:
+        def wrong(at: int) -> Values:
+            values = self.unlike(_items(way, at), depth + 1)
+            return values.map(lambda value: [*right[:at], value, *right[at + 1 :]])
+
+        least, most = sizes(way, "Items")
+        made = [wrong(at) for at in range(min(len(right), _MANY) + 1) if depth < _DEEPEST]
+        if least or said(way, "contains"):
+            made.append(st.just(right[: max(0, least - 1)]))
+        if right and any(said(way, "uniqueItems", "maxContains")):
+            made.append(st.just([*right[: max(1, int(min(most - 1, len(right))))], right[0]]))
+        if most < _LONG**3:
+            item = self.like(_items(way, len(right)), depth + 1)
+            more = int(most) + 1 - len(right)
+            made.append((_ANYTHING if item.is_empty else item).map(lambda it: right + [it] * more))
+        return st.one_of(made)
 
 
-def _object(shape: Shape) -> Values:
-    known = {name: like(inner) for name, inner in shape.get("properties", {}).items()}
-    required = {name: known.pop(name, _ANYTHING) for name in shape.get("required", ())}
-    return st.fixed_dictionaries(required, optional=known)
+def _types(way: Shapes) -> list[str]:
+    """Return the types that schemas accept; where they name none, those of their words."""
+    named = [listed(each) for each in said(way, "type")]
+    if not named:
+        spoken = [kind for kind, words in _WORDS_OF.items() if said(way, *words.split())]
+        return spoken or list(reversed(TYPES))
+    return [
+        kind
+        for kind in dict.fromkeys(kind for kinds in named for kind in kinds)
+        if all(kind in kinds or (kind == "integer" and "number" in kinds) for kinds in named)
+    ]
 
 
-@st.composite
-def _broken_object(draw: st.DrawFn, shape: Shape) -> Any:
-    """Draw an object that is right, and break one thing."""
-    value = dict(draw(_object(shape)))
-    properties = shape.get("properties", {})
-    place = draw(st.sampled_from([*sorted({*properties, *shape.get("required", ())}), None]))
-    if place is None:
-        value[draw(st.text())] = draw(_ANYTHING)
-    elif refuses_something(spelled_out(properties.get(place, _WHATEVER))) and draw(st.booleans()):
-        value[place] = draw(unlike(properties[place]))
-    else:
-        value.pop(place, None)
-    return value
+def _names(way: Shapes) -> list[str]:
+    """Return the properties that schemas name."""
+    needs = [[name, *others] for table in said(way, "dependentRequired")
+             for name, others in table.items()]  # fmt: skip
+    listing = [*said(way, "properties", "required", "dependentSchemas"), *needs]
+    return list(dict.fromkeys(name for names in listing for name in names))
 
 
-def _beyond_bounds(shape: Shape) -> Iterator[Values]:
-    """Give values just beyond what a schema says of sizes."""
-    if "minimum" in shape:
-        yield st.integers(max_value=math.ceil(shape["minimum"]) - 1)
-    if "maximum" in shape:
-        yield st.integers(min_value=math.floor(shape["maximum"]) + 1)
-    if "minLength" in shape:
-        yield st.text(max_size=max(0, shape["minLength"] - 1))
-    if "maxLength" in shape:
-        yield st.integers(1, 9).map(lambda more: "a" * (shape["maxLength"] + more))
-    if "minItems" in shape:
-        yield st.lists(like(shape.get("items", _WHATEVER)), max_size=max(0, shape["minItems"] - 1))
-    if "maxItems" in shape:
-        item, most = like(shape.get("items", _WHATEVER)), shape["maxItems"]
-        yield st.builds(lambda one, more: [one] * (most + more), item, st.integers(1, 3))
+def _properties(way: Shapes, name: str) -> list[Shape]:
+    return [inner for shape in way for inner in of_property(shape, name)]
+
+
+def _items(way: Shapes, position: int) -> list[Shape]:
+    return [of_item(shape, position) for shape in way]

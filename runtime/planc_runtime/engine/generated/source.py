@@ -2,7 +2,7 @@
 
 in   {"seed": 1, "count": 200, "like": SCHEMA}, or "unlike", or "python" and "folders"
 out  {"value": ...}      in  held | failed
-out  {"done": true}, or {"error": WHY}
+out  {"done": true}, or {"error": WHY, "help": WAY}
 """
 
 from __future__ import annotations
@@ -11,16 +11,17 @@ import contextlib
 import json
 import os
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any
 
-from hypothesis import HealthCheck, Phase, Verbosity, given, seed, settings
+from hypothesis import HealthCheck, Phase, Verbosity, given, reject, seed, settings
 from hypothesis import strategies as st
-from hypothesis.errors import HypothesisException, Unsatisfiable
+from hypothesis.errors import Unsatisfiable
 
 from planc_runtime.engine.generated.described import like, unlike
-from planc_runtime.errors import PlancError
+from planc_runtime.errors import CannotRun, PlancError
+from planc_runtime.protocols.text import bytes_text
 
 
 class Failed(Exception):
@@ -33,25 +34,32 @@ def main() -> None:
     answers = os.fdopen(os.dup(sys.stdout.fileno()), "w", encoding="utf-8")
     os.dup2(sys.stderr.fileno(), sys.stdout.fileno())
 
-    def say(**fields: Any) -> None:
-        print(json.dumps(fields), file=answers, flush=True)
+    def say(line: str) -> None:
+        print(line, file=answers, flush=True)
 
-    def ask(value: Any) -> None:
-        say(value=value)
+    def holds(value: str) -> bool:
+        say(f'{{"value": {value}}}')
         said = sys.stdin.readline().strip()
         if not said:
             os._exit(0)
-        if said == "failed":
-            raise Failed
+        return said != "failed"
 
     try:
-        _go_through(_strategy(wanted), ask, wanted)
+        go_through(_strategy(wanted), holds, wanted)
     except Unsatisfiable:
-        say(error="there is no such value, or it is too hard to find")
-    except (PlancError, HypothesisException, TypeError, ValueError) as trouble:
-        say(error=str(trouble))
+        said = {
+            "error": "there is no such value, or it is too hard to find",
+            "help": "look for bounds that rule each other out, or make values `from python`",
+        }
+    except PlancError as trouble:
+        said = {"error": trouble.message, "help": trouble.help}
+    except Exception as trouble:
+        from planc_runtime.clients.blame import told
+
+        said = {"error": f"{wanted.get('python', 'the schema')} raised {told(trouble)}"}
     else:
-        say(done=True)
+        said = {}
+    say(json.dumps(said or {"done": True}))
 
 
 def _strategy(wanted: dict[str, Any]) -> st.SearchStrategy[Any]:
@@ -59,13 +67,44 @@ def _strategy(wanted: dict[str, Any]) -> st.SearchStrategy[Any]:
         return like(wanted["like"]) if "like" in wanted else unlike(wanted["unlike"])
     from planc_runtime.engine.escapes import find_escape
 
-    found = find_escape(wanted["python"], [Path(folder) for folder in wanted["folders"]])
-    found = found if isinstance(found, st.SearchStrategy) else found()
-    return found if isinstance(found, st.SearchStrategy) else like(found)
+    folders = [Path(folder) for folder in wanted["folders"]]
+    found = find_escape(wanted["python"], folders)
+    # A strategy may import more while it draws.
+    sys.path[:0] = map(str, folders)
+    if callable(found):
+        found = getattr(found, "model_json_schema", found)()
+    if isinstance(found, st.SearchStrategy):
+        return found
+    if isinstance(found, Mapping | str):
+        return like(found)
+    raise CannotRun(
+        f"{wanted['python']} gives {type(found).__name__}, which describes no values",
+        help="name a strategy of hypothesis, a schema, a model of pydantic, or a function that"
+        " returns a strategy or a schema",
+    )
 
 
-def _go_through(values: st.SearchStrategy[Any], ask: Callable[[Any], None], wanted: Any) -> None:
-    """Try values until one fails, and then simpler ones as long as those fail, too."""
+def go_through(values: st.SearchStrategy[Any], holds: Callable[[str], bool], wanted: Any) -> None:
+    """Try values until one fails, and then simpler ones as long as those fail, too.
+
+    None is tried twice: a service that remembers answers otherwise the second time.
+    """
+    answers: dict[str, bool] = {}
+    failing = False
+
+    def tried(value: Any) -> None:
+        nonlocal failing
+        text = json.dumps(value, default=_plain)
+        if text not in answers:
+            answers[text] = holds(text)
+        elif not failing:
+            reject()
+        if not answers[text]:
+            failing = True
+            raise Failed
+
+    if values.is_empty:
+        raise Unsatisfiable
     way = settings(
         max_examples=wanted["count"],
         phases=[Phase.generate, Phase.shrink],
@@ -75,8 +114,25 @@ def _go_through(values: st.SearchStrategy[Any], ask: Callable[[Any], None], want
         deadline=None,
         database=None,
     )
-    with contextlib.suppress(Failed, BaseExceptionGroup):
-        seed(wanted["seed"])(way(given(values)(lambda value: ask(value))))()
+    with contextlib.suppress(Failed):
+        seed(wanted["seed"])(way(given(values)(tried)))()
+
+
+def _plain(value: Any) -> Any:
+    """Return as JSON what an author's strategy makes: dates, ids, dataclasses, models."""
+    from pydantic_core import PydanticSerializationError, to_jsonable_python
+
+    if isinstance(value, bytes | bytearray):
+        return bytes_text(bytes(value))
+    if isinstance(value, set | frozenset):
+        return sorted(value, key=repr)
+    try:
+        return to_jsonable_python(value, by_alias=True)
+    except PydanticSerializationError:
+        raise CannotRun(
+            f"a value is a {type(value).__name__}, which JSON has no form for",
+            help="let the strategy `map` it to records, lists, texts and numbers",
+        ) from None
 
 
 if __name__ == "__main__":

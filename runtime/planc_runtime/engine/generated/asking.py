@@ -1,0 +1,92 @@
+"""The engine's end of the process that makes values, see `source.py`."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+import os
+import subprocess
+import sys
+import tempfile
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.errors import CannotRun, NotInstalled
+from planc_runtime.plan.forms import deep_value
+from planc_runtime.plan.nouns import Described
+from planc_runtime.plan.schema import Schema
+from planc_vocabulary.schemas import DRAFT
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+
+def order(described: Described, stage: Stage, folder: str = "") -> dict[str, Any]:
+    """Return a description as the process is told it; raises CannotRun for a wrong schema."""
+    if described.form == "python":
+        return {"python": described.by, "folders": [str(each) for each in stage.folders(folder)]}
+    schema = Schema(deep_value(described.by, stage.scope()))
+    return {described.form: {"$schema": DRAFT, **schema.top}}
+
+
+class Source:
+    def __init__(self, name: str, wanted: Mapping[str, Any], stage: Stage) -> None:
+        self._name = name
+        # The loop of a simulation has to stand still meanwhile.
+        self._waits = stage.world.name == "sim"
+        with contextlib.ExitStack() as stack:
+            # Not a pipe, which an author's prints would fill.
+            self._said = stack.enter_context(tempfile.TemporaryFile())
+            own = {
+                "PYTHONPATH": os.pathsep.join(filter(None, sys.path)),
+                "HYPOTHESIS_STORAGE_DIRECTORY": str(stage.root / ".planc" / "hypothesis"),
+            }
+            self._process = subprocess.Popen(
+                [sys.executable, "-P", "-m", "planc_runtime.engine.generated.source"],
+                stdin=subprocess.PIPE,
+                stdout=subprocess.PIPE,
+                stderr=self._said,
+                env={**os.environ, **own},
+                text=True,
+                encoding="utf-8",
+            )
+            stack.pop_all()
+        self._tell(json.dumps(wanted, default=str))
+
+    async def next(self) -> list[Any]:
+        """Return the next value in a list, which is empty after the last; raises CannotRun."""
+        assert self._process.stdout is not None
+        read = self._process.stdout.readline
+        line = read() if self._waits else await asyncio.to_thread(read)
+        heard = json.loads(line) if line else {"error": self._last_words()}
+        if "error" in heard:
+            said = f"no values for `{self._name}`: {heard['error']}"
+            raise CannotRun(said, help=heard.get("help", ""))
+        return [heard["value"]] if "value" in heard else []
+
+    def answer(self, *, held: bool) -> None:
+        self._tell("held" if held else "failed")
+
+    def close(self) -> None:
+        if not self._said.closed:
+            self._process.kill()
+            self._process.communicate()
+            self._said.close()
+
+    def _tell(self, line: str) -> None:
+        assert self._process.stdin is not None
+        # Why it has ended is found out by whoever listens next.
+        with contextlib.suppress(BrokenPipeError):
+            self._process.stdin.write(f"{line}\n")
+            self._process.stdin.flush()
+
+    def _last_words(self) -> str:
+        self._said.seek(0)
+        said = self._said.read().decode("utf-8", "replace").strip()
+        if "No module named 'hypothesis'" in said:
+            raise NotInstalled(
+                "generated values need the Python package 'hypothesis'",
+                help="pip install 'planc[inputs]'",
+            )
+        return said.rpartition("\n")[2] or "what makes them has ended"

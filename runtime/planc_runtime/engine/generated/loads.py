@@ -1,0 +1,69 @@
+"""`values like SCHEMA` in a workload: values are made before its block, and told of after it.
+
+A load cannot wait for each verdict, so that no value is made simpler. Of all that were answered in
+the same way the shortest is told.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import math
+from collections.abc import Iterable, Iterator
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.engine.generated.asking import Source, order
+from planc_runtime.engine.load import load_spec
+from planc_runtime.history.operation import Operation
+from planc_runtime.plan.nouns import Workload
+from planc_runtime.plan.show import as_text, show
+from planc_runtime.protocols.outcome import Outcome
+from planc_vocabulary.meanings import GENERATED_ROLES
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+MOST = 1000
+"""Values of one run; after the last it begins anew. Each takes some milliseconds to make."""
+_MOST_TOLD = 5
+
+
+async def values_for(
+    workload: Workload, stage: Stage, seconds: float | None, rate: Any
+) -> tuple[Any, ...]:
+    """Return different values, one for each operation if those are few; none if not described."""
+    if workload.values is None or workload.values.described is None:
+        return ()
+    spec = load_spec(workload, stage, rate)
+    due = spec.rate.due(seconds) if spec.rate is not None and seconds is not None else math.inf
+    wanted = {
+        "seed": stage.rng("values", workload.name, len(stage.blocks)).getrandbits(64),
+        "count": max(1, math.ceil(min(MOST, spec.most, due))),
+        **order(workload.values.described, stage, workload.client.folder),
+    }
+    found: list[Any] = []
+    with contextlib.closing(Source(workload.name, wanted, stage)) as source:
+        while more := await source.next():
+            found += more
+            source.answer(held=True)
+    return tuple(found)
+
+
+def remarks(workload: Workload, operations: Iterable[Operation]) -> Iterator[str]:
+    """Tell of right values that were not taken, and of wrong ones that were not refused."""
+    if workload.values is None or workload.values.described is None:
+        return
+    usual = Outcome.FAIL if workload.values.described.form == "unlike" else Outcome.OK
+    declared = workload.client.operations
+    alike: dict[tuple[str, Outcome], list[tuple[Any, Operation]]] = {}
+    for each in operations:
+        if each.workload == workload.name and each.outcome is not usual:
+            for role, value in zip(declared[each.f].meaning.roles, each.args, strict=True):
+                if role in GENERATED_ROLES:
+                    alike.setdefault((each.f, each.outcome), []).append((value, each))
+    for (name, outcome), found in list(alike.items())[:_MOST_TOLD]:
+        value, operation = min(found, key=lambda pair: len(as_text(pair[0])))
+        why = f" ({operation.error})" if operation.error else ""
+        yield (
+            f"{len(found):,} `{name}` of {workload.name} ended {outcome.value};"
+            f" the shortest of their values is {show(value)}{why}"
+        )

@@ -1,0 +1,173 @@
+"""Strategies for numbers and texts of which several schemas speak at once."""
+
+from __future__ import annotations
+
+import base64
+import math
+import re
+import string
+from collections.abc import Iterator, Mapping, Sequence
+from datetime import UTC, timedelta, timezone
+from fractions import Fraction
+from typing import Any
+
+from hypothesis import strategies as st
+
+from planc_runtime.plan.schema import divides
+from planc_vocabulary.schemas import Shape
+
+Values = st.SearchStrategy[Any]
+Shapes = Sequence[Shape]
+"""Schemas that all have to accept a value."""
+_LONG = 1000
+"""Texts beyond this length are short ones, repeated: hypothesis makes no large values."""
+
+
+def said(shapes: Shapes, *words: str) -> list[Any]:
+    return [shape[word] for shape in shapes for word in words if word in shape]
+
+
+def sizes(shapes: Shapes, of: str) -> tuple[int, float]:
+    """Return the least and the most of `Length`, `Items` or `Properties`."""
+    return max(said(shapes, f"min{of}"), default=0), min(said(shapes, f"max{of}"), default=math.inf)
+
+
+def numbers(shapes: Shapes, *, whole: bool) -> Values:
+    low = max(said(shapes, "minimum", "exclusiveMinimum"), default=None)
+    high = min(said(shapes, "maximum", "exclusiveMaximum"), default=None)
+    if steps := said(shapes, "multipleOf"):
+        found = _multiples([*steps, 1] if whole else steps, low, high)
+        return found.filter(lambda value: all(all(divides(step, value)) for step in steps))
+    if whole or (low is not None and high is not None and low > high):
+        return _multiples([1], low, high)
+    ends = (None if end is None else float(end) for end in (low, high))
+    return _multiples([1], low, high) | st.floats(*ends, allow_nan=False, allow_infinity=False)
+
+
+def _multiples(steps: Sequence[float], low: float | None, high: float | None) -> Values:
+    exact = [Fraction(str(step)) for step in steps]
+    step = Fraction(
+        math.lcm(*(each.numerator for each in exact)),
+        math.gcd(*(each.denominator for each in exact)),
+    )
+    least = None if low is None else math.ceil(Fraction(str(low)) / step)
+    most = None if high is None else math.floor(Fraction(str(high)) / step)
+    if least is not None and most is not None and least > most:
+        return st.nothing()
+    kind = int if step.denominator == 1 else float
+    return st.integers(least, most).map(lambda times: kind(times * step))
+
+
+def texts(shapes: Shapes) -> Values:
+    least, most = sizes(shapes, "Length")
+    if least > most:
+        return st.nothing()
+    made = [_FORMATS[name] for name in said(shapes, "format")]
+    if made:
+        return st.one_of(*made, *map(_matching, said(shapes, "pattern")))
+    if patterns := said(shapes, "pattern"):
+        return st.one_of([_fitted(_matching(each), least, most) for each in patterns])
+    if least > _LONG:
+        return _fitted(st.text(min_size=1), least, most)
+    usual = st.text(min_size=least, max_size=None if most == math.inf else int(most))
+    if most > _LONG * 100:
+        return usual
+    # By chance no text is as long as it may be, where a column or a buffer is too short.
+    longest = _fitted(st.text(min_size=1), int(most), most)
+    return st.tuples(st.integers(0, 9), usual).flatmap(
+        lambda drawn: longest if drawn[0] == 9 else st.just(drawn[1])
+    )
+
+
+def _matching(pattern: str) -> Values:
+    """Return texts that match in Python and in a schema.
+
+    In Python `$` also stands before a last line break, and `\\d` is a digit of any script.
+    """
+    flags = 0 if "(?u" in pattern else re.ASCII
+    found: Values = st.from_regex(re.compile(pattern, flags))
+    return found.map(lambda text: text.removesuffix("\n") if "$" in pattern else text)
+
+
+@st.composite
+def _fitted(draw: st.DrawFn, made: Values, least: int, most: float) -> Any:
+    """Draw a text, and cut it or repeat one of its characters until its length is right."""
+    text = draw(made)
+    if not text or len(text) >= least:
+        return text[: int(min(most, len(text)))]
+    at = draw(st.integers(0, len(text) - 1))
+    return text[:at] + text[at] * (least - len(text)) + text[at:]
+
+
+def near_misses(shapes: Shapes, right: Values) -> Iterator[Values]:
+    """Give numbers and texts that are just beyond what schemas say; `right` ones are within."""
+    for bound in said(shapes, "minimum", "exclusiveMinimum"):
+        yield st.just(bound) | st.integers(max_value=math.ceil(bound) - 1)
+        yield st.sampled_from([math.ceil(bound) - 1, bound - 0.5])
+    for bound in said(shapes, "maximum", "exclusiveMaximum"):
+        yield st.just(bound) | st.integers(min_value=math.floor(bound) + 1)
+        yield st.sampled_from([math.floor(bound) + 1, bound + 0.5])
+    within = right.filter(lambda value: type(value) in (int, float) and abs(value) < 2**53)
+    for step in said(shapes, "multipleOf"):
+        yield st.builds(lambda value, more: value + more, within, st.sampled_from([1, step / 2]))
+    text = right.map(lambda value: value if isinstance(value, str) and value else "a")
+    least, most = sizes(shapes, "Length")
+    if least:
+        yield text.map(lambda value: value[: least - 1]) | st.just("")
+    if most < _LONG * _LONG * 10:
+        longer = st.integers(int(most) + 1, int(most) + 9)
+        yield st.builds(lambda value, size: value.ljust(size, value[-1]), text, longer)
+    if said(shapes, "pattern", "format", "enum", "const"):
+        yield st.text() | text.map(str.swapcase) | _misspelt(text)
+
+
+@st.composite
+def _misspelt(draw: st.DrawFn, right: Values) -> Any:
+    text = draw(right)
+    at = draw(st.integers(0, len(text) - 1))
+    return text[:at] + draw(st.text(max_size=1)) + text[at + 1 :]
+
+
+def _joined(*parts: Values | str) -> Values:
+    made = (st.just(part) if isinstance(part, str) else part for part in parts)
+    return st.tuples(*made).map(lambda drawn: "".join(map(str, drawn)))
+
+
+def _versioned(version: int) -> Values:
+    return st.uuids(version=4).map(lambda made: f"{str(made)[:14]}{version}{str(made)[15:]}")
+
+
+_WORD = st.text(string.ascii_lowercase + string.digits, min_size=1, max_size=12)
+# Names that are set aside for examples: a service that calls or writes to one reaches nobody.
+_HOST = _joined(_WORD, ".example.", st.sampled_from(["com", "org", "net"]))
+_PATH = st.lists(_WORD, max_size=3).map(lambda words: "/" + "/".join(words))
+_URI = _joined(st.sampled_from(["https", "http"]), "://", _HOST, _PATH)
+_ZONES = st.just(UTC) | st.integers(-48, 56).map(lambda at: timezone(timedelta(minutes=15 * at)))
+_MOMENT = st.datetimes(timezones=_ZONES).map(lambda at: at.isoformat().replace("+00:00", "Z"))
+_V4 = _joined(st.sampled_from(["192.0.2.", "198.51.100.", "203.0.113."]), st.integers(0, 255))
+_V6 = _joined("2001:db8::", st.integers(1, 0xFFFF).map("{:x}".format))
+_NETS = _joined(_V4, "/32"), _joined(_V6, "/128")
+_FORMATS: Mapping[str, Values] = {
+    "date": st.dates().map(str),
+    "time": _MOMENT.map(lambda moment: moment.partition("T")[2]),
+    "date-time": _MOMENT,
+    "duration": _joined(
+        "P", st.integers(0, 999), "DT", st.integers(0, 999), st.sampled_from("HMS")
+    ),
+    **dict.fromkeys(("email", "idn-email"), _joined(_WORD, "@", _HOST)),
+    **dict.fromkeys(("hostname", "idn-hostname"), _HOST),
+    "ipv4": _V4,
+    "ipv6": _V6,
+    "ipvanyaddress": _V4 | _V6,
+    "ipv4network": _NETS[0],
+    "ipv6network": _NETS[1],
+    "ipvanynetwork": st.one_of(_NETS),
+    **dict.fromkeys(("uri", "iri", "url"), _URI),
+    **dict.fromkeys(("uri-reference", "iri-reference"), _PATH | _URI),
+    "uuid": _versioned(4),
+    **{f"uuid{version}": _versioned(version) for version in (1, 3, 4, 5, 6, 7, 8)},
+    **dict.fromkeys(("byte", "base64"), st.binary().map(lambda it: base64.b64encode(it).decode())),
+    "regex": _joined(_WORD, st.sampled_from(["", "*", "+", "?", "$"])),
+    "json-pointer": st.just("") | _PATH,
+}
+"""Texts that have a format by anybody's rules."""

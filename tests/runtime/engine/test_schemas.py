@@ -1,0 +1,136 @@
+"""Schemas as tools write them: what is made of them and what they accept, by jsonschema's word."""
+
+from __future__ import annotations
+
+import datetime
+import enum
+import uuid
+from typing import Annotated, Any, Literal
+
+import pytest
+from hypothesis import HealthCheck, Phase, given, seed, settings
+from hypothesis.strategies import SearchStrategy
+from jsonschema import Draft202012Validator
+from pydantic import BaseModel, Field
+
+from planc_runtime.engine.generated import scalars
+from planc_runtime.engine.generated.described import like, unlike
+from planc_runtime.errors import CannotRun
+from planc_runtime.plan.schema import mismatches
+from planc_runtime.plan.text_formats import has_format
+from planc_vocabulary.schemas import TEXT_FORMATS
+
+
+class Colour(enum.Enum):
+    RED = "red"
+    BLUE = "blue"
+
+
+class Cat(BaseModel):
+    kind: Literal["cat"] = "cat"
+    colour: Colour
+
+
+class Dog(BaseModel):
+    kind: Literal["dog"] = "dog"
+    friends: list[Dog] = []
+
+
+class Order(BaseModel):
+    id: uuid.UUID
+    day: datetime.date
+    price: Annotated[float, Field(gt=0, lt=100, multiple_of=0.01)]
+    note: Annotated[str, Field(max_length=3)] | None = None
+    tags: set[int] = set()
+    stock: dict[str, int] = {}
+    place: tuple[int, str] = (0, "")
+    pet: Annotated[Cat | Dog, Field(discriminator="kind")]
+
+
+SCHEMAS: list[Any] = [
+    Order.model_json_schema(),
+    {"type": "object", "additionalProperties": {"type": "integer"}, "minProperties": 1},
+    {"type": "array", "items": {}, "uniqueItems": True, "minItems": 2},
+    {"type": "integer", "enum": [1, "a", True]},
+    {"type": "string", "pattern": r"^\d+$", "minLength": 30, "maxLength": 31},
+    {"oneOf": [{"type": "integer", "multipleOf": 2}, {"type": "integer", "multipleOf": 3}]},
+    {"allOf": [{"type": "number", "exclusiveMinimum": 0}, {"type": "integer", "maximum": 3}]},
+    {"type": "string", "not": {"const": ""}},
+    {"type": "array", "contains": {"const": 7}, "items": {"type": "integer"}},
+    {
+        "type": "object",
+        "patternProperties": {"^a": {"type": "null"}},
+        "additionalProperties": False,
+    },
+    {"type": "integer", "if": {"minimum": 10}, "then": {"multipleOf": 10}, "else": {"minimum": 0}},
+    {"type": "object", "dependentRequired": {"card": ["address"]}},
+]
+
+
+def some(values: SearchStrategy[Any], count: int = 15) -> list[Any]:
+    found: list[Any] = []
+    way = settings(
+        max_examples=count,
+        phases=[Phase.generate],
+        suppress_health_check=list(HealthCheck),
+        deadline=None,
+        database=None,
+    )
+    seed(1)(way(given(values)(lambda value: found.append(value))))()
+    return found
+
+
+@pytest.mark.parametrize("schema", SCHEMAS, ids=lambda schema: str(schema)[:60])
+def test_jsonschema_agrees_about_what_is_like_and_unlike(schema: Any) -> None:
+    oracle = Draft202012Validator(schema, format_checker=Draft202012Validator.FORMAT_CHECKER)
+    assert [value for value in some(like(schema)) if not oracle.is_valid(value)] == []
+    assert [value for value in some(unlike(schema)) if oracle.is_valid(value)] == []
+
+
+def test_every_format_is_made_and_known() -> None:
+    for name in sorted(TEXT_FORMATS):
+        made = some(scalars.texts([{"format": name}]), 3)
+        assert all(has_format(text, name) for text in made), name
+        assert not has_format("( no", name), name
+
+
+@pytest.mark.parametrize(
+    ("schema", "accepts", "refuses"),
+    [
+        ({"type": "string", "nullable": True}, None, 1),
+        ({"allOf": [{"type": "string"}], "nullable": True}, None, 1),
+        ({"type": "number", "minimum": 0, "exclusiveMinimum": True}, 1, 0),
+        ({"type": "integer", "format": "int32"}, 2**31 - 1, 2**31),
+        ({"items": [{"type": "string"}], "additionalItems": False}, ["a"], ["a", "b"]),
+        ({"const": 1}, 1.0, True),
+        ({"multipleOf": 0.01}, 0.07, 0.075),
+        ({"type": "object", "default": {}, "x-internal": True}, {}, 1),
+        ({"$ref": "#/components/a~1b", "components": {"a/b": {"type": "null"}}}, None, 1),
+        ({"format": "string"}, {"format": "pdf"}, "pdf"),
+        ({"type": "string", "default": "boolean"}, {"type": "a", "default": True}, "a"),
+        ({"meta": {}}, {"meta": {"a": 1}}, {"meta": 1}),
+    ],
+    ids=str,
+)
+def test_other_spellings(schema: Any, accepts: Any, refuses: Any) -> None:
+    assert list(mismatches(accepts, schema)) == []
+    assert list(mismatches(refuses, schema))
+
+
+@pytest.mark.parametrize(
+    ("schema", "said"),
+    [
+        ({"type": "object", "unevaluatedProperties": False}, "uses unevaluatedProperties"),
+        ({"name": "strng"}, "not 'strng'"),
+        ({"type": "string", "format": "isbn"}, "the format isbn"),
+        ({"type": "string", "pattern": "("}, "cannot be read"),
+        ({"type": "integer", "minimum": "1"}, "is a number"),
+        ({"$ref": "other.json#/a"}, "no place in the same document"),
+        ({"$ref": "#/$defs/a"}, "nothing at"),
+        ({"anyOf": [{"$ref": "#"}]}, "described by itself"),
+    ],
+    ids=str,
+)
+def test_what_is_not_understood_is_refused(schema: Any, said: str) -> None:
+    with pytest.raises(CannotRun, match=said):
+        list(mismatches(1, schema))
