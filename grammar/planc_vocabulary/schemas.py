@@ -70,10 +70,9 @@ class BadSchema(ValueError):
 def spelled_out(schema: Any) -> Shape:
     """Return a schema of a plan in one spelling; raises BadSchema.
 
-    One that names its `$schema` has no short forms.
+    One that names its `$schema` is a document of its own, also within another, without short forms.
     """
-    short = not (isinstance(schema, Mapping) and "$schema" in schema)
-    return _Reader(schema, short=short).whole(schema)
+    return _Reader(schema, short=True).whole(schema)
 
 
 def part_of(document: Any, pointer: str) -> Shape:
@@ -122,11 +121,13 @@ def _is_record(schema: Shape) -> bool:
 
 
 class _Reader:
-    def __init__(self, document: Any, *, short: bool) -> None:
+    def __init__(
+        self, document: Any, *, short: bool, defined: dict[str, Shape] | None = None
+    ) -> None:
         self._document = document
         self._short = short
         self._names: dict[str, str] = {}
-        self._defined: dict[str, Shape] = {}
+        self._defined = {} if defined is None else defined
         draft = str(dict(_items(document)).get("$schema", ""))
         self._reference_alone = "draft-0" in draft
         """Until draft 7 nothing counts that stands beside a `$ref`."""
@@ -147,6 +148,8 @@ class _Reader:
             schema = {"type": schema}
         if not isinstance(schema, Mapping):
             raise BadSchema(f"{schema!r} is not a schema")
+        if self._short and "$schema" in schema:
+            return _Reader(schema, short=False, defined=self._defined)._read(schema)
         if self._short and (schema or in_record) and _is_record(schema):
             inner = {name: self._read(each, in_record=True) for name, each in schema.items()}
             return {"type": "object", "properties": inner, "required": list(schema)}
@@ -187,9 +190,9 @@ class _Reader:
     def _name(self, reference: str) -> str:
         if reference not in self._names:
             name = re.sub(r"[^A-Za-z0-9_.-]", "_", reference.rpartition("/")[2])
-            while name in self._names.values():
+            while name in self._defined:
                 name += "_"
-            self._names[reference] = name
+            self._names[reference], self._defined[name] = name, ANYTHING
             self._defined[name] = self._read(_at(self._document, reference))
         return self._names[reference]
 

@@ -6,8 +6,11 @@ from typing import Any
 
 import pytest
 from hypothesis import given, seed, settings
+from hypothesis import strategies as st
 
 from planc_runtime.engine.generated.described import like, unlike
+from planc_runtime.engine.generated.source import go_through
+from planc_runtime.history.history import History
 from planc_runtime.plan.schema import mismatches
 
 ORDER = {
@@ -108,3 +111,72 @@ def test_a_schema_that_nothing_fits_is_a_mistake(play: Any) -> None:
     summary = play(block("n == 1", "unlike={'title': 'anything'}"))
     assert summary.verdict == "error"
     assert "no values for `n`" in summary.because
+
+
+REMEMBERING = """
+seen = []
+
+def poisoned(n):
+    seen.append(n)
+    assert max(seen) < 1000, "broken"
+
+def once(n):
+    assert n not in seen, "exists"
+    seen.append(n)
+    assert n < 1000, "too large"
+"""
+
+
+@pytest.mark.parametrize("function", ["poisoned", "once"])
+def test_a_service_that_remembers_gets_no_innocent_value_blamed(
+    play: Any, project: Any, function: str
+) -> None:
+    (project.plans / "remembering.py").write_text(REMEMBERING)
+    summary = play(
+        f"""
+async for trial in s.generated("n", 100, like="integer"):
+    async with trial as n:
+        await s.python("remembering:{function}", n)
+"""
+    )
+    [said] = summary.expectations
+    assert said.data["simplest"] == (1000 if function == "once" else said.data["first"])
+    assert "answers depend on what was sent before" in said.evidence[-1]
+
+
+def test_a_strategy_may_be_loud_and_make_what_is_no_json(play: Any, project: Any) -> None:
+    (project.plans / "inputs.py").write_text(
+        "from hypothesis import strategies as st\nprint('a' * 200_000)\nDAYS = st.dates()\n"
+    )
+    summary = play(block("n == 'today'", "python='inputs:DAYS'"))
+    assert summary.expectations[0].data["simplest"] == "2000-01-01"
+
+
+def test_no_value_is_tried_twice() -> None:
+    tried: list[str] = []
+    go_through(
+        st.integers().map(bool), lambda text: not tried.append(text), {"seed": 1, "count": 3}
+    )
+    assert sorted(tried) == ["false", "true"]
+
+
+def test_a_load_writes_generated_values_and_tells_of_those_that_got_through(project: Any) -> None:
+    path = project.module(
+        """
+wrong = planc.workload(
+    "wrong", on=store, client=kv, mix={"write": 1.0}, operations=20,
+    values=planc.generated(unlike={"type": "integer", "minimum": 0}),
+)
+
+@planc.scenario(PLAN, "it works", clusters=[store])  # tiny.plan:10
+async def test_it_works(s: planc.Scenario) -> None:
+    async with s.run(wrong):  # tiny.plan:11
+        pass
+"""
+    )
+    summary = project.run(path)
+    history = History.read_jsonl(project.folder / "history.jsonl")
+    written = [each.args[1] for each in history]
+    assert len(set(map(repr, written))) == 20
+    assert all(list(mismatches(each, {"type": "integer", "minimum": 0})) for each in written)
+    assert summary.remarks[0].startswith("20 `write` of wrong ended ok; the shortest of their")

@@ -18,7 +18,7 @@ from planc_runtime.engine.generated.described import like, unlike
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.schema import mismatches
 from planc_runtime.plan.text_formats import has_format
-from planc_vocabulary.schemas import TEXT_FORMATS
+from planc_vocabulary.schemas import DRAFT, TEXT_FORMATS
 
 
 class Colour(enum.Enum):
@@ -66,6 +66,8 @@ SCHEMAS: list[Any] = [
     {"type": "object", "dependentRequired": {"card": ["address"]}},
 ]
 
+WHOLE = {"$schema": DRAFT, "$ref": "#/$defs/it", "$defs": {"it": {"const": 1}}}
+
 
 def some(values: SearchStrategy[Any], count: int = 15) -> list[Any]:
     found: list[Any] = []
@@ -87,6 +89,10 @@ def test_jsonschema_agrees_about_what_is_like_and_unlike(schema: Any) -> None:
     assert [value for value in some(unlike(schema)) if oracle.is_valid(value)] == []
 
 
+def test_an_object_that_names_no_properties_has_some() -> None:
+    assert any(some(like("object")))
+
+
 def test_every_format_is_made_and_known() -> None:
     for name in sorted(TEXT_FORMATS):
         made = some(scalars.texts([{"format": name}]), 3)
@@ -106,6 +112,11 @@ def test_every_format_is_made_and_known() -> None:
         ({"multipleOf": 0.01}, 0.07, 0.075),
         ({"type": "object", "default": {}, "x-internal": True}, {}, 1),
         ({"$ref": "#/components/a~1b", "components": {"a/b": {"type": "null"}}}, None, 1),
+        (
+            {"a": WHOLE, "b": {**WHOLE, "$defs": {"it": {"const": 2}}}},
+            {"a": 1, "b": 2},
+            {"a": 1, "b": 1},
+        ),
         ({"format": "string"}, {"format": "pdf"}, "pdf"),
         ({"type": "string", "default": "boolean"}, {"type": "a", "default": True}, "a"),
         ({"meta": {}}, {"meta": {"a": 1}}, {"meta": 1}),

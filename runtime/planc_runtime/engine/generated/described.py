@@ -55,7 +55,7 @@ _WORDS_OF = {
 
 
 def like(schema: Any) -> Values:
-    """Return values that a schema accepts; objects have no properties but those it describes."""
+    """Return values that a schema accepts; objects that name properties have no others."""
     whole = Schema(schema)
     return _Maker(whole).like([whole.top], 0)
 
@@ -177,7 +177,7 @@ class _Maker:
         required = {name: known.pop(name) for name in dict.fromkeys(needed)}
         optional = {name: made for name, made in known.items() if not made.is_empty}
         named: Values = st.fixed_dictionaries(required, optional=optional)
-        is_map = said(way, "patternProperties", "additionalProperties") and not _names(way)
+        is_map = not _names(way)
         lacking = max(0, least - len(required) - len(optional))
         if not lacking and not (is_map and depth < _DEEP):
             return named

@@ -148,7 +148,7 @@ class Trials(AsyncIterator["Trial"]):
         line.text = line.text.removesuffix("{").rstrip()
 
     def _how_found(self) -> list[str]:
-        found = [f"the first that fails, after {len(self._held):,} that held"]
+        found = [f"it is the first that fails; {len(self._held):,} held before it"]
         if len(self._failed) > 1:
             first = self._told(self._failed[0])
             found = [f"the simplest of {len(self._failed):,} that fail", f"the first: {first}"]

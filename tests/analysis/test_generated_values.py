@@ -1,0 +1,77 @@
+"""Schemas from files, and workloads that write generated values."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+
+from planc import model as m
+from planc.diagnostics import Diagnostic
+from planc.diff.code import copied, places
+
+API = """\
+openapi: 3.0.3
+components:
+  schemas:
+    Land: {type: string, enum: [NO, 2024-01-01], description: of birth}
+    Person:
+      properties:
+        land: {$ref: "#/components/schemas/Land"}
+    Unused: {unevaluatedProperties: false}
+"""
+
+
+def load(values: str, mix: str = "write") -> str:
+    return f"""plan "x"
+use "store.plan"
+workload people on store {{
+  client kv
+  mix    {mix} 100%
+  values {values}
+}}
+scenario "a" {{
+  run people for 1s
+  expect error rate < 1%
+}}
+"""
+
+
+def test_a_schema_is_read_with_what_it_refers_to_and_nothing_else(
+    plan: Callable[[str], m.Plan], tmp_path: Path
+) -> None:
+    (tmp_path / "api.yaml").write_text(API, encoding="utf-8-sig", newline="\r\n")
+    text = load('like schema_file("api.yaml#/components/schemas/Person")')
+    [values] = [
+        each for each in m.walk(plan(text)) if isinstance(each, m.Values) and each.described
+    ]
+    texts = [each.value for each in m.walk(values) if isinstance(each, m.Constant)]
+    assert texts[1:] == ["#/$defs/Land", "string", "NO", "2024-01-01"]
+    assert copied(text.encode(), "") == {"api.yaml"}
+
+
+@pytest.mark.parametrize(
+    ("text", "said"),
+    [
+        (load('like schema_file("api.yaml")'), "api.yaml#/components/schemas/NAME"),
+        (load('like schema_file("api.yaml#/components/schemas/Persn")'), "Land, Person, Unused"),
+        (load('like schema_file("api.yaml#/components/schemas/Unused")'), "unevaluatedProperties"),
+        (load('like schema_file("store.plan")'), "cannot be read"),
+        (load('like schema_file("api.json")'), "no file of this project"),
+        (load('like "string"', mix="read"), "takes a generated value"),
+    ],
+    ids=range(6),
+)
+def test_mistakes(
+    found: Callable[[str], list[Diagnostic]], tmp_path: Path, text: str, said: str
+) -> None:
+    (tmp_path / "api.yaml").write_text(API)
+    [mistake] = found(text)
+    assert said in f"{mistake.message} {mistake.help}"
+
+
+def test_a_strategy_is_code_of_its_plan(plan: Callable[[str], m.Plan], tmp_path: Path) -> None:
+    (tmp_path / "inputs.py").write_text("def people(): ...\n")
+    named = places(plan(load('from python "inputs:people"')))
+    assert "inputs" in [place.name for place, _ in named]
