@@ -11,9 +11,11 @@ from typing import Any
 
 import pytest
 
+from planc.cli.altering import lines
 from planc.cli.altering.changes import changes, choose
 from planc.cli.altering.copies import Copies, is_own
 from planc.cli.altering.noticing import judged
+from planc.cli.project import Compiled, CompiledPlan
 from planc.cli.running.events import Outcome, Progress
 from planc.cli.running.session import Ended
 
@@ -185,6 +187,17 @@ def test_only_a_scenario_notices(
     outcomes = [Outcome("", "", "a", "p:1", each, "", 0.0, "", "") for each in verdicts]
     ended = Ended(status, Progress(outcomes=outcomes), 0.0, interrupted)
     assert judged(change, ended).verdict == told
+
+
+def test_a_check_of_the_plan_is_no_code_of_the_service(planc: Planc, project: Path) -> None:
+    assert planc("init", "shop").status == 0
+    shop = project / "shop"
+    (shop / "plans/checks.py").write_text("import register\ndef fine(): ...\n")
+    (shop / "plans/first.plan").write_text(
+        PLAN.replace("  expect history is linearizable", '  python "checks:fine"()')
+    )
+    plan = CompiledPlan("first", "", "plans/first.plan", Path(), (), ())
+    assert lines.testers_files(Compiled((plan,)), shop) == {"plans/checks.py"}
 
 
 @pytest.mark.usefixtures("project")

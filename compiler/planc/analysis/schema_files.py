@@ -70,7 +70,7 @@ def _document(path: Path) -> Any:
     for kind, pattern in _SCALARS.items():
         Loader.add_implicit_resolver(
             f"tag:yaml.org,2002:{kind}", re.compile(f"(?:{pattern})$"), None
-        )  # type: ignore[no-untyped-call]
+        )
     try:
         data = path.read_bytes()
         return yaml.load(data, Loader) if path.suffix in (".yaml", ".yml") else json.loads(data)

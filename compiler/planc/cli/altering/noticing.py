@@ -35,14 +35,15 @@ def judged(change: SourceChange, ended: Ended) -> Tried:
     """Read a run; one that was interrupted has taken too long."""
     for verdict in (FAILED, ENDLESS, BROKEN, "inconclusive"):
         if verdict == ENDLESS and ended.interrupted:
-            last = [*ended.outcomes, *ended.progress.running.values()][-1:]
-            return Tried(
-                change, ENDLESS, "".join(f"{it.line}  {it.title}" for it in last) or "the run"
-            )
+            names = [f"{it.line}  {it.title}" for it in ended.progress.running.values()]
+            names += [f"{it.line}  {it.title}" for it in ended.outcomes if not it.green]
+            return Tried(change, ENDLESS, next(iter(names), "the run"))
         for each in ended.outcomes:
             if each.verdict == verdict:
                 told = verdict if verdict in _HOW else UNSURE
-                return Tried(change, told, f"{each.line}  {each.title}", each.because)
+                # Further lines name files of the copy, which is gone by then.
+                because = each.because.partition("\n")[0]
+                return Tried(change, told, f"{each.line}  {each.title}", because)
     if ended.status or not any(each.verdict == "passed" for each in ended.outcomes):
         why = ended.progress.trouble or "the scenarios did not all run to a verdict"
         return Tried(change, UNSURE, because=why)
