@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import subprocess
 from collections.abc import Callable
 from pathlib import Path
@@ -10,10 +9,9 @@ from typing import Any
 
 import pytest
 
-from planc.cli.project import Compiled, CompiledPlan, CompiledScenario, Project
-from planc.cli.running.affected import affected
-from planc.cli.running.selecting import Selection, at_least
-from planc_vocabulary.blobs import blob_of
+from planc.cli.project import Compiled, CompiledPlan, CompiledScenario
+from planc.cli.running.left_out import were_meant
+from planc.cli.running.selecting import LeftOut, Selection, at_least
 
 Planc = Callable[..., Any]
 
@@ -23,9 +21,6 @@ scenario "all is lost" {
   python "helping:help"()
 }
 """
-COVERAGE = """<coverage><sources><source>{root}</source></sources><classes>
-<class filename="node.py"><lines><line number="1" hits="1"/><line number="2" hits="0"/></lines>
-</class></classes></coverage>"""
 
 
 def git(*words: str) -> None:
@@ -39,7 +34,6 @@ def committed(project: Path) -> Path:
     plan = project / "plans/small.plan"
     plan.write_text(plan.read_text() + SEVERE)
     (project / "helping.py").write_text("def help():\n    return 1\n")
-    (project / "node.py").write_text("print(1)\nprint(2)\n")
     git("init", "-b", "main")
     git("add", ".")
     git("commit", "-m", "x")
@@ -48,7 +42,8 @@ def committed(project: Path) -> Path:
 
 def chosen(out: str) -> set[str]:
     """Return the first words of the scenarios in a run's table."""
-    return {title for title in ("a moment", "this is so", "all is lost") if f"  {title}" in out}
+    table = out.partition("\nverdict ")[2]
+    return {title for title in ("a moment", "this is so", "all is lost") if f"  {title}" in table}
 
 
 def test_the_severe_ones_alone(committed: Path, planc: Planc) -> None:
@@ -78,6 +73,7 @@ def test_what_a_change_can_affect(committed: Path, planc: Planc) -> None:
     plan.write_text(plan.read_text().replace("wait 10ms", "wait 20ms"))
     done = planc("run", "--changed-since", "main")
     assert "1 of 3 scenarios can be affected; left out: 2" in done.out
+    assert "that it is made of or can read:\n  plans/small.plan:11  this is so" in done.out
     assert chosen(done.out) == {"a moment"}
 
 
@@ -92,29 +88,6 @@ def test_a_commit_that_is_not_there(committed: Path, planc: Planc) -> None:
     assert "there is no commit `maim`" in done.err
 
 
-@pytest.mark.parametrize(
-    ("text", "known", "reason"),
-    [
-        ("print(3)\nprint(2)\n", True, "node.py, which its nodes ran"),
-        ("print(1)\nprint(3)\n", True, ""),
-        ("print(1)\nprint(3)\n", False, "node.py, which its nodes ran"),
-        ("print(1)\nprint(2)\n", True, ""),
-    ],
-)
-def test_lines_that_nodes_ran(committed: Path, text: str, known: bool, reason: str) -> None:
-    measured = committed / "reports/small"
-    (measured / "coverage").mkdir(parents=True)
-    (measured / "coverage.xml").write_text(COVERAGE.format(root=committed))
-    node = committed / "node.py"
-    versions = {str(node): blob_of(node)} if known else {}
-    (measured / "coverage/sources.json").write_text(json.dumps(versions))
-    node.write_text(text)
-
-    plan = CompiledPlan("small", "", "plans/small.plan", Path("x"), (), ())
-    found = affected(Project.find(committed), "main", [plan])
-    assert found.why("plans/small.plan", "a moment passes") == reason
-
-
 def test_what_was_named_is_narrowed() -> None:
     scenarios = tuple(CompiledScenario(name, name, 1, name) for name in ("low", "high"))
     plans = tuple(CompiledPlan(k, k, f"{k}.plan", Path(k), (), scenarios) for k in "ab")
@@ -122,55 +95,22 @@ def test_what_was_named_is_narrowed() -> None:
 
     found = named.narrowed(at_least("medium"))
     assert found.only == ("a.plan::high[2]", "b.plan::high")
-    assert found.count() == 2
+    assert len(found.scenarios()) == 2
     assert named.narrowed(at_least("low")) == named
 
 
-COPYING = """
-service server {
-  command "sleep 1"
-  file "conf" from "server.conf"
-}
-cluster servers { nodes 1 of server }
-scenario "it runs" { expect n1.running }
-"""
-
-
-@pytest.mark.parametrize("place", ["plans/server.conf", "server.conf"])
-def test_a_file_that_nodes_are_given(committed: Path, place: str) -> None:
-    plan = committed / "plans/small.plan"
-    plan.write_text(plan.read_text() + COPYING)
-    (committed / place).write_text("# sync\n")
-    git("add", ".")
-    git("commit", "-m", "y")
-
-    def why() -> str:
-        return affected(Project.find(committed), "main", []).why("plans/small.plan", "it runs")
-
-    (committed / place).write_text("# nosync\n")
-    assert f"the file {place}" in why()
-    git("checkout", place)
-    plan.write_text(plan.read_text().replace("wait 10ms", "wait 20ms"))
-    assert why() == ""
-
-
 @pytest.mark.parametrize(
-    ("changed", "matters"),
-    [("main.go", True), ("go.mod", True), ("new.go", True), ("main_test.go", False)],
+    ("names", "tags", "meant"),
+    [
+        (None, "quick", True),
+        (None, "quik", False),
+        ("CRASH", "not (slow or disk) and quick", True),
+        ("crash and not leader", None, False),
+    ],
 )
-def test_a_module_of_go_that_nodes_ran(
-    committed: Path, changed: str, matters: bool, monkeypatch: pytest.MonkeyPatch
+def test_filters_that_mean_what_was_left_out(
+    names: str | None, tags: str | None, meant: bool
 ) -> None:
-    module = committed / "server"
-    module.mkdir()
-    (module / "go.mod").write_text("module server\n")
-    (module / "main.go").write_text("package main\n")
-    git("add", ".")
-    git("commit", "-m", "y")
-    ran = {str(module / "main.go"): {1: True}}
-    monkeypatch.setattr("planc.cli.gaps.go.lines_of_go", lambda root, reports: ran)
-    (module / changed).write_text("module other\n")
-
-    plan = CompiledPlan("small", "", "plans/small.plan", Path("x"), (), ())
-    why = affected(Project.find(committed), "main", [plan]).why(plan.source, "this is so")
-    assert why == (f"server/{changed}, of a module that its nodes ran" if matters else "")
+    scenario = CompiledScenario("", "test_a_leader_crashes", 1, tags=("quick",))
+    plan = CompiledPlan("a", "a", "a.plan", Path("test_a.py"), (), (scenario,))
+    assert were_meant([LeftOut(plan, scenario, "")], names, tags) is meant

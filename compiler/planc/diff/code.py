@@ -10,7 +10,9 @@ from __future__ import annotations
 import ast
 import posixpath
 import re
+import warnings
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import lru_cache
 from hashlib import blake2b
 from typing import NamedTuple, Protocol
 
@@ -20,6 +22,8 @@ from planc.model.base import Part
 SUFFIX = ".py"
 _NAMED = re.compile(rb'"([A-Za-z_][\w.]*):[\w.]+"')
 _SCRIPT = re.compile(r"[\w./-]+\.py\b")
+_RUN_AS_MAIN = re.compile(r"(?<![\w-])-m\s+(\w[\w.]*)")
+_ENTRY = re.compile(r"(?<![\w.])([^\W\d][\w.]*):[^\W\d]")
 _COPIED = re.compile(rb'\bfile\s*"[^"\n]*"\s*from\s*"([^"\n]+)"')
 _IMPORT = re.compile(
     rb"^[ \t]*(?:from[ \t]+([.\w]+)[ \t]+import[ \t]+(\([^)]*\)|[^\n#;]+)|import[ \t]+([^\n#;]+))",
@@ -27,6 +31,8 @@ _IMPORT = re.compile(
 )
 _SYSTEMS = "systems"
 """The folder beside plans in which their systems' modules are looked for, too."""
+_SOURCE = "src"
+"""Where a project keeps packages that are installed from it."""
 
 
 class Place(NamedTuple):
@@ -78,10 +84,16 @@ def _module(reference: str) -> str:
     return reference.partition(":")[0]
 
 
+def started(command: str) -> list[str]:
+    """Return the scripts and modules that a command may run: `a.py`, `-m a.b`, `a.b:app`."""
+    mains = [f"{each}.__main__" for each in _RUN_AS_MAIN.findall(command)]
+    return [*_SCRIPT.findall(command), *mains, *_ENTRY.findall(command)]
+
+
 def mentioned(data: bytes, folder: str) -> set[Place]:
     """Return what the text of a plan seems to name: rather too much than too little."""
     modules = {each.decode() for each in _NAMED.findall(data)}
-    scripts = _SCRIPT.findall(data.decode("utf-8", "replace"))
+    scripts = started(data.decode("utf-8", "replace"))
     copies = {Place(folder, path, copied=True) for path in copied(data, folder)}
     return {Place(folder, each) for each in (*modules, *scripts)} | copies
 
@@ -101,7 +113,8 @@ def files_of(place: Place, files: Files) -> dict[str, str]:
     if place.copied:
         return {place.name: files.hash(place.name)}
     found: dict[str, str] = {}
-    waiting = _look(place.name, (place.folder, posixpath.join(place.folder, _SYSTEMS), ""), files)
+    near = (place.folder, posixpath.join(place.folder, _SYSTEMS), "", _SOURCE)
+    waiting = _look(place.name, near, files)
     while waiting:
         path = waiting.pop()
         if path not in found:
@@ -138,21 +151,49 @@ def parts_of(name: str) -> list[str]:
 
 
 def imports(data: bytes, path: str) -> Iterator[tuple[str, Sequence[str]]]:
-    """Yield what a file may import, each with the folders in which it is looked for.
+    """Yield what a file may import, each with the folders in which it is looked for."""
+    for name, folders in imports_as_written(data, path):
+        yield (name[1:], folders) if name.startswith(".") else (name, (*folders, _SOURCE))
+
+
+def imports_as_written(data: bytes, path: str) -> Iterator[tuple[str, Sequence[str]]]:
+    """Yield a file's imports with the folders around it; a relative one keeps one of its dots.
 
     What is imported from a module may be a module itself.
     """
-    here = posixpath.dirname(path)
-    above = [here]
+    above = [posixpath.dirname(path)]
     while above[-1]:
         above.append(posixpath.dirname(above[-1]))
-    for source, names, plain in _IMPORT.findall(data):
-        module = source.decode()
-        inner = module.lstrip(".")
-        dots = len(module) - len(inner)
-        folders = above[dots - 1 : dots] if dots else above
-        for name in _names(plain or names):
-            yield ".".join(filter(None, (inner, name))), folders
+    for dots, module, name in _imported(data):
+        whole = ".".join(filter(None, (module, name)))
+        yield (f".{whole}", above[dots - 1 : dots]) if dots else (whole, above)
+
+
+@lru_cache(maxsize=4096)
+def _imported(data: bytes) -> tuple[tuple[int, str, str], ...]:
+    """Return the dots, the module and the name of each import."""
+    found = []
+    if (tree := parsed(data)) is None:
+        # It may be written for a later Python than this one.
+        for source, names, plain in _IMPORT.findall(data):
+            module = source.decode().lstrip(".")
+            found += [(len(source) - len(module), module, name) for name in _names(plain or names)]
+        return tuple(found)
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Import):
+            found += [(0, "", each.name) for each in node.names]
+        elif isinstance(node, ast.ImportFrom):
+            found += [(node.level, node.module or "", each.name.strip("*")) for each in node.names]
+    return tuple(found)
+
+
+def parsed(source: bytes | str) -> ast.Module | None:
+    """Return a program's tree; None where it is none."""
+    try:
+        with warnings.catch_warnings(action="ignore"):
+            return ast.parse(source)
+    except (SyntaxError, ValueError, RecursionError, MemoryError):
+        return None
 
 
 def _names(listed: bytes) -> Iterator[str]:
@@ -168,8 +209,10 @@ def _names(listed: bytes) -> Iterator[str]:
 def meaning(data: bytes) -> str:
     """Return the same for two versions that are the same program."""
     try:
-        text = ast.dump(ast.parse(data))
-    except (SyntaxError, ValueError, RecursionError, MemoryError):
+        text = ast.dump(tree) if (tree := parsed(data)) else ""
+    except RecursionError:
+        text = ""
+    if not text:
         return blake2b(data).hexdigest()
     return blake2b(text.encode("utf-8", "surrogatepass")).hexdigest()
 

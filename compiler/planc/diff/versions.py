@@ -14,7 +14,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 
-from planc.config import CONFIG, ConfigError, load_config
+from planc.config import CONFIGS, ConfigError, load_config
 from planc.diff.code import SUFFIX as PYTHON
 from planc.diff.code import copied, imports, mentioned, parts_of
 
@@ -115,7 +115,7 @@ class Repository:
         links: dict[str, str] = {}
         others: dict[str, str] = {}
         for mode, kind, name, path in self._tree(version.commit):
-            if kind == "blob" and (path.endswith(SUFFIX) or path == CONFIG):
+            if kind == "blob" and (path.endswith(SUFFIX) or path in CONFIGS):
                 (links if mode == _LINK else blobs)[path] = name
             elif kind == "blob" and mode in _FILES:
                 others[path] = name
@@ -136,15 +136,6 @@ class Repository:
             _write(folder, path, self.content(others[path]))
         if (rows := _catalogue(folder)) in others:
             _write(folder, rows, next(self._contents([others[rows]])))
-
-    def blobs(self, version: Version) -> Mapping[str, str]:
-        """Return the files of a commit, each with git's name for its content."""
-        return {path: name for mode, _, name, path in self._tree(version.commit) if mode in _FILES}
-
-    def changed_files(self) -> list[str]:
-        """Return the files that commits have changed, each once for every commit."""
-        said = ("log", "--format=", "--name-only", "--no-renames", "--relative", "-z")
-        return os.fsdecode(self._read(*said)).replace("\n", "").split("\0")
 
     def content(self, blob: str) -> bytes:
         return next(self._contents([blob]))

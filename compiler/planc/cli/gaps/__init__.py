@@ -1,4 +1,4 @@
 """Code that no scenario runs.
 
-coverage of the last runs -> the source around what was run -> functions nobody ran -> ranked
+coverage of the last runs -> the project's source -> functions and files nobody ran -> ranked
 """

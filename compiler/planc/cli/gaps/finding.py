@@ -1,19 +1,15 @@
-"""Functions and files that no scenario ran, the ones worth a test first.
-
-The source that is looked at lies where what did run lies: a file beside it that nobody ever
-imported belongs to the same system.
-"""
+"""Functions and files that no scenario ran, the ones worth a test first."""
 
 from __future__ import annotations
 
-import os
-from collections.abc import Iterable, Iterator, Mapping
+import ast
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from pathlib import Path
 
-from planc.cli.gaps.functions import functions
-
-_NO_SOURCE = ("__pycache__", ".", "node_modules")
+from planc.cli.gaps.functions import Function, functions, is_prose
+from planc.cli.gaps.reading import Reading
+from planc.cli.sources.tree import Tree
+from planc.diff.code import parsed
 
 
 @dataclass(frozen=True)
@@ -28,6 +24,8 @@ class Gap:
     lines: int
     changes: int
     """Commits that changed the file."""
+    edited: bool = False
+    """Whether it is new or was edited since it was measured: nobody has run it as it is."""
 
     @property
     def weight(self) -> int:
@@ -36,46 +34,70 @@ class Gap:
 
 
 def gaps(
-    root: Path, ran: Mapping[str, Mapping[int, bool]], changes: Mapping[str, int]
+    tree: Tree,
+    sources: Iterable[str],
+    readings: Mapping[str, Sequence[Reading]],
+    changes: Mapping[str, int],
 ) -> list[Gap]:
-    """Return what was not run, the heaviest first; `ran` are the lines of each measured file."""
-    found = []
-    for path in _sources(root, ran):
-        name = os.path.relpath(path, root).replace(os.sep, "/")
-        text = Path(path).read_text(encoding="utf-8", errors="replace")
-        lines = ran.get(path)
-        if lines is None:
-            size = sum(bool(line.strip()) for line in text.splitlines())
-            found += [Gap(name, 1, "", size, changes.get(name, 0))] if size else []
-            continue
-        for each in functions(path, text):
-            inside = [line for line in range(each.first, each.last + 1) if line in lines]
-            if inside and not any(lines[line] for line in inside):
-                gap = Gap(name, each.first, each.name, len(inside), changes.get(name, 0))
-                found.append(gap)
+    """Return what was not run of some files, the heaviest first."""
+    found: list[Gap] = []
+    for path in sources:
+        data, commits = tree.data(path) or b"", changes.get(path, 0)
+        # A file of Go is part of its program, whether or not anything of it ran.
+        loaded = [each for each in readings.get(path, ())
+                  if path.endswith(".go") or any(each.lines.values())]  # fmt: skip
+        if not loaded:
+            size = _size(path, data, readings.get(path, ()))
+            found += [Gap(path, 1, "", size, commits)] if size else []
+        elif all(each.source is None for each in loaded):
+            found.append(Gap(path, 1, "", _size(path, data, ()), commits, edited=True))
+        else:
+            found += _functions(path, data, loaded, commits)
     return sorted(found, key=lambda gap: (-gap.weight, gap.path, gap.line))
 
 
-def _sources(root: Path, ran: Iterable[str]) -> Iterator[str]:
-    """Yield the measured files of the project, and those beside them in the same language."""
-    inside = [path for path in ran if Path(path).is_relative_to(root) and Path(path).is_file()]
-    wanted = {(top(path), Path(path).suffix) for path in inside}
-    found = set(inside)
-    for folder, suffix in wanted:
-        for here, folders, files in os.walk(folder):
-            folders[:] = [each for each in folders if not each.startswith(_NO_SOURCE)]
-            found |= {os.path.join(here, file) for file in files if _is_source(file, suffix)}
-    yield from sorted(found)
+def _functions(path: str, data: bytes, readings: Sequence[Reading], commits: int) -> Iterator[Gap]:
+    """Yield the functions that never ran as they are now, without those inside of them."""
+    now = functions(path, data)
+    versions = {data: now}
+    ran: set[tuple[str, str, int]] = set()
+    sizes: dict[tuple[str, str, int], int] = {}
+    for reading in readings:
+        if reading.source is None:
+            continue
+        if reading.source not in versions:
+            versions[reading.source] = functions(path, reading.source)
+        for key, each in _keyed(versions[reading.source]):
+            inside = [line for line in range(each.first, each.last + 1) if line in reading.lines]
+            sizes[key] = len(inside)
+            if any(reading.lines[line] for line in inside) and (
+                not each.begins or reading.was_called(each.begins)
+            ):
+                ran.add(key)
+    listed = 0
+    for key, each in _keyed(now):
+        size = sizes.get(key, each.last - each.first + 1)
+        if key not in ran and size and each.last > listed:
+            listed = each.last
+            yield Gap(path, each.first, each.name, size, commits, edited=key not in sizes)
 
 
-def top(path: str) -> str:
-    """Return the folder that a file's outermost package lies in."""
-    folder = os.path.dirname(path)
-    while os.path.exists(os.path.join(folder, "__init__.py")):
-        folder = os.path.dirname(folder)
-    return folder
+def _keyed(found: Iterable[Function]) -> Iterator[tuple[tuple[str, str, int], Function]]:
+    """Yield functions with what they are known by, wherever they stand; twins are counted."""
+    twins: dict[tuple[str, str], int] = {}
+    for each in found:
+        count = twins[each.name, each.text] = twins.get((each.name, each.text), 0) + 1
+        yield (each.name, each.text, count), each
 
 
-def _is_source(file: str, suffix: str) -> bool:
-    tests = ("test_", "conftest") if suffix == ".py" else ()
-    return file.endswith(suffix) and not file.startswith(tests) and not file.endswith("_test.go")
+def _size(path: str, data: bytes, readings: Sequence[Reading]) -> int:
+    """Return how many lines of a file can be run, as they are counted of functions."""
+    for each in readings:
+        if each.source == data:
+            return len(each.lines)
+    if path.endswith(".go"):
+        return sum(each.last - each.first + 1 for each in functions(path, data))
+    if (tree := parsed(data)) is None:
+        return sum(bool(line.strip()) for line in data.splitlines())
+    statements = (node for node in ast.walk(tree) if isinstance(node, ast.stmt))
+    return len({each.lineno for each in statements if not is_prose(each)})

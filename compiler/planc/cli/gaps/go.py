@@ -6,30 +6,42 @@ import re
 import shutil
 import subprocess
 import tempfile
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from planc.cli.errors import UsageError
+from planc.cli.sources.tree import Tree
 
-_MODULE = re.compile(r"^module\s+(\S+)", re.MULTILINE)
+_MODULE = re.compile(r"^module\s+\"?([^\s\"]+)", re.MULTILINE)
 _BLOCK = re.compile(r"(.+):(\d+)\.\d+,(\d+)\.\d+ \d+ (\d+)")
 
 
-def lines_of_go(root: Path, reports: Path) -> dict[str, dict[int, bool]]:
+def folders_in(plan: Path) -> list[Path]:
+    """Return where programs in Go have left their counters, below a plan's reports."""
+    return [each for each in sorted(plan.glob("scenarios/*/coverage/go")) if any(each.iterdir())]
+
+
+def lines_of_go(tree: Tree, folders: Sequence[Path]) -> dict[str, dict[int, bool]]:
     """Return the lines of each file with whether they ran; raises UsageError without Go."""
-    folders = sorted(reports.glob("**/scenarios/*/coverage/go"))
-    folders = [folder for folder in folders if any(folder.iterdir())]
     if not folders:
         return {}
     if shutil.which("go") is None:
-        raise UsageError("nodes in Go were measured, and `go` is not here to read it")
+        raise UsageError(
+            "nodes in Go were measured, and `go` is not here to read it", "put `go` on the PATH"
+        )
     with tempfile.TemporaryDirectory(prefix="planc-gaps-") as scratch:
-        profile = Path(scratch, "profile")
-        command = ["go", "tool", "covdata", "textfmt", f"-i={','.join(map(str, folders))}"]
-        done = subprocess.run([*command, f"-o={profile}"], capture_output=True, text=True)
+        # Go takes them as one argument, with commas between them: short names, and none with one.
+        for number, folder in enumerate(folders):
+            Path(scratch, str(number)).symlink_to(folder)
+        inputs = ",".join(map(str, range(len(folders))))
+        command = ["go", "tool", "covdata", "textfmt", f"-i={inputs}", "-o=profile"]
+        done = subprocess.run(command, cwd=scratch, capture_output=True, text=True)
         if done.returncode:
-            raise UsageError(f"Go cannot read what it measured: {done.stderr.strip()}")
-        return read(profile.read_text(encoding="utf-8"), _modules(root))
+            raise UsageError(
+                f"Go cannot read what it measured: {done.stderr.strip()}",
+                "build all programs with the same -covermode, then: planc run --coverage",
+            )
+        return read(Path(scratch, "profile").read_text(encoding="utf-8"), _modules(tree))
 
 
 def read(profile: str, modules: Mapping[str, Path]) -> dict[str, dict[int, bool]]:
@@ -41,17 +53,19 @@ def read(profile: str, modules: Mapping[str, Path]) -> dict[str, dict[int, bool]
             continue
         name, first, last, count = block.groups()
         module = max((each for each in modules if name.startswith(f"{each}/")), key=len, default="")
-        if module:
-            lines = found.setdefault(str(modules[module] / name[len(module) + 1 :]), {})
+        # Of `go build main.go` it names the file itself.
+        if module or name.startswith("/"):
+            file = str(modules[module] / name[len(module) + 1 :]) if module else name
+            lines = found.setdefault(file, {})
             for number in range(int(first), int(last) + 1):
                 lines[number] = lines.get(number, False) or count != "0"
     return found
 
 
-def _modules(root: Path) -> dict[str, Path]:
+def _modules(tree: Tree) -> dict[str, Path]:
     """Return the folders of the project's Go modules, by their names."""
     found = {}
-    for file in root.glob("**/go.mod"):
-        if name := _MODULE.search(file.read_text(encoding="utf-8", errors="replace")):
-            found[name[1]] = file.parent
+    for path in (each for each in tree.paths if f"/{each}".endswith("/go.mod")):
+        if name := _MODULE.search((tree.data(path) or b"").decode(errors="replace")):
+            found[name[1]] = (tree.root / path).parent
     return found

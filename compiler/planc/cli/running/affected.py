@@ -1,162 +1,173 @@
 """Which scenarios a change can affect: `planc run --changed-since REF`.
 
-Plans, libraries and the Python that they name are compared by what they mean, as `planc diff` does.
-What else a system runs is known by the coverage that the last run measured: a plan is affected by a
-file of which it ran a changed line. Where in doubt a scenario is affected.
+Plans and libraries are compared by what they mean, as `planc diff` does. Every other file that has
+changed is held against what each scenario can reach. Coverage only ever takes a scenario out where
+it is known to be of that scenario, whole, and still true. Where in doubt a scenario is affected.
 """
 
 from __future__ import annotations
 
-import difflib
-import json
-import os
+import posixpath
 import tempfile
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from planc.cli.errors import UsageError
-from planc.cli.gaps import go
 from planc.cli.project import CompiledPlan, Project
 from planc.cli.running.coverage import lines_covered
-from planc_vocabulary.blobs import blob_of
+from planc.cli.running.reaching import Changes
+from planc.cli.sources.footprints import footprints
+from planc.cli.sources.kinds import is_below
+from planc.cli.sources.measured import Manner, recall
+from planc.cli.sources.tree import Tree
+from planc.config import ConfigError
+from planc.diff import Change, Verdict, compare
+from planc.diff.versions import Repository, Version, VersionError
+from planc.pipeline.snapshots import snapshots
 
-if TYPE_CHECKING:
-    from planc.diff import Comparison
-    from planc.diff.versions import Repository, Version
-
-_SETTINGS_OF_RUNS = ("`backend",)
-"""Settings of planc.yaml that change what every scenario runs on."""
+_OUT_OF_REACH = "nothing has changed that it is made of or can read"
+_NOT_RUN = "its nodes ran none of the lines that have changed"
 
 
 @dataclass(frozen=True)
+class Intended:
+    """The run that scenarios are chosen for."""
+
+    reports: Path
+    manner: Manner | None = None
+    profile: str | None = None
+
+
+@dataclass
 class Affected:
     """Why each scenario has to run again: the first reason that was found."""
 
-    scenarios: Mapping[tuple[str, str], str] = field(default_factory=dict)
+    scenarios: dict[tuple[str, str], str] = field(default_factory=dict)
     """By plan and title."""
-    plans: Mapping[str, str] = field(default_factory=dict)
+    plans: dict[str, str] = field(default_factory=dict)
     """Of those whose scenarios have to run all."""
     all: str = ""
+    spared: set[tuple[str, str]] = field(default_factory=set)
+    """Those that can reach a changed file, and run nothing of what has changed in it."""
+    unmeasured: set[tuple[str, str]] = field(default_factory=set)
+    """Those that a measurement might have spared."""
+    idle: list[str] = field(default_factory=list)
+    """Files that have changed, and that no scenario can reach."""
+    note: str = ""
+    """What the user should know about the commit."""
 
     def why(self, plan: str, title: str) -> str:
         """Return the reason; empty where nothing can have changed."""
         return self.all or self.plans.get(plan) or self.scenarios.get((plan, title), "")
 
+    def why_not(self, plan: str, title: str) -> str:
+        return _NOT_RUN if (plan, title) in self.spared else _OUT_OF_REACH
 
-def affected(project: Project, ref: str, plans: Iterable[CompiledPlan]) -> Affected:
+
+def affected(
+    project: Project, ref: str, plans: Sequence[CompiledPlan], run: Intended | None = None
+) -> Affected:
     """Compare the work tree with where it left a commit; raises UsageError."""
-    from planc.diff import compare
-    from planc.diff.versions import Repository, VersionError
-    from planc.pipeline.snapshots import snapshots
-
-    root = project.root.absolute()
+    run = run or Intended(project.reports(None))
+    tree = Tree(project)
     try:
-        repository = Repository(root)
+        repository = Repository(tree.root)
         version = repository.version(ref)
-        with tempfile.TemporaryDirectory(prefix="planc-since-") as folder:
-            repository.extract(version, Path(folder))
-            compared = compare(*snapshots(folder, str(root)))
-        found = _by_plans(compared)
-        ran = _by_coverage(repository, version, root, project.reports(None), plans)
+        before = tree.at(version.commit)
+        changes = Changes(tree, before, tree.now(), [project.config.catalogue or ""])
+        found = Affected(note=version.note)
+        edited = _by_files(found, tree, changes, {*before, *tree.paths}, plans, run)
+        _by_plans(found, repository, version, edited, run.profile)
     except VersionError as error:
-        raise UsageError(error.message, error.help) from error
-    return Affected(found.scenarios, {**ran, **found.plans}, found.all)
+        help = error.help if "planc diff" not in error.help else "leave out `--changed-since`"
+        raise UsageError(error.message, help) from error
+    for plan in edited:
+        if not is_below(plan, posixpath.normpath(project.config.plans)):
+            found.plans.setdefault(plan, f"{plan} or one of its libraries, outside of the plans")
+    return found
 
 
-def _by_plans(compared: Comparison) -> Affected:
-    from planc.diff import Verdict
-
-    scenarios: dict[tuple[str, str], str] = {}
-    whole = {each.path: f"{each.path} had mistakes" for each in compared.broken}
+def _by_plans(
+    found: Affected,
+    repository: Repository,
+    version: Version,
+    edited: Collection[str],
+    profile: str | None,
+) -> None:
+    """Add what has changed in meaning; `edited` are the plans whose text or libraries have."""
+    with tempfile.TemporaryDirectory(prefix="planc-since-") as folder:
+        repository.extract(version, Path(folder))
+        try:
+            compared = compare(*snapshots(folder, str(repository.root)))
+        except ConfigError:
+            found.all = "planc.yaml had mistakes"
+            return
+    found.plans |= {each.path: f"{each.path} had mistakes" for each in compared.broken}
     for change in compared.changes:
         if change.verdict is Verdict.NEUTRAL:
             continue
         why = f"{change.span.path}:{change.span.line}  {change.text}"
         if change.kind == "settings":
-            if change.subject.startswith(_SETTINGS_OF_RUNS):
-                return Affected(all=why)
+            found.all = found.all or (why if _is_of_this_run(change, profile) else "")
         elif change.scenario is not None:
-            scenarios.setdefault((change.plan, change.scenario), why)
-        elif change.reaches:
+            found.scenarios.setdefault((change.plan, change.scenario), why)
+        elif change.kind == "scenario" and change.new:
+            found.scenarios.setdefault((change.plan, change.new[1:-1]), why)
+        elif change.reaches or change.kind == "python":
             for each in change.reaches:
-                scenarios.setdefault((each.plan, each.scenario), why)
+                # Its files are judged one by one, but an edited plan may mean other files now.
+                if change.kind != "python" or each.plan in edited:
+                    found.scenarios.setdefault((each.plan, each.scenario), why)
         else:
-            whole.setdefault(change.plan, why)
-    return Affected(scenarios, whole)
+            found.plans.setdefault(change.plan, why)
 
 
-def _by_coverage(
-    repository: Repository,
-    version: Version,
-    root: Path,
-    reports: Path,
-    plans: Iterable[CompiledPlan],
-) -> dict[str, str]:
-    """Return the plans that ran lines which have changed, each with one of their files."""
-    before = repository.blobs(version)
-    changed: dict[str, str | None] = {}
-    found: dict[str, str] = {}
+def _is_of_this_run(setting: Change, profile: str | None) -> bool:
+    """Say whether a setting changes how scenarios run, or what they are held to."""
+    first, _, rest = setting.subject.strip("`").partition(".")
+    if first == "profiles":
+        return profile is not None and f"{rest}.".startswith(f"{profile}.")
+    return first in ("backend", "backends", "gates")
+
+
+def _by_files(
+    found: Affected,
+    tree: Tree,
+    changes: Changes,
+    paths: Collection[str],
+    plans: Sequence[CompiledPlan],
+    run: Intended,
+) -> set[str]:
+    """Add whom changed files reach; return the plans that were edited, or whose libraries were."""
+    if not changes.all:
+        return set()
+    prints = footprints(tree, paths, [plan.source for plan in plans])
+    changes.among(prints.values())
+    measurements = recall(run.reports)
+    reached: set[str] = set()
     for plan in plans:
-        folder = reports / plan.key / "coverage"
-        measured = _versions(folder / "sources.json")
-        for name, lines in lines_covered([folder.with_suffix(".xml")]).files.items():
-            path = os.path.relpath(name, root).replace(os.sep, "/")
-            if path.startswith("../") or path not in before:
+        covered = lines_covered([run.reports / plan.key / "coverage.xml"]).files
+        seen = {tree.name(name) for name, lines in covered.items() if any(lines.values())}
+        for scenario in plan.scenarios:
+            key = (plan.source, scenario.title)
+            if (footprint := prints.get(key)) is None:
+                found.scenarios[key] = f"{plan.source}, of which nobody knows what it runs"
                 continue
-            if path not in changed:
-                now = blob_of(name)
-                changed[path] = None if now == before[path] else now
-            if changed[path] is None:
-                continue
-            if measured.get(name) == before[path]:
-                old = repository.content(before[path]).decode("utf-8", "replace").splitlines()
-                new = Path(name).read_text("utf-8", "replace").splitlines()
-                if not any(lines.get(line) for line in _touched(old, new)):
-                    continue
-            found.setdefault(plan.source, f"{path}, which its nodes ran")
-        try:
-            if other := _changed_go(root, reports / plan.key, before):
-                found.setdefault(plan.source, f"{other}, of a module that its nodes ran")
-        except UsageError as unread:
-            found.setdefault(plan.source, unread.message)
-    return found
-
-
-def _changed_go(root: Path, reports: Path, before: Mapping[str, str]) -> str | None:
-    """Return a file that has changed in a module of Go that was measured.
-
-    Lines do not help: nobody knows of which version of them the program was built.
-    """
-    packages = {Path(name).parent for name in go.lines_of_go(root, reports)}
-    if not packages:
-        return None
-    modules = {
-        next((each for each in (package, *package.parents) if (each / "go.mod").is_file()), package)
-        for package in packages
-    }
-    present = {file.relative_to(root).as_posix() for each in packages for file in each.glob("*.go")}
-    for path in sorted({*before, *present}):
-        built = path.endswith((".go", "go.mod", "go.sum")) and not path.endswith("_test.go")
-        file = root / path
-        if built and modules & {*file.parents} and blob_of(file) != before.get(path):
-            return path
-    return None
-
-
-def _versions(path: Path) -> dict[str, str]:
-    try:
-        found: dict[str, str] = json.loads(path.read_text(encoding="utf-8"))
-        return found
-    except (OSError, ValueError):
-        return {}
-
-
-def _touched(old: list[str], new: list[str]) -> Iterator[int]:
-    """Yield the old lines that are changed or gone; of what is new, those around it."""
-    for kind, first, last, _, _ in difflib.SequenceMatcher(None, old, new, False).get_opcodes():
-        if kind == "insert":
-            yield from (first, first + 1)
-        elif kind != "equal":
-            yield from range(first + 1, last + 1)
+            measured = measurements.get(f"{plan.source}::{scenario.test}")
+            ran = measured.lines if measured else seen
+            reasons = {path: why for path in changes.files
+                       if (why := changes.reason(path, footprint, ran))}  # fmt: skip
+            reached.update(reasons)
+            if reasons and measured and changes.holds(measured, footprint, run.manner):
+                lines = (changes.reason_by_lines(path, footprint, measured) for path in reasons)
+                if why := next(filter(None, lines), ""):
+                    found.scenarios[key] = why
+                else:
+                    found.spared.add(key)
+            elif reasons:
+                found.scenarios[key] = next(iter(reasons.values()))
+                if footprint.nodes.files.issuperset(reasons):
+                    found.unmeasured.add(key)
+    found.idle = [path for path in changes.files if path not in reached]
+    return {plan for (plan, _), each in prints.items() if not each.plans.isdisjoint(changes.all)}

@@ -44,9 +44,11 @@ def lines_covered(files: Iterable[Path]) -> Covered:
             root = ET.parse(path).getroot()
         except (OSError, ET.ParseError):
             continue
-        source = root.findtext("sources/source") or ""
+        sources = [each.text for each in root.iterfind("sources/source") if each.text] or [""]
         for file in root.iter("class"):
-            name = os.path.join(source, file.get("filename", ""))
+            # The file does not say below which of its sources a name lies.
+            names = [os.path.join(source, file.get("filename", "")) for source in sources]
+            name = next(filter(os.path.exists, names), names[0])
             known = covered.files.setdefault(name, {})
             for line in file.iter("line"):
                 number = int(line.get("number", 0))

@@ -3,15 +3,29 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING
 
 from planc.cli.project import Compiled, CompiledPlan, CompiledScenario, Project
 from planc_vocabulary.severities import SEVERITIES
 
+if TYPE_CHECKING:
+    from planc.cli.running.affected import Intended
+
 MARK = "::"
+_LISTED = 20
 
 Wanted = Callable[[CompiledPlan, CompiledScenario], bool]
+
+
+@dataclass(frozen=True)
+class LeftOut:
+    """A scenario that was chosen, and that no change can affect."""
+
+    plan: CompiledPlan
+    scenario: CompiledScenario
+    because: str
 
 
 @dataclass(frozen=True)
@@ -22,6 +36,7 @@ class Selection:
     """The plans of which something is run."""
     only: tuple[str, ...] = ()
     """Single tests, as `PLAN::TEST[CASE]`; of a plan without one all are run."""
+    left_out: tuple[LeftOut, ...] = ()
 
     def narrowed(self, wanted: Wanted) -> Selection:
         """Keep the scenarios that are wanted, of those that are chosen."""
@@ -40,13 +55,13 @@ class Selection:
                 only += [f"{plan.source}{MARK}{test}" for test in left]
         return replace(self, compiled=Compiled(tuple(plans)), only=tuple(only))
 
-    def count(self) -> int:
-        """Return how many scenarios are run."""
-        found = 0
+    def scenarios(self) -> list[tuple[CompiledPlan, CompiledScenario]]:
+        """Return the scenarios that are run."""
+        found = []
         for plan in self.compiled.plans:
-            named = {test.partition("[")[0] for test in self.only
+            named = {test.partition(MARK)[2].partition("[")[0] for test in self.only
                      if test.startswith(plan.source + MARK)}  # fmt: skip
-            found += len(named) or len(plan.scenarios)
+            found += [(plan, each) for each in plan.scenarios if not named or each.test in named]
         return found
 
 
@@ -55,21 +70,43 @@ def at_least(severity: str) -> Wanted:
     return lambda plan, scenario: SEVERITIES.index(scenario.severity) >= least
 
 
-def since(project: Project, ref: str, selection: Selection) -> Selection:
+def since(
+    project: Project, ref: str, selection: Selection, run: Intended | None = None
+) -> Selection:
     """Keep what a change since a commit can affect, and say why, and what is left out."""
     from planc.cli.running.affected import affected
 
-    found = affected(project, ref, selection.compiled.plans)
-    left = selection.narrowed(lambda plan, each: bool(found.why(plan.source, each.title)))
-    all, some = selection.count(), left.count()
-    rest = f"; left out: {all - some}, for which nothing is different" if some < all else ""
-    print(f"changed since {ref}: {some} of {all} scenarios can be affected{rest}")
-    reasons = Counter(
-        found.why(plan.source, each.title)
-        for plan in left.compiled.plans
-        for each in plan.scenarios
+    found = affected(project, ref, selection.compiled.plans, run)
+    chosen = selection.scenarios()
+    left_out = tuple(
+        LeftOut(plan, each, found.why_not(plan.source, each.title))
+        for plan, each in chosen
+        if not found.why(plan.source, each.title)
     )
-    for reason, count in reasons.items():
-        if reason:
-            print(f"  {reason}: {count} scenario{'s' if count > 1 else ''}")
-    return left
+    rest = f"; left out: {len(left_out)}" if left_out else ""
+    some = len(chosen) - len(left_out)
+    print(f"changed since {ref}: {some} of {len(chosen)} scenarios can be affected{rest}")
+    reasons = Counter(found.why(plan.source, each.title) for plan, each in chosen)
+    _list([f"{reason}: {count} scenario{'s' if count > 1 else ''}"
+           for reason, count in reasons.items() if reason])  # fmt: skip
+    for because in dict.fromkeys(each.because for each in left_out):
+        print(f"left out, because {because}:")
+        _list([f"{each.plan.source}:{each.scenario.line}  {each.scenario.title}"
+               for each in left_out if each.because == because])  # fmt: skip
+    if found.idle and left_out:
+        print("changed, and out of the reach of these plans:")
+        _list(found.idle)
+    if found.unmeasured and not found.all:
+        print(f"note: which lines {len(found.unmeasured)} of them run is not known, so whole files "
+              f"count; the same run of everything with --coverage, at {ref}, tells")  # fmt: skip
+    if found.note:
+        print(f"note: {found.note}")
+    left = selection.narrowed(lambda plan, each: bool(found.why(plan.source, each.title)))
+    return replace(left, left_out=left_out)
+
+
+def _list(rows: Sequence[str]) -> None:
+    for row in rows[:_LISTED]:
+        print(f"  {row}")
+    if len(rows) > _LISTED:
+        print(f"  and {len(rows) - _LISTED} more")

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import json
-from collections import Counter
-from collections.abc import Sequence
+import posixpath
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import asdict
 from pathlib import Path
 
@@ -12,14 +12,24 @@ from planc.cli import CLEAN
 from planc.cli.console import rich_console
 from planc.cli.errors import UsageError
 from planc.cli.gaps.finding import Gap, gaps
-from planc.cli.gaps.go import lines_of_go
+from planc.cli.gaps.reading import Readings, read, unmeasured
 from planc.cli.parser import Parser, one_of, whole_number
-from planc.cli.project import Project, compiled
+from planc.cli.project import CompiledPlan, Project, compiled, key_of
 from planc.cli.rows import Row, catalogue, covered
-from planc.cli.running.coverage import Covered, lines_covered
 from planc.cli.running.gate import percent
+from planc.cli.running.place import shown
+from planc.cli.sources.footprints import Footprint, footprints
+from planc.cli.sources.kinds import Kind, is_of_tests, kind_of, outermost
+from planc.cli.sources.tree import Tree
 
 FORMATS = ("text", "json")
+_MEASURE = "planc run --coverage"
+_HOW = {
+    ".py": ("Python", _MEASURE),
+    ".go": ("Go", f"go build -cover, then {_MEASURE} --on local"),
+}
+_MISTAKES = "plans have mistakes, and what they cover is left out: planc check"
+_NAMED = 3
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -32,62 +42,137 @@ def main(arguments: Sequence[str]) -> int:
     )
     options = parser.read(arguments)
     project = Project.find()
-    root = project.root.absolute()
-    reports = project.reports(options.reports)
-    measured = lines_covered(sorted(reports.glob("**/coverage.xml")))
-    measured.files.update(lines_of_go(root, reports))
-    if not measured.files:
+    tree, reports = Tree(project), project.reports(options.reports)
+    result = project.check([])
+    plans = compiled(result).plans
+    said = catalogue(project)
+    rows = None if said is None else covered(plans, said)
+    readings = read(tree, reports, dict.fromkeys(key_of(plan.path) for plan in result.plans))
+    if not readings.files:
+        if rows and options.format == "text":
+            _show_rows(rows, options.most)
         raise UsageError(
-            f"{reports} says nothing of code that was run", "measure it: planc run --coverage"
+            f"{shown(reports)} says nothing of code that was run", f"measure it: {_MEASURE}"
         )
-    found = gaps(root, measured.files, _changes(root))
-    rows = _open_rows(project)
+    prints = footprints(tree, tree.paths, [plan.source for plan in plans])
+    sources = _sources(tree, readings, prints, posixpath.normpath(project.config.plans))
+    languages = {posixpath.splitext(path)[1] for path in readings.files}
+    judged = [path for path in sources if path.endswith(tuple(languages))]
+    found = gaps(tree, judged, readings.files, tree.commits())
+    notes = [
+        *([_MISTAKES] if result.has_errors else []),
+        *_of_scenarios(reports, plans, prints),
+        *_of_files(tree, readings, sorted({*sources} - {*judged})),
+    ]
     if options.format == "json":
-        data = {"code": [asdict(gap) for gap in found], "rows": [asdict(row) for row in rows]}
+        open_rows = [asdict(row) for row in rows or () if not row.covered_by]
+        data = {"code": [asdict(gap) for gap in found], "rows": open_rows, "notes": notes}
         print(json.dumps(data, indent=2))
     else:
-        _show(measured, found, rows, options.most)
+        _show_code(readings, found, options.most)
+        print()
+        _show_rows(rows, options.most)
+        print("".join(f"\nnote: {note}" for note in notes), end="\n" if notes else "")
     return CLEAN
 
 
-def _open_rows(project: Project) -> list[Row]:
-    """Return the rows of the catalogue that no scenario covers."""
-    said = catalogue(project)
-    plans = compiled(project.check([])).plans
-    return [row for row in covered(plans, said) if not row.covered_by]
+def _sources(
+    tree: Tree, readings: Readings, prints: Mapping[tuple[str, str], Footprint], plans: str
+) -> list[str]:
+    """Return the code of the systems: not their tests, nor the Python of the plans themselves.
+
+    Of what lies beside the project in its repository, the folders count in which something ran.
+    """
+    ran = {
+        path for path, each in readings.files.items() if any(any(e.lines.values()) for e in each)
+    }
+    nodes = ran.union(*(each.nodes.files for each in prints.values()))
+    helpers = set[str]().union(*(each.helpers.files for each in prints.values()))
+    beside = {outermost(path) for path in nodes if path.startswith("../")}
+
+    def is_source(path: str) -> bool:
+        if not path.endswith(tuple(_HOW)) or (tree.root / path).is_symlink():
+            return False
+        if path in nodes:
+            # On sim, Python beside the plans is only measured in the folder of a service.
+            return path in readings.files or not path.startswith(f"{plans}/")
+        hidden = any(part.startswith(".") or part == "vendor" for part in path.split("/")[:-1]
+                     if part != "..")  # fmt: skip
+        foreign = path.startswith("../") and outermost(path) not in beside
+        other = hidden or foreign or path in helpers or is_of_tests(path)
+        return not other and kind_of(path) in (Kind.PYTHON, Kind.GO)
+
+    return list(filter(is_source, tree.paths))
 
 
-def _changes(root: Path) -> dict[str, int]:
-    """Return in how many commits each file was changed; nothing outside of git."""
-    from planc.diff.versions import Repository, VersionError
+def _of_scenarios(
+    reports: Path, plans: Sequence[CompiledPlan], prints: Mapping[tuple[str, str], Footprint]
+) -> Iterator[str]:
+    own = {key for key, each in prints.items() if each.nodes.files or each.go or each.program}
+    missing = [f"{plan.source}:{each.line}" for plan, each in unmeasured(reports, plans)
+               if (plan.source, each.title) in own]  # fmt: skip
+    if missing:
+        yield (
+            f"{len(missing)} of {len(own)} scenarios were not measured ({_some(missing)}), "
+            f"so what only they run is listed too: {_MEASURE}"
+        )
 
-    try:
-        return Counter(Repository(root).changed_files())
-    except VersionError:
-        return {}
+
+def _of_files(tree: Tree, readings: Readings, unjudged: Sequence[str]) -> Iterator[str]:
+    if readings.stale:
+        yield f"edited since it was measured: {_some(sorted(readings.stale))}; again: {_MEASURE}"
+    for suffix, (language, how) in _HOW.items():
+        if files := [path for path in unjudged if path.endswith(suffix)]:
+            yield f"no {language} was measured, so nothing is said of {_some(files)}: {how}"
+    if tree.git is None:
+        yield "outside of git nobody knows how often files change: the size alone ranks them"
+    elif tree.git.shallow:
+        yield "the clone is shallow, so that not all commits are counted: git fetch --unshallow"
 
 
-def _show(measured: Covered, found: Sequence[Gap], rows: Sequence[Row], most: int) -> None:
+def _some(names: Sequence[str]) -> str:
+    more = f" and {len(names) - _NAMED} more" if len(names) > _NAMED else ""
+    return ", ".join(names[:_NAMED]) + more
+
+
+def _show_code(readings: Readings, found: Sequence[Gap], most: int) -> None:
     from rich.table import Table
     from rich.text import Text
 
-    console = rich_console()
-    share = percent(measured.hit / measured.lines) if measured.lines else "nothing"
-    files = f"{len(measured.files)} file{'s' if len(measured.files) > 1 else ''}"
-    console.print(f"{share} of {measured.lines:,} lines ran, of {files}")
-    if found:
-        table = Table(box=None, pad_edge=False, header_style="bold")
-        for name, side in (("not run", "left"), ("lines", "right"), ("commits", "right")):
-            table.add_column(name, justify="right" if side == "right" else "left")
-        for gap in found[:most]:
-            what = f"{gap.path}:{gap.line}  {gap.name}" if gap.name else f"{gap.path}  never loaded"
-            table.add_row(Text(what), str(gap.lines), str(gap.changes))
-        console.print(table)
+    lines, files = readings.lines(), readings.files.keys() - readings.stale
+    if lines:
+        share, count = percent(sum(lines) / len(lines)), len(files)
+        unseen = [gap for gap in found if not gap.name and gap.path not in readings.files]
+        rest = f"; not counted: {len(unseen)} more that nobody loaded" if unseen else ""
+        print(f"{share} of {len(lines):,} lines ran, of {count} file{'s' * (count > 1)}{rest}")
+    if not found:
+        print("every function was run, and every file loaded")
+        return
+    table = Table(box=None, pad_edge=False, header_style="bold")
+    table.add_column("not run", overflow="fold")
+    for name in ("lines", "commits"):
+        table.add_column(name, justify="right", no_wrap=True)
+    for gap in found[:most]:
+        table.add_row(Text(_said(gap)), str(gap.lines), str(gap.changes))
+    rich_console().print(table)
     if len(found) > most:
-        console.print(f"and {len(found) - most} more: --most {len(found)}")
-    if rows:
-        console.print(f"\n{len(rows)} rows of the catalogue that no scenario covers:")
-        for row in rows[:most]:
-            console.print(Text(f"  {row.id}  {row.says}".rstrip()), soft_wrap=True)
-        if len(rows) > most:
-            console.print(f"  and {len(rows) - most} more")
+        print(f"and {len(found) - most} more: --most {len(found)}")
+
+
+def _said(gap: Gap) -> str:
+    if gap.name:
+        return f"{gap.path}:{gap.line}  {gap.name}{'  (edited since)' * gap.edited}"
+    return f"{gap.path}  {'edited since it ran' if gap.edited else 'never loaded'}"
+
+
+def _show_rows(rows: Sequence[Row] | None, most: int) -> None:
+    if rows is None:
+        print("planc.yaml names no `catalogue`: nothing says what plans should cover")
+        return
+    left = [row for row in rows if not row.covered_by]
+    covers = f"scenarios cover {len(rows) - len(left)} of {len(rows)} rows of the catalogue"
+    print(f"{covers}; none covers:" if left else covers)
+    for row in left[:most]:
+        print(f"  {row.id}  {row.says}".rstrip())
+    if len(left) > most:
+        print(f"  and {len(left) - most} more: --most {len(left)}")

@@ -1,0 +1,69 @@
+"""What a file is for, by its name."""
+
+from __future__ import annotations
+
+import posixpath
+from enum import Enum, auto
+from fnmatch import fnmatchcase
+
+from planc.config import CONFIGS
+
+
+class Kind(Enum):
+    PLAN = auto()
+    """Plans, libraries and planc.yaml: they are compared by their meaning."""
+    SETUP = auto()
+    """It says what is installed, or how pytest runs."""
+    ASIDE = auto()
+    """For readers, tools and other tests: no system needs it, unless it says so."""
+    PYTHON = auto()
+    GO = auto()
+    DATA = auto()
+    """All else: any program may read it, or be built from it."""
+
+
+_NAMES = {
+    Kind.PLAN: ("*.plan", *CONFIGS),
+    Kind.SETUP: (
+        "*requirements*.txt", "*requirements*.in", "constraints*.txt", "pyproject.toml", "setup.py",
+        "setup.cfg", "Pipfile", "Pipfile.lock", "poetry.lock", "pdm.lock", "uv.lock", "pixi.*",
+        "pylock*.toml", "environment.y*ml", ".python-version", ".tool-versions", "conftest.py",
+        "pytest.ini", ".pytest.ini", "pytest.toml", "tox.ini", "sitecustomize.py",
+    ),
+    Kind.ASIDE: (
+        "*.md", "*.rst", "*.adoc", "README", "README.txt", "LICENSE*", "CODEOWNERS", "mkdocs.yml",
+        ".gitignore", ".gitattributes", ".editorconfig", ".pre-commit-config.yaml", ".DS_Store",
+        "*.swp", "*~", "test_*.py", "*_test.py", "*_test.go", "noxfile.py",
+    ),
+    Kind.PYTHON: ("*.py",),
+    Kind.GO: ("*.go", "go.mod", "go.sum", "go.work", "go.work.sum"),
+}  # fmt: skip
+_FOLDERS_ASIDE = frozenset({"docs", "doc", ".idea", ".vscode"})
+
+
+def kind_of(path: str) -> Kind:
+    folder, name = posixpath.split(path)
+    if posixpath.basename(folder) == "requirements" and name.endswith((".txt", ".in")):
+        return Kind.SETUP
+    fitting = (kind for kind, names in _NAMES.items() if any(fnmatchcase(name, e) for e in names))
+    found = next(fitting, Kind.DATA)
+    first = posixpath.basename(outermost(path))
+    return Kind.ASIDE if found is not Kind.PLAN and first in _FOLDERS_ASIDE else found
+
+
+def is_of_tests(path: str) -> bool:
+    """Say whether a file lies where other tests keep what they need."""
+    return bool({"tests", "test", "testdata"} & {*path.split("/")[:-1]})
+
+
+def outermost(path: str) -> str:
+    """Return the first folder that a file lies in, in the project or beside it."""
+    parts = path.split("/")[:-1]
+    return "/".join(parts[: parts.count("..") + 1])
+
+
+def is_below(path: str, folder: str) -> bool:
+    """Say whether a file lies in a folder, however deep; both are seen from the project's root."""
+    if set(folder.split("/")) <= {"", ".", ".."}:  # The root, or a folder above it.
+        return path.split("/").count("..") <= folder.split("/").count("..")
+    return path.startswith(f"{folder}/")
