@@ -23,7 +23,9 @@ def report(reports: Path, left_out: Sequence[LeftOut], nothing_ran: str = "") ->
             "plan": each.plan.key,
             "title": each.scenario.title,
             "line": f"{posixpath.basename(each.plan.source)}:{each.scenario.line}",
-            "because": each.because,
+            "source": each.plan.source,
+            "severity": each.scenario.severity,
+            "spared": each.because,
         }
         for each in left_out
     ]
@@ -37,7 +39,8 @@ def were_meant(left_out: Sequence[LeftOut], names: str | None, tags: str | None)
 
     def is_meant(each: LeftOut) -> bool:
         marks = {*each.plan.tags, *each.scenario.tags}
-        words = " ".join((each.scenario.test, each.plan.module.name, *marks)).lower()
+        called = (each.scenario.title, each.scenario.test, each.plan.module.name)
+        words = " ".join((*called, *marks)).lower()
         return _holds(tags, marks.__contains__) and _holds(names, lambda w: w.lower() in words)
 
     return any(map(is_meant, left_out))
