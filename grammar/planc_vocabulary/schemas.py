@@ -59,6 +59,13 @@ _WORDS = (
 )  # fmt: skip
 _USUAL_NAMES = (_ANNOTATIONS | _words("dependencies discriminator contains")) - {"$defs"}
 """Words that are as likely to be the names of a record's properties."""
+_TAKE_TYPES = _words("type items additionalProperties enum const title description")
+"""Words that may stand before the name of a type; any other is a property there."""
+_TAKE_RECORDS = (_TAKE_TYPES | _ONE | _BY_NAME) | _words(
+    "default example examples externalDocs xml contentSchema $defs definitions components"
+    " dependencies dependentRequired discriminator"
+)
+"""The same before a record."""
 
 
 class BadSchema(ValueError):
@@ -115,9 +122,11 @@ def _is_record(schema: Shape) -> bool:
         return True
     if not all(isinstance(each, Mapping) or each in TYPES for each in schema.values()):
         return False
-    takes_type = _ONE | {"type", "enum", "const", "title", "description"}
-    misused = any(isinstance(schema[name], str) for name in names - takes_type)
-    return misused or not names <= _WORDS or names <= _USUAL_NAMES
+    misused = any(
+        name not in (_TAKE_TYPES if isinstance(schema[name], str) else _TAKE_RECORDS)
+        for name in names
+    )
+    return misused or names <= _USUAL_NAMES
 
 
 class _Reader:
@@ -148,7 +157,7 @@ class _Reader:
             schema = {"type": schema}
         if not isinstance(schema, Mapping):
             raise BadSchema(f"{schema!r} is not a schema")
-        if self._short and "$schema" in schema:
+        if self._short and "$schema" in schema and not _is_record(schema):
             return _Reader(schema, short=False, defined=self._defined)._read(schema)
         if self._short and (schema or in_record) and _is_record(schema):
             inner = {name: self._read(each, in_record=True) for name, each in schema.items()}

@@ -145,3 +145,20 @@ def test_other_spellings(schema: Any, accepts: Any, refuses: Any) -> None:
 def test_what_is_not_understood_is_refused(schema: Any, said: str) -> None:
     with pytest.raises(CannotRun, match=said):
         list(mismatches(1, schema))
+
+
+@pytest.mark.parametrize(
+    ("schema", "value"),
+    [
+        ({"format": {"name": "string"}}, {"format": {"name": "pdf"}}),
+        (
+            {"items": "array", "deprecated": {"since": "string"}},
+            {"items": [], "deprecated": {"since": "2"}},
+        ),
+        ({"if": "string", "then": "string"}, {"if": "rain", "then": "stay"}),
+        ({"$schema": "string"}, {"$schema": "ours"}),
+    ],
+)
+def test_properties_may_be_named_like_words_of_json_schema(schema, value) -> None:
+    assert list(mismatches(value, schema)) == []
+    assert list(mismatches({}, schema)) != []
