@@ -66,7 +66,7 @@ class _Key:
         began = invocation(read)
         if self.last is None or began > invocation(self.last):
             self.last = read
-        if not isinstance(found, (tuple, frozenset)):
+        if self.writes or not isinstance(found, (tuple, frozenset)):
             self.seen[found] = max(began, self.seen.get(found, BEGINNING))
 
     def judged(self) -> int:

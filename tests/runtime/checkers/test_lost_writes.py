@@ -34,6 +34,13 @@ def test_the_last_write_is_there() -> None:
     assert verdict.data["acknowledged"] == 2
 
 
+@pytest.mark.parametrize("value", [{"title": "a"}, [1, 2]])
+def test_a_record_or_a_list_is_a_value_like_any(value: Any) -> None:
+    written = op(0, "write", "x", value, at=(0, 1))
+    assert judge(written, final("x", value)).result is Result.PASSED
+    assert judge(written, final("x", None)).result is Result.FAILED
+
+
 @pytest.mark.parametrize("left", [None, 1, 77])
 def test_an_older_value_a_strange_one_or_nothing_is_a_loss(left: Any) -> None:
     verdict = judge(*WRITES, final("x", left))
