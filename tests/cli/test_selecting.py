@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import subprocess
 from collections.abc import Callable
 from pathlib import Path
@@ -65,7 +66,46 @@ def test_nothing_has_changed(committed: Path, planc: Planc) -> None:
     done = planc("run", "--changed-since", "main")
     assert done.status == 0
     assert "0 of 3 scenarios can be affected; left out: 3" in done.out
-    assert not (committed / "reports").exists()
+    summary = json.loads((committed / "reports/summary.json").read_text())
+    assert summary["verdict"] == "did not run"
+    assert [each["spared"][:19] for each in summary["did_not_run"]] == ["nothing has changed"] * 3
+
+
+def test_a_plan_that_is_gone_is_held_to_the_gate(committed: Path, planc: Planc) -> None:
+    (committed / "planc.yaml").write_text("gates: {weakening: main}\n")
+    (committed / "plans/other.plan").write_text('plan "x"\nscenario "y" { wait 1s }\n')
+    git("add", ".")
+    git("commit", "-m", "y")
+    git("checkout", "-b", "work")
+    git("rm", "plans/other.plan")
+    git("commit", "-m", "z")
+    done = planc("run", "--changed-since", "main")
+    assert "0 of 3 scenarios" in done.out
+    assert done.status == 1
+
+
+SHOP = """plan "A shop"
+service shop { python "shop:main" }
+cluster shops { nodes 1 of shop }
+scenario "it opens" { expect n1.running }
+"""
+NODE = """import asyncio
+def idle():
+    return 1
+async def main(node):
+    await asyncio.Event().wait()
+"""
+
+
+def test_lines_of_a_service_that_lies_apart_from_its_plan(committed: Path, planc: Planc) -> None:
+    (committed / "plans/shop.plan").write_text(SHOP)
+    (committed / "shop.py").write_text(NODE)
+    git("add", ".")
+    git("commit", "-m", "y")
+    assert planc("run", "plans/shop.plan", "--coverage").status == 0
+    assert "shop.py:3  idle" in planc("gaps").out
+    (committed / "shop.py").write_text(NODE.replace("return 1", "return 2"))
+    assert "its nodes ran none of the lines" in planc("run", "--changed-since", "main").out
 
 
 def test_what_a_change_can_affect(committed: Path, planc: Planc) -> None:

@@ -9,8 +9,8 @@ from pathlib import Path
 
 from planc_runtime.errors import PlancError
 from planc_runtime.report import gates, joining
-from planc_runtime.report.assemble import assemble, in_phases, never_began
-from planc_runtime.report.extent import Phase
+from planc_runtime.report.assemble import assemble, in_phases, never_began, spare
+from planc_runtime.report.extent import LeftOut, Phase
 from planc_runtime.report.model import GREEN
 from planc_runtime.report.text import table
 
@@ -36,6 +36,9 @@ def main(argv: list[str] | None = None) -> int:
     parser.add_argument(
         "--add-others", action="store_true", help="take in what runs at the same time have left"
     )
+    parser.add_argument(
+        "--left-out", action="store_true", help="add the scenarios that standard input lists"
+    )
     parser.add_argument("--plans", nargs="*", default=[], metavar="KEY", help="what it had to run")
     parser.add_argument("--phases", type=json.loads, metavar="JSON", help="how each phase ended")
     parser.add_argument("--stopped", default="", metavar="WHY", help="why no other phase began")
@@ -50,6 +53,10 @@ def main(argv: list[str] | None = None) -> int:
             return 0
         if options.never_began:
             never_began(reports, options.plans, options.never_began)
+        if options.left_out:
+            spare(reports, map(LeftOut.model_validate, json.load(sys.stdin)))
+            assemble(reports)
+        if options.never_began or options.left_out:
             return 0
         if options.add_others:
             joining.add_others(reports)

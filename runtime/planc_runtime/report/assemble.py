@@ -73,6 +73,16 @@ def leave_out(reports: Path, scenarios: Iterable[extent.LeftOut], *, goes_on: bo
         go_on(reports, {row.plan for row in rows if row.because})
 
 
+def spare(reports: Path, scenarios: Iterable[extent.LeftOut]) -> None:
+    """Add the scenarios that no change can affect to this run. Raises CannotRun."""
+    known = extent.read(reports) or extent.Extent()
+    told = {(row.plan, row.line): row for row in scenarios}
+    others = [row for row in known.did_not_run if (row.plan, row.line) not in told]
+    known.did_not_run = [*others, *told.values()]
+    with reporting(reports):
+        extent.write(reports, known)
+
+
 def in_phases(reports: Path, phases: Iterable[extent.Phase], stopped: str) -> None:
     """Add the phases of this run, and why it stopped if it did. Raises CannotRun."""
     known = extent.read(reports)

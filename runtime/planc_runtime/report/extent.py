@@ -28,6 +28,8 @@ class LeftOut(Record):
     severity: str = ""
     because: str = ""
     """Why it was not reached although it was chosen; empty where nobody asked for it."""
+    spared: str = ""
+    """Why no change can affect it, where that is what left it out."""
 
 
 class Phase(Record):

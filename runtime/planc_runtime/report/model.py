@@ -126,7 +126,7 @@ class RunReport:
         for row in sorted(
             self.did_not_run, key=lambda r: (not r.because, worst.get(r.severity, 0))
         ):
-            found.setdefault(row.because or "not chosen", []).append(row)
+            found.setdefault(row.because or row.spared or "not chosen", []).append(row)
         return found
 
     @cached_property

@@ -15,7 +15,6 @@ from pathlib import Path
 
 from planc.cli.altering.changes import SourceChange
 from planc.cli.errors import UsageError
-from planc.cli.gaps.finding import top
 
 _LEFT_OUT = (".git", "__pycache__", ".tox", ".nox", ".mypy_cache", ".ruff_cache")
 _KEPT_BY_PLANC = ".planc"
@@ -69,7 +68,7 @@ class Copies:
         for file in (copy / each for each in files):
             in_package = file.with_name("__init__.py").exists()
             if in_package and not any(file.is_relative_to(each) for each in found if each != copy):
-                found.append(Path(top(str(file))))
+                found.append(_top(file))
         return list(dict.fromkeys(map(str, found)))
 
     def _write(self, path: Path, source: bytes) -> None:
@@ -111,3 +110,8 @@ def _is_installed(folder: Path) -> bool:
     """Say whether a folder holds packages of others: needed, large, and never changed."""
     marks = (folder / "pyvenv.cfg", folder / "conda-meta")
     return folder.name == "node_modules" or any(map(os.path.exists, marks))
+
+
+def _top(file: Path) -> Path:
+    """Return the folder that a file's outermost package lies in."""
+    return next(folder for folder in file.parents if not (folder / "__init__.py").exists())

@@ -201,6 +201,5 @@ def _is_green(ended: Ended, settings: Settings, name: str) -> bool:
 def _nothing_ran() -> UsageError:
     return UsageError(
         "no line of the project's own Python code ran in a node",
-        "it is for services in Python; `plant` and `catches` work for any. Code that lies apart"
-        " from its service's plan is measured with `--on local`",
+        "it is for services in Python; `plant` and `catches` work for any",
     )

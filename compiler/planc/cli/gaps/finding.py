@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ast
-import os
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
@@ -102,11 +101,3 @@ def _size(path: str, data: bytes, readings: Sequence[Reading]) -> int:
         return sum(bool(line.strip()) for line in data.splitlines())
     statements = (node for node in ast.walk(tree) if isinstance(node, ast.stmt))
     return len({each.lineno for each in statements if not is_prose(each)})
-
-
-def top(path: str) -> str:
-    """Return the folder that a file's outermost package lies in."""
-    folder = os.path.dirname(path)
-    while os.path.exists(os.path.join(folder, "__init__.py")):
-        folder = os.path.dirname(folder)
-    return folder

@@ -17,9 +17,9 @@ from planc.cli.machine import require
 from planc.cli.parser import Parser, expression, factor, one_of, whole_number
 from planc.cli.project import Compiled, Project
 from planc.cli.rows import catalogue
-from planc.cli.running import determinism, verdicts
+from planc.cli.running import determinism, left_out, verdicts
 from planc.cli.running.chosen import chosen_tests, without_tests
-from planc.cli.running.concluding import broken, conclude
+from planc.cli.running.concluding import NO_TESTS, broken, conclude
 from planc.cli.running.display import watching
 from planc.cli.running.gating import pass_gates
 from planc.cli.running.gone import forget
@@ -35,6 +35,10 @@ from planc_vocabulary.severities import SEVERITIES
 
 if TYPE_CHECKING:
     import argparse
+
+    from planc.cli.running.events import Outcome
+    from planc.cli.sources.measured import Manner
+    from planc.config.schema import Gates
 
 _ONLY_HERE = ("watch", "pdb", "check_determinism", "phases", "coverage", "new_baseline")
 
@@ -78,17 +82,27 @@ def main(arguments: Sequence[str]) -> int:
     compiled.require_modules()
     check_phases(options.phases or (), compiled, project)
     selection = _selected(options, project, compiled)
+    wanted, rows = gates_of(project.config, profile), catalogue(project)
     if not selection.compiled.plans:
-        return CLEAN
+        with taken(reports) as place:
+            return _run_nothing(options, project, selection, wanted, place.folder)
     settings = _settings(options, project, selection, extra)
     if options.pdb and settings.terminal is None:
         raise UsageError("there is no terminal for a debugger", "leave out `--pdb`")
-    wanted, rows = gates_of(project.config, profile), catalogue(project)
     with taken(reports) as place:
         settings.reports, settings.held = place.folder, place.lock
         if options.check_determinism:
             return _run_twice(settings, project, place, selection.compiled, options.phases)
-        ended = _run(settings, project, place, options.phases, options.dask)
+        with _remembering(options, project, place, compiled) as outcomes:
+            ended = _run(settings, project, place, options.phases, options.dask)
+            outcomes += ended.outcomes
+        if ended.status == NO_TESTS and left_out.were_meant(
+            selection.left_out, options.k, options.m
+        ):
+            print("none of those that can be affected is among the chosen ones")
+            return _run_nothing(options, project, selection, wanted, settings.reports)
+        if selection.left_out and ended.outcomes:
+            left_out.report(settings.reports, selection.left_out)
         status = conclude(ended, settings, selection.compiled, repeat=options.repeat)
         if options.plant:
             verdicts.show_missed(options.plant, ended.outcomes)
@@ -107,6 +121,40 @@ def main(arguments: Sequence[str]) -> int:
             rich_console(width=width_of_text()),
             status,
         )
+
+
+def _run_nothing(
+    options: argparse.Namespace,
+    project: Project,
+    selection: Selection,
+    wanted: Gates,
+    reports: Path,
+) -> int:
+    """Say that no scenario can be affected. Who deletes a plan affects none, and weakens them."""
+    forget(reports, project.root)
+    because = f"no chosen scenario can be affected by what changed since {options.changed_since}"
+    left_out.report(reports, selection.left_out, because)
+    gates = type(wanted)(weakening=wanted.weakening)
+    console = rich_console(width=width_of_text())
+    return pass_gates(
+        project, gates, None, options.profile, selection.compiled, (), reports, console, CLEAN
+    )
+
+
+def _remembering(
+    options: argparse.Namespace, project: Project, place: Place, compiled: Compiled
+) -> contextlib.AbstractContextManager[list[Outcome]]:
+    if not options.coverage or place.aside:
+        return contextlib.nullcontext([])
+    from planc.cli.sources.measured import remembering
+
+    return remembering(project, place.folder, _manner(options), compiled.plans)
+
+
+def _manner(options: argparse.Namespace) -> Manner:
+    from planc.cli.sources.measured import Manner
+
+    return Manner(options.on, options.seed, options.repeat, options.stretch, options.plant)
 
 
 def _watch(
@@ -280,7 +328,10 @@ def _selected(options: argparse.Namespace, project: Project, compiled: Compiled)
                 "`severity` stands in a plan's head or in a scenario",
             )
     if options.changed_since:
-        found = since(project, options.changed_since, found)
+        from planc.cli.running.affected import Intended
+
+        run = Intended(project.reports(options.reports), _manner(options), options.profile)
+        found = since(project, options.changed_since, found, run)
     return found
 
 
