@@ -75,6 +75,16 @@ def test_an_orphan_is_found_and_removed(project: Files) -> None:
     assert project.exists("generated/store/test_by_hand.py")
 
 
+def test_a_renamed_plan_keeps_a_module_of_the_same_name(project: Files) -> None:
+    dashed = project.write("plans/store/one-more.plan", PLAN)
+    write(compile(root=project.root))
+    dashed.rename(dashed.with_name("one_more.plan"))
+
+    write(compile(root=project.root))
+
+    assert "from plans/store/one_more.plan" in project.read("generated/store/test_one_more.py")
+
+
 def test_a_plan_that_is_not_asked_for_is_no_orphan(project: Files) -> None:
     odd = project.write('plans/store/odd "name".plan', PLAN)
     write(compile(root=project.root))

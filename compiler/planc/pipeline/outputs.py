@@ -95,19 +95,21 @@ def _orphans(result: Result) -> Iterator[Drift]:
     """Yield generated modules whose plan is gone, or has become a library, or the reverse."""
     root, config = result.root, result.config
     known = {each.path: each.output for each in result.modules}
+    # A plan that was moved or renamed may have the module that it had: that one is stale.
+    taken = set(known.values())
     for parent, folders, files in os.walk(os.path.join(root, config.generated)):
         folders[:] = [name for name in folders if not name.startswith((".", "__"))]
         for name in files:
             path = os.path.relpath(os.path.join(parent, name), root).replace(os.sep, "/")
             plan = generated_from(os.path.join(parent, name)) if name.endswith(".py") else None
-            if plan is not None and not _belongs(root, config, known, plan, path):
+            if plan is None or path in taken:
+                continue
+            if plan in known or not _belongs(root, config, plan, path):
                 yield Drift("orphaned", path, plan, _read(os.path.join(root, path)) or "", "")
 
 
-def _belongs(root: str, config: Config, known: dict[str, str], plan: str, path: str) -> bool:
-    """Say whether a plan becomes a module at `path`; one that was not compiled may be either."""
-    if plan in known:
-        return known[plan] == path
+def _belongs(root: str, config: Config, plan: str, path: str) -> bool:
+    """Say whether a plan that was not compiled, library or not, becomes a module at `path`."""
     places = (output_path(config, plan, library=kind) for kind in (False, True))
     return path in places and os.path.exists(os.path.join(root, plan))
 
