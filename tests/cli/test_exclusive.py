@@ -1,5 +1,7 @@
 """`tags exclusive`: nothing else runs meanwhile, and all others still run side by side."""
 
+import pytest
+
 from planc_runtime.pytest_plugin.turns import turn
 
 NOTE = """
@@ -36,3 +38,16 @@ def test_an_exclusive_scenario_has_no_neighbour(project, planc):
 def test_others_do_not_wait_for_each_other(tmp_path):
     with turn(tmp_path, exclusive=False), turn(tmp_path, exclusive=False):
         assert (tmp_path / ".planc/turns/room").exists()
+
+
+@pytest.mark.parametrize(("given", "taken"), [((), 1), (("--maxschedchunk=5",), 5)])
+def test_workers_on_real_processes_get_no_piles(given, taken, tmp_path):
+    seen = []
+
+    class Looking:
+        def pytest_sessionstart(self, session):
+            seen.append(session.config.getoption("maxschedchunk"))
+
+    options = ["--planc-backend=local", f"--planc-reports={tmp_path}", "--collect-only", *given]
+    pytest.main([*options, str(tmp_path)], plugins=[Looking()])
+    assert seen == [taken]

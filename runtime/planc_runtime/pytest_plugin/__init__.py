@@ -52,3 +52,10 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 def pytest_configure(config: pytest.Config) -> None:
     config.pluginmanager.register(Session(config), SESSION)
+    if (
+        config.getoption("--planc-backend") != "sim"
+        and config.getoption("maxschedchunk", 1) is None
+    ):
+        # A worker of pytest-xdist that still has a pile when the exclusive scenarios begin would
+        # take turns with them, and run its pile alone.
+        config.option.maxschedchunk = 1
