@@ -4,6 +4,9 @@ from __future__ import annotations
 
 import fnmatch
 import os
+import stat
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from random import Random
 from typing import NamedTuple
@@ -26,20 +29,47 @@ class Change(NamedTuple):
         return f"{self.file}, {left} of {self.before}"
 
 
+def matching(data: Path, pattern: str) -> dict[str, int]:
+    """Return the sizes of the files whose path below `data` matches, sorted; links are none."""
+    sizes = {}
+    for path in sorted(Path(folder, name) for folder, _, names in os.walk(data) for name in names):
+        name = path.relative_to(data).as_posix()
+        # The node goes on meanwhile, and may have removed it.
+        with suppress(FileNotFoundError):
+            if fnmatch.fnmatch(name, pattern) and stat.S_ISREG((found := path.lstat()).st_mode):
+                sizes[name] = found.st_size
+    return sizes
+
+
+@contextmanager
+def opened(path: Path) -> Iterator[int]:
+    """Have a descriptor to change a file by, also one that its node has made read-only."""
+    try:
+        handle = os.open(path, os.O_RDWR)
+    except PermissionError:
+        mode = stat.S_IMODE(path.stat().st_mode)
+        path.chmod(mode | stat.S_IRUSR | stat.S_IWUSR)
+        handle = os.open(path, os.O_RDWR)
+        os.fchmod(handle, mode)
+    try:
+        yield handle
+    finally:
+        os.close(handle)
+
+
 def damage(data: Path, pattern: str, what: Damage, draw: Random) -> list[Change]:
     """Damage every file below `data` whose relative path matches; return what was read back."""
     found = []
-    for path in sorted(data.rglob("*")):
-        name = path.relative_to(data).as_posix()
-        if path.is_symlink() or not path.is_file() or not fnmatch.fnmatch(name, pattern):
-            continue
-        before = path.stat().st_size
+    for name, before in matching(data, pattern).items():
         left = what(before, draw)
-        if left is None:
-            path.unlink()
-        else:
-            os.truncate(path, left)
-        found.append(Change(name, before, path.stat().st_size if path.exists() else None))
+        with suppress(FileNotFoundError):
+            if left is None:
+                (data / name).unlink()
+            else:
+                with opened(data / name) as handle:
+                    os.ftruncate(handle, left)
+                    left = os.fstat(handle).st_size
+            found.append(Change(name, before, left))
     return found
 
 

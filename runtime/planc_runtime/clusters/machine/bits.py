@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
-import fnmatch
 import os
 import random
+from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
+from planc_runtime.clusters.damage import matching, opened
 from planc_runtime.protocols.evidence import Evidence, installed, skipped
 from planc_runtime.protocols.node import Placement
 
 _SHOWN = 4
+_ROUNDS = 5
+"""How often bits are drawn: anew for those whose files the node has removed meanwhile."""
 
 
 class Flip(NamedTuple):
@@ -49,16 +52,15 @@ def flip(data: Path, pattern: str, count: int, draw: random.Random) -> list[Flip
 
     Return what was flipped, as read back; nothing when no such file has content.
     """
-    sizes = {
-        name: path.stat().st_size
-        for path in sorted(data.rglob("*"))
-        if path.is_file()
-        and not path.is_symlink()
-        and fnmatch.fnmatch(name := path.relative_to(data).as_posix(), pattern)
-    }
-    total = sum(sizes.values()) * 8
-    chosen = [_place(sizes, bit) for bit in draw.sample(range(total), min(count, total))]
-    return [place for place in chosen if _flip(data, place)]
+    flipped: dict[Flip, None] = {}
+    for _ in range(_ROUNDS):
+        sizes = matching(data, pattern)
+        total = sum(sizes.values()) * 8
+        if (wanted := min(count, total) - len(flipped)) <= 0:
+            break
+        chosen = [_place(sizes, bit) for bit in draw.sample(range(total), wanted)]
+        flipped |= dict.fromkeys(p for p in chosen if p not in flipped and _flip(data, p))
+    return list(flipped)
 
 
 def _place(sizes: dict[str, int], bit: int) -> Flip:
@@ -71,14 +73,10 @@ def _place(sizes: dict[str, int], bit: int) -> Flip:
 
 
 def _flip(data: Path, place: Flip) -> bool:
-    handle = os.open(data / place.file, os.O_RDWR | os.O_CLOEXEC)
-    try:
-        byte = os.pread(handle, 1, place.offset)
-        if not byte:
-            # The file has become shorter since it was measured.
-            return False
-        changed = bytes([byte[0] ^ 1 << place.bit])
-        os.pwrite(handle, changed, place.offset)
-        return os.pread(handle, 1, place.offset) == changed
-    finally:
-        os.close(handle)
+    """Say whether it was flipped: the file may have gone, or shrunk, since it was measured."""
+    with suppress(FileNotFoundError), opened(data / place.file) as handle:
+        if byte := os.pread(handle, 1, place.offset):
+            changed = bytes([byte[0] ^ 1 << place.bit])
+            os.pwrite(handle, changed, place.offset)
+            return os.pread(handle, 1, place.offset) == changed
+    return False

@@ -25,7 +25,7 @@ from collections import Counter
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from planc_runtime.clusters.damage import Change
+from planc_runtime.clusters.damage import Change, opened
 from planc_runtime.protocols.rules import DiskRule
 
 KEPT_WRITES = 1 << 20
@@ -272,7 +272,7 @@ class Disk:
             del file.durable[change.after :]
 
     def _flip(self, path: str, bit: int) -> None:
-        with _open(path, "r+b") as stream:
+        with opened(Path(path)) as handle, _open(handle, "r+b", closefd=False) as stream:
             stream.seek(bit // 8)
             changed = stream.read(1)[0] ^ 1 << bit % 8
             stream.seek(bit // 8)
