@@ -11,7 +11,8 @@ import pytest
 from lxml import html
 
 from planc_runtime.report import assemble, begin
-from planc_runtime.report.trends import FILE
+from planc_runtime.report.spark import spark
+from planc_runtime.report.trends import FILE, Run, Trend
 
 Leave = Callable[..., Path]
 
@@ -155,3 +156,8 @@ def test_each_value_that_a_search_tried_has_a_way_of_its_own(leave: Leave, repor
         "expect throughput > 90/s at load 100/s": pytest.approx(1, abs=0.05),
         "expect throughput > 90/s at load 200/s": pytest.approx(0.63, abs=0.05),
     }
+
+
+def test_a_run_that_was_skipped_is_not_called_green() -> None:
+    runs = [Run(0, verdict, 1, 1, 1) for verdict in ("passed", "skipped")]
+    assert spark(Trend(runs)).words == "1 of the last 2 runs green, 1 skipped"
