@@ -225,6 +225,7 @@ async def test_without_disk_for_another_machine_it_is_refused_and_nothing(
     clusters=[host],
     covers=["vm-startup"],
     catches=["dozes"],
+    tags=["exclusive"],
     timeout=60.0,
     only_on=["local"],
     units={"load": "/s"},
@@ -233,12 +234,12 @@ async def test_without_disk_for_another_machine_it_is_refused_and_nothing(
 async def test_machines_start_soon_of_them(s: planc.Scenario, load: planc.Expr) -> None:
     for name in await s.each(
         ["box-0", "box-1", "box-2", "box-3", "box-4", "box-5", "box-6", "box-7"],
-    ):  # :131
-        await s.call(hypervisor.control, "create", name, 16)  # :132
-    async with s.run(launches, rate=load):  # :134
+    ):  # :132
+        await s.call(hypervisor.control, "create", name, 16)  # :133
+    async with s.run(launches, rate=load):  # :135
         pass
-    await s.expect(planc.error_rate() == 0.0)  # :135
-    await s.expect(planc.latency("p50", of="start") < 8.0)  # :136
+    await s.expect(planc.error_rate() == 0.0)  # :136
+    await s.expect(planc.latency("p50", of="start") < 8.0)  # :137
 
 
 @planc.scenario(
@@ -249,21 +250,21 @@ async def test_machines_start_soon_of_them(s: planc.Scenario, load: planc.Expr) 
     catches=["shares_disks"],
     timeout=60.0,
     only_on=["local"],
-)  # :139
+)  # :140
 async def test_a_clone_is_equal_and_then_itself(s: planc.Scenario) -> None:
-    await s.call(hypervisor.control, "create", "dolly", 16)  # :145
-    await s.call(hypervisor.control, "start", "dolly")  # :146
-    await s.call(hypervisor.control, "stop", "dolly")  # :147
-    await s.call(hypervisor.control, "clone", "dolly", "polly")  # :148
-    dolly = await s.call(hypervisor.control, "look", "dolly")  # :149
-    polly = await s.call(hypervisor.control, "look", "polly")  # :150
-    await s.expect(polly["disk"] == dolly["disk"])  # :151
-    await s.call(hypervisor.control, "start", "polly")  # :153
-    started = await s.call(hypervisor.control, "look", "polly")  # :154
-    unchanged = await s.call(hypervisor.control, "look", "dolly")  # :155
+    await s.call(hypervisor.control, "create", "dolly", 16)  # :146
+    await s.call(hypervisor.control, "start", "dolly")  # :147
+    await s.call(hypervisor.control, "stop", "dolly")  # :148
+    await s.call(hypervisor.control, "clone", "dolly", "polly")  # :149
+    dolly = await s.call(hypervisor.control, "look", "dolly")  # :150
+    polly = await s.call(hypervisor.control, "look", "polly")  # :151
+    await s.expect(polly["disk"] == dolly["disk"])  # :152
+    await s.call(hypervisor.control, "start", "polly")  # :154
+    started = await s.call(hypervisor.control, "look", "polly")  # :155
+    unchanged = await s.call(hypervisor.control, "look", "dolly")  # :156
     await s.expect(
         planc.both(started["starts"] == 2, unchanged["disk"] == dolly["disk"]),
-    )  # :156
+    )  # :157
 
 
 @planc.scenario(
@@ -275,19 +276,19 @@ async def test_a_clone_is_equal_and_then_itself(s: planc.Scenario) -> None:
     timeout=120.0,
     only_on=["local"],
     needs=["memory_growth", "open_files_growth"],
-)  # :159
+)  # :160
 async def test_machines_come_and_go_for_long_and_nothing_is_left_of_them(
     s: planc.Scenario,
 ) -> None:
-    async with s.over(30.0) as run:  # :165
+    async with s.over(30.0) as run:  # :166
         run.do(
             planc.repeat_every(
                 1.5,
-                planc.do_call(hypervisor.control, "create", "guest", 16),  # :167
-                planc.do_call(hypervisor.control, "start", "guest"),  # :168
-                planc.do_call(hypervisor.control, "remove", "guest"),  # :169
+                planc.do_call(hypervisor.control, "create", "guest", 16),  # :168
+                planc.do_call(hypervisor.control, "start", "guest"),  # :169
+                planc.do_call(hypervisor.control, "remove", "guest"),  # :170
             ),
-        )  # :166
-    await s.expect(planc.open_files_growth(planc.node(host, "host")) < 5)  # :172
-    await s.expect(planc.memory_growth(planc.node(host, "host")) < 10485760)  # :173
-    await s.expect(planc.files(planc.node(host, "host"), "machines/*") == [])  # :174
+        )  # :167
+    await s.expect(planc.open_files_growth(planc.node(host, "host")) < 5)  # :173
+    await s.expect(planc.memory_growth(planc.node(host, "host")) < 10485760)  # :174
+    await s.expect(planc.files(planc.node(host, "host"), "machines/*") == [])  # :175
