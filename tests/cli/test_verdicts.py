@@ -196,3 +196,10 @@ def test_the_moving_display_shows_what_runs_and_how_far_it_is() -> None:
     assert "drive: crash n1" in text
     assert "0 of 3 scenarios  sim, seed 7" in text
     assert "failed       a write is kept  1.2 s" in text
+
+
+def test_a_failure_in_a_crowd_is_told_of_the_crowd() -> None:
+    some = [outcome("failed"), outcome(), outcome()]
+    assert "3 scenarios at a time shared 2 cores" in verdicts.crowding(some, 6, 2)
+    assert verdicts.crowding(some, 2, 2) == ""
+    assert verdicts.crowding([outcome()] * 3, 6, 2) == ""

@@ -122,3 +122,9 @@ def pytest_options(options: argparse.Namespace) -> list[str]:
     ]
     chosen += ["-x"] if options.x else []
     return [*chosen, "--pdb"] if options.pdb else chosen
+
+
+def side_by_side(options: argparse.Namespace) -> int:
+    """Return how many scenarios are asked to share this machine in real time."""
+    shared = options.on != "sim" and not options.dask and str(options.n).isdecimal()
+    return int(options.n) if shared else 1

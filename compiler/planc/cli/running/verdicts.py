@@ -144,6 +144,17 @@ def _print(console: Console, text: str, indent: int, style: str | None = None) -
         console.print(shown, style=style, soft_wrap=True)
 
 
+def crowding(outcomes: Sequence[Outcome], at_once: int, cores: int) -> str:
+    """Return what to know of real processes that failed among more scenarios than cores."""
+    at_once = min(at_once, len(outcomes))
+    if at_once <= cores or all(each.green for each in outcomes):
+        return ""
+    return (
+        f"note: {at_once} scenarios at a time shared {cores} core{'s' * (cores > 1)}. What was late"
+        " or timed out may be their doing: replay it alone, lower `-n`, or give it `tags exclusive`"
+    )
+
+
 def totals(outcomes: Sequence[Outcome]) -> str:
     counts = Counter(outcome.verdict for outcome in outcomes)
     return ", ".join(f"{number} {verdict}" for verdict, number in sorted(counts.items()))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import shlex
 import tempfile
 from collections.abc import Sequence
@@ -21,7 +22,13 @@ from planc.cli.running.concluding import NO_TESTS, broken, conclude
 from planc.cli.running.display import watching
 from planc.cli.running.gating import pass_gates
 from planc.cli.running.gone import forget
-from planc.cli.running.options import parser_of_run, pytest_options, refuse_contradictions, split
+from planc.cli.running.options import (
+    parser_of_run,
+    pytest_options,
+    refuse_contradictions,
+    side_by_side,
+    split,
+)
 from planc.cli.running.phases import check_phases, in_phases
 from planc.cli.running.place import opened_log, settle, taken
 from planc.cli.running.profile import choose, complete, gates_of
@@ -83,6 +90,8 @@ def main(arguments: Sequence[str]) -> int:
         if selection.left_out and ended.outcomes:
             left_out.report(settings.reports, selection.left_out)
         status = conclude(ended, settings, selection.compiled, repeat=options.repeat)
+        if note := verdicts.crowding(ended.outcomes, side_by_side(options), os.cpu_count() or 1):
+            print(note)
         if options.plant:
             verdicts.show_missed(options.plant, ended.outcomes)
         if options.shrink and not ended.interrupted:
