@@ -14,6 +14,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from planc.cli.project import Compiled
+from planc.cli.running.concluding import NO_TESTS
 from planc.cli.running.events import Outcome
 from planc.cli.running.matrix import HEALTHY
 from planc.cli.running.place import LOG, shown
@@ -21,9 +22,6 @@ from planc.cli.running.session import Ended, Settings, stopping
 from planc.cli.running.together import Together
 from planc.cli.running.verdicts import totals
 from planc.cli.running.warm import Warm
-
-NOTHING_LEFT = 5
-"""pytest's exit status when it selected nothing: every scenario of this bug is skipped."""
 
 Runs = dict[str, list[Outcome]]
 """By bug, HEALTHY for none."""
@@ -104,7 +102,7 @@ def _tell(settings: Settings, ended: Ended) -> None:
     name = f"with {settings.plant} planted" if settings.plant else "healthy"
     result = totals(ended.outcomes) or "no scenario ran"
     lines = [f"ran {name}: {result} ({ended.wall:.1f} s)"]
-    if ended.status not in (0, 1, NOTHING_LEFT) and not ended.outcomes:
+    if ended.status not in (0, 1, NO_TESTS) and not ended.outcomes:
         reason = ended.progress.trouble or "pytest could not run"
         lines.append(f"  {reason}; its output is in {shown(settings.reports / LOG)}")
     # At once: others tell of theirs at the same time.
