@@ -2,29 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from math import isinf
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.checkers import (
     NEED_FINAL_READS,
     NEED_FINAL_READS_OF_EACH_NODE,
 )
-from planc_runtime.checkers.measures import Measurement, measure, of_metric, show
-from planc_runtime.checkers.measures.blocks import better_when
 from planc_runtime.checkers.values import canonical
 from planc_runtime.checkers.windowed import windowed
 from planc_runtime.engine import conditions
 from planc_runtime.engine.escapes import find_escape
-from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.verdicts.baselines import not_slower
 from planc_runtime.engine.verdicts.checked import checked
 from planc_runtime.engine.verdicts.finals import read_called, read_finals
 from planc_runtime.engine.verdicts.log_lines import no_log_line, reached
-from planc_runtime.engine.verdicts.periods import timeline_of
-from planc_runtime.engine.verdicts.relief import AS_RECORDED, Lens, judged_twice
+from planc_runtime.engine.verdicts.measures import compared, near
+from planc_runtime.engine.verdicts.periods import no_mark, shared_history
+from planc_runtime.engine.verdicts.relief import judged_twice
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
@@ -33,16 +29,13 @@ from planc_runtime.plan.expectations import (
     HistoryIs,
     IllegalRefused,
     Judged,
-    Measure,
     Near,
     NoLogLine,
     NotSlower,
     Reached,
 )
-from planc_runtime.plan.expr import BINARY, Binary, Expr, describe, value_of
+from planc_runtime.plan.expr import Binary, Expr, describe
 from planc_runtime.plan.forms import Both, Either, Negate
-from planc_runtime.plan.scope import Missing
-from planc_runtime.plan.targets import nodes_in
 from planc_vocabulary.windows import IN_A_WINDOW
 
 if TYPE_CHECKING:
@@ -67,7 +60,7 @@ async def judge(expectation: Any, window: Window | None, stage: Stage) -> Verdic
         case IllegalRefused():
             return _illegal(stage)
         case Near():
-            return await _near(expectation, window, stage)
+            return await near(expectation, window, stage)
         case NoLogLine():
             return no_log_line(expectation, window, stage)
         case Reached():
@@ -81,7 +74,7 @@ async def judge(expectation: Any, window: Window | None, stage: Stage) -> Verdic
         case Both(left=left, right=right) if is_judged(left) or is_judged(right):
             return _worst(*[await judge(side, window, stage) for side in (left, right)])
         case Binary() if is_judged(expectation):
-            return await _compared(expectation, window, stage)
+            return await compared(expectation, window, stage)
     return await _condition(expectation, window, stage)
 
 
@@ -98,7 +91,7 @@ def is_judged(thing: Any) -> bool:
 async def _history(wanted: HistoryIs, window: Window | None, stage: Stage) -> Verdict:
     if wanted.prop in NEED_FINAL_READS | NEED_FINAL_READS_OF_EACH_NODE:
         await read_finals(stage, each_node=wanted.prop in NEED_FINAL_READS_OF_EACH_NODE)
-    history = _of_all_who_share(wanted.workload, stage)
+    history = shared_history(wanted.workload, stage)
     if window is not None:
         if wanted.prop not in IN_A_WINDOW:
             return Verdict(Result.INCONCLUSIVE, f"{wanted.prop} needs the whole run", wanted.prop)
@@ -108,7 +101,7 @@ async def _history(wanted: HistoryIs, window: Window | None, stage: Stage) -> Ve
         try:
             history = windowed(history, timeline, window, wanted.prop, own_model=own)
         except KeyError as missing:
-            return Verdict(Result.INCONCLUSIVE, _no_mark(missing), wanted.prop)
+            return Verdict(Result.INCONCLUSIVE, no_mark(missing), wanted.prop)
         if not len(history):
             return Verdict(Result.INCONCLUSIVE, f"no operation was made {window}", wanted.prop)
     if wanted.model is not None and ":" in wanted.model:
@@ -127,21 +120,6 @@ async def _by_own_model(prop: str, history: History, reference: str, stage: Stag
     if verdict is not None:
         return verdict
     return checked(prop, history, {"model": find_escape(reference, stage.folders())}, stage)
-
-
-def _of(workload: Any, stage: Stage) -> History:
-    history = stage.measured_history
-    return history if workload is None else history.of_workload(workload.name)
-
-
-def _of_all_who_share(workload: Any, stage: Stage) -> History:
-    """Return the history of a workload's keys: others may have written to them as well."""
-    if workload is None:
-        return stage.history
-    keys = workload.key_name
-    return stage.history.of_workload(
-        workload.name, *(each.name for each in stage.workloads if each.key_name == keys)
-    )
 
 
 def _weakness(verdict: Verdict, wanted: str) -> Verdict:
@@ -181,153 +159,6 @@ def _illegal(stage: Stage) -> Verdict:
         wanted = "every illegal transition is refused"
         return Verdict(Result.INCONCLUSIVE, "nothing was explored", wanted)
     return _worst(*(found.illegal_verdict() for found in stage.explorations))
-
-
-# --- measures -----------------------------------------------------------------------------------
-
-
-def measured(
-    wanted: Measure, window: Window | None, stage: Stage, lens: Lens = AS_RECORDED
-) -> Measurement:
-    """Read a measure off the history; the window said with the measure goes first."""
-    if wanted.metric is not None:
-        return _of_metric(wanted, window, stage)
-    scope = stage.scope()
-    of = None if wanted.of is None else str(value_of(wanted.of, scope))
-    # What nodes hold is measured at all times, what a load got while it was at work.
-    served = timeline_of(None if wanted.on is None else wanted.on.name, stage)
-    stale = wanted.name == "staleness"
-    return measure(
-        wanted.name,
-        lens.history(_of(wanted.on, stage)),
-        lens.timeline(served) if wanted.target is None else stage.timeline(),
-        of=of,
-        stat=wanted.stat,
-        window=wanted.window or window,
-        readings=_readings(wanted, stage),
-        shared=lens.history(_of_all_who_share(wanted.on, stage)) if stale else None,
-    )
-
-
-def _readings(wanted: Measure, stage: Stage) -> Mapping[str, Sequence[tuple[float, float]]] | None:
-    if wanted.target is None:
-        return None
-    what = "memory" if wanted.name.startswith("memory") else "files"
-    return stage.gauges.readings(wanted.target, what)
-
-
-def _of_metric(wanted: Measure, window: Window | None, stage: Stage) -> Measurement:
-    """Read a metric off what its nodes have shown; raises Missing, and KeyError for a mark."""
-    scope = stage.scope()
-    labels = value_of(wanted.labels, scope) if wanted.labels is not None else {}
-    plain = {str(name): str(value) for name, value in dict(labels).items()}
-    name = str(value_of(wanted.metric, scope))
-    spans = stage.timeline().intervals(wanted.window or window or Window())
-    scraped = stage.scraper.scraped(_nodes(wanted, stage), name, plain)
-    return of_metric(name, wanted.stat or "", scraped, spans)
-
-
-def _nodes(wanted: Measure, stage: Stage) -> list[ClusterNode]:
-    assert wanted.target is not None
-    named = {(node.cluster, node.name) for node in nodes_in(wanted.target, stage.scope())}
-    return [node for node in stage.patients() if (node.cluster, node.name) in named]
-
-
-async def _look_again(measure: Any, stage: Stage) -> None:
-    if isinstance(measure, Measure) and measure.metric is not None:
-        await stage.scraper.look(_nodes(measure, stage))
-
-
-async def _compared(wanted: Binary, window: Window | None, stage: Stage) -> Verdict:
-    """Judge `MEASURE < value`, whichever side the measure stands on."""
-    left, right = wanted.left, wanted.right
-    if not isinstance(left, Measure) and isinstance(right, Measure):
-        left, right = right, left
-        mirrored = {"<": ">", "<=": ">=", ">": "<", ">=": "<="}
-        return await _compared(
-            Binary(mirrored.get(wanted.symbol, wanted.symbol), left, right), window, stage
-        )
-    if not isinstance(left, Measure):
-        words = f"`{wanted.describe()}` cannot be judged: a measure stands deep inside it"
-        return Verdict(Result.INCONCLUSIVE, words)
-    try:
-        await _look_again(left, stage)
-        return judged_twice(partial(_against, wanted, left, right, window, stage), stage)
-    except (KeyError, Missing) as missing:
-        return Verdict(Result.INCONCLUSIVE, _no_mark(missing), wanted.describe())
-
-
-def _against(
-    wanted: Binary, left: Measure, right: Any, window: Window | None, stage: Stage, lens: Lens
-) -> Verdict:
-    found = measured(left, window, stage, lens)
-    limit = _limit(right, window, stage, lens)
-    if limit is None:
-        return Verdict(Result.INCONCLUSIVE, f"{describe(right)} could not be measured")
-    return _verdict(left, found, f"{wanted.symbol} {show(limit, found.unit)}",
-                    lambda value: bool(BINARY[wanted.symbol](value, limit)))  # fmt: skip
-
-
-def _limit(thing: Any, window: Window | None, stage: Stage, lens: Lens) -> float | None:
-    if isinstance(thing, Measure):
-        return measured(thing, window, stage, lens).value
-    return float(value_of(thing, stage.scope()))
-
-
-async def _near(wanted: Near, window: Window | None, stage: Stage) -> Verdict:
-    assert isinstance(wanted.measure, Measure)
-    try:
-        await _look_again(wanted.measure, stage)
-        return judged_twice(partial(_about, wanted, wanted.measure, window, stage), stage)
-    except (KeyError, Missing) as missing:
-        return Verdict(Result.INCONCLUSIVE, _no_mark(missing), wanted.describe())
-
-
-def _about(wanted: Near, left: Measure, window: Window | None, stage: Stage, lens: Lens) -> Verdict:
-    found = measured(left, window, stage, lens)
-    target = _limit(wanted.target, window, stage, lens)
-    if target is None:
-        return Verdict(Result.INCONCLUSIVE, f"{describe(wanted.target)} could not be measured")
-    share = float(value_of(wanted.share, stage.scope()))
-    words = f"within {show(share, 'ratio')} of {show(target, found.unit)}"
-    return _verdict(left, found, words, lambda value: abs(value - target) <= share * abs(target))
-
-
-def _verdict(
-    wanted: Measure, found: Measurement, words: str, holds: Callable[[float], bool]
-) -> Verdict:
-    data = {"value": found.value, "unit": found.unit, "samples": found.samples, **found.data}
-    if better := better_when(wanted.name, found.unit):
-        data["better"] = better
-    if found.value is None:
-        return Verdict(Result.INCONCLUSIVE, found.reason, words, (), data)
-    broken = [node for node, value in found.each.items() if not holds(value)]
-    if not found.each:
-        text, failed = f"{wanted.describe()} was {found.text}", not holds(found.value)
-    else:
-        # Every node has to hold: one that does not is told, else the greatest.
-        certain = [node for node in broken if not any(map(holds, found.bounds.get(node, ())))]
-        node = (certain or broken or [max(found.each, key=found.each.__getitem__)])[0]
-        data["value"], failed = found.each[node], bool(broken)
-        text = f"{wanted.describe()} was {show(found.each[node], found.unit)} on {node}"
-        if broken and not certain:
-            told = f"can't tell: {text}, and may be {_between(found, node)}"
-            return Verdict(Result.INCONCLUSIVE, told, words, found.evidence, data)
-    if not failed:
-        return Verdict(Result.PASSED, text, words, (), data)
-    return Verdict(Result.FAILED, text, words, found.evidence, data)
-
-
-def _between(found: Measurement, node: str) -> str:
-    low, high = (show(bound, found.unit) for bound in found.bounds[node])
-    unknown = any(isinf(bound) for bound in found.bounds[node])
-    return "anything: it rose in steps" if unknown else f"anything from {low} to {high}"
-
-
-def _no_mark(missing: KeyError | Missing) -> str:
-    if isinstance(missing, Missing):
-        return missing.message
-    return f"the mark {missing.args[0]!r} was never set"
 
 
 # --- conditions ---------------------------------------------------------------------------------

@@ -5,9 +5,11 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections.abc import Iterator
 from dataclasses import replace
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
+from planc_runtime.history.history import History
 from planc_runtime.history.windows import Intervals, Timeline
+from planc_runtime.plan.scope import Missing
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -41,3 +43,20 @@ def _spans(name: str, stage: Stage) -> Iterator[tuple[float, float]]:
                 yield due[first], last
     if (open_ := bisect_left(due, last)) < len(due):
         yield due[open_], stage.world.now()
+
+
+def shared_history(workload: Any, stage: Stage) -> History:
+    """Return the history of a workload's keys: others may have written to them as well."""
+    if workload is None:
+        return stage.history
+    keys = workload.key_name
+    return stage.history.of_workload(
+        workload.name, *(each.name for each in stage.workloads if each.key_name == keys)
+    )
+
+
+def no_mark(missing: KeyError | Missing) -> str:
+    """Explain why a window or a value of an expectation could not be resolved."""
+    if isinstance(missing, Missing):
+        return missing.message
+    return f"the mark {missing.args[0]!r} was never set"

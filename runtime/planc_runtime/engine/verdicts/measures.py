@@ -1,0 +1,170 @@
+"""Evaluate an expectation that compares a measure with a limit or with another measure."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from functools import partial
+from math import isinf
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.checkers.measures import Measurement, measure, of_metric, show
+from planc_runtime.checkers.measures.blocks import better_when
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.verdicts.periods import no_mark, shared_history, timeline_of
+from planc_runtime.engine.verdicts.relief import AS_RECORDED, Lens, judged_twice
+from planc_runtime.history.history import History
+from planc_runtime.history.verdict import Result, Verdict
+from planc_runtime.history.windows import Window
+from planc_runtime.plan.expectations import (
+    Measure,
+    Near,
+)
+from planc_runtime.plan.expr import BINARY, Binary, describe, value_of
+from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.targets import nodes_in
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+
+def measured(
+    wanted: Measure, window: Window | None, stage: Stage, lens: Lens = AS_RECORDED
+) -> Measurement:
+    """Read a measure off the history; the window said with the measure goes first."""
+    if wanted.metric is not None:
+        return _of_metric(wanted, window, stage)
+    scope = stage.scope()
+    of = None if wanted.of is None else str(value_of(wanted.of, scope))
+    # What nodes hold is measured at all times, what a load got while it was at work.
+    served = timeline_of(None if wanted.on is None else wanted.on.name, stage)
+    stale = wanted.name == "staleness"
+    return measure(
+        wanted.name,
+        lens.history(_of(wanted.on, stage)),
+        lens.timeline(served) if wanted.target is None else stage.timeline(),
+        of=of,
+        stat=wanted.stat,
+        window=wanted.window or window,
+        readings=_readings(wanted, stage),
+        shared=lens.history(shared_history(wanted.on, stage)) if stale else None,
+    )
+
+
+def _readings(wanted: Measure, stage: Stage) -> Mapping[str, Sequence[tuple[float, float]]] | None:
+    if wanted.target is None:
+        return None
+    what = "memory" if wanted.name.startswith("memory") else "files"
+    return stage.gauges.readings(wanted.target, what)
+
+
+def _of_metric(wanted: Measure, window: Window | None, stage: Stage) -> Measurement:
+    """Read a metric off what its nodes have shown; raises Missing, and KeyError for a mark."""
+    scope = stage.scope()
+    labels = value_of(wanted.labels, scope) if wanted.labels is not None else {}
+    plain = {str(name): str(value) for name, value in dict(labels).items()}
+    name = str(value_of(wanted.metric, scope))
+    spans = stage.timeline().intervals(wanted.window or window or Window())
+    scraped = stage.scraper.scraped(_nodes(wanted, stage), name, plain)
+    return of_metric(name, wanted.stat or "", scraped, spans)
+
+
+def _nodes(wanted: Measure, stage: Stage) -> list[ClusterNode]:
+    assert wanted.target is not None
+    named = {(node.cluster, node.name) for node in nodes_in(wanted.target, stage.scope())}
+    return [node for node in stage.patients() if (node.cluster, node.name) in named]
+
+
+async def _look_again(measure: Any, stage: Stage) -> None:
+    if isinstance(measure, Measure) and measure.metric is not None:
+        await stage.scraper.look(_nodes(measure, stage))
+
+
+async def compared(wanted: Binary, window: Window | None, stage: Stage) -> Verdict:
+    """Judge `MEASURE < value`, whichever side the measure stands on."""
+    left, right = wanted.left, wanted.right
+    if not isinstance(left, Measure) and isinstance(right, Measure):
+        left, right = right, left
+        mirrored = {"<": ">", "<=": ">=", ">": "<", ">=": "<="}
+        return await compared(
+            Binary(mirrored.get(wanted.symbol, wanted.symbol), left, right), window, stage
+        )
+    if not isinstance(left, Measure):
+        words = f"`{wanted.describe()}` cannot be judged: a measure stands deep inside it"
+        return Verdict(Result.INCONCLUSIVE, words)
+    try:
+        await _look_again(left, stage)
+        return judged_twice(partial(_against, wanted, left, right, window, stage), stage)
+    except (KeyError, Missing) as missing:
+        return Verdict(Result.INCONCLUSIVE, no_mark(missing), wanted.describe())
+
+
+def _against(
+    wanted: Binary, left: Measure, right: Any, window: Window | None, stage: Stage, lens: Lens
+) -> Verdict:
+    found = measured(left, window, stage, lens)
+    limit = _limit(right, window, stage, lens)
+    if limit is None:
+        return Verdict(Result.INCONCLUSIVE, f"{describe(right)} could not be measured")
+    return _verdict(left, found, f"{wanted.symbol} {show(limit, found.unit)}",
+                    lambda value: bool(BINARY[wanted.symbol](value, limit)))  # fmt: skip
+
+
+def _limit(thing: Any, window: Window | None, stage: Stage, lens: Lens) -> float | None:
+    if isinstance(thing, Measure):
+        return measured(thing, window, stage, lens).value
+    return float(value_of(thing, stage.scope()))
+
+
+async def near(wanted: Near, window: Window | None, stage: Stage) -> Verdict:
+    assert isinstance(wanted.measure, Measure)
+    try:
+        await _look_again(wanted.measure, stage)
+        return judged_twice(partial(_about, wanted, wanted.measure, window, stage), stage)
+    except (KeyError, Missing) as missing:
+        return Verdict(Result.INCONCLUSIVE, no_mark(missing), wanted.describe())
+
+
+def _about(wanted: Near, left: Measure, window: Window | None, stage: Stage, lens: Lens) -> Verdict:
+    found = measured(left, window, stage, lens)
+    target = _limit(wanted.target, window, stage, lens)
+    if target is None:
+        return Verdict(Result.INCONCLUSIVE, f"{describe(wanted.target)} could not be measured")
+    share = float(value_of(wanted.share, stage.scope()))
+    words = f"within {show(share, 'ratio')} of {show(target, found.unit)}"
+    return _verdict(left, found, words, lambda value: abs(value - target) <= share * abs(target))
+
+
+def _verdict(
+    wanted: Measure, found: Measurement, words: str, holds: Callable[[float], bool]
+) -> Verdict:
+    data = {"value": found.value, "unit": found.unit, "samples": found.samples, **found.data}
+    if better := better_when(wanted.name, found.unit):
+        data["better"] = better
+    if found.value is None:
+        return Verdict(Result.INCONCLUSIVE, found.reason, words, (), data)
+    broken = [node for node, value in found.each.items() if not holds(value)]
+    if not found.each:
+        text, failed = f"{wanted.describe()} was {found.text}", not holds(found.value)
+    else:
+        # Every node has to hold: one that does not is told, else the greatest.
+        certain = [node for node in broken if not any(map(holds, found.bounds.get(node, ())))]
+        node = (certain or broken or [max(found.each, key=found.each.__getitem__)])[0]
+        data["value"], failed = found.each[node], bool(broken)
+        text = f"{wanted.describe()} was {show(found.each[node], found.unit)} on {node}"
+        if broken and not certain:
+            told = f"can't tell: {text}, and may be {_between(found, node)}"
+            return Verdict(Result.INCONCLUSIVE, told, words, found.evidence, data)
+    if not failed:
+        return Verdict(Result.PASSED, text, words, (), data)
+    return Verdict(Result.FAILED, text, words, found.evidence, data)
+
+
+def _between(found: Measurement, node: str) -> str:
+    low, high = (show(bound, found.unit) for bound in found.bounds[node])
+    unknown = any(isinf(bound) for bound in found.bounds[node])
+    return "anything: it rose in steps" if unknown else f"anything from {low} to {high}"
+
+
+def _of(workload: Any, stage: Stage) -> History:
+    history = stage.measured_history
+    return history if workload is None else history.of_workload(workload.name)
