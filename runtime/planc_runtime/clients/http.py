@@ -17,6 +17,7 @@ from planc_runtime.clients.answers import Answer, Reader, plain_head
 from planc_runtime.clients.courier import Courier
 from planc_runtime.clients.exchange import Exchange, Exchanges, place_of
 from planc_runtime.clients.outcome import (
+    ACCEPTED,
     CALLED_FAILED,
     PLANS_WORDS,
     NoAnswer,
@@ -41,10 +42,12 @@ from planc_runtime.clients.spec import (
 from planc_runtime.history.absent import NOT_THERE
 from planc_runtime.protocols.client import Reply
 from planc_runtime.protocols.outcome import Outcome
+from planc_vocabulary.operations import VERBS
 
 CONNECT_SHARE = 0.5
 """Of an operation's time, for one connection to open; the rest is left for another node."""
 _JSON = frozenset({"json"})
+_STORING = frozenset({"POST", "PUT", "PATCH"})
 _MOST = 1024
 """Heads of answers that a client knows; many servers begin another one each second."""
 _SPACE = " \t\r\n"
@@ -178,7 +181,7 @@ class HttpWire:
         head = plain_head(data[:begin]) if begin > 3 else None
         if head is None or head.length is None or not head.stays:
             raise Unusual
-        if of_status(self._spec, head.status) is not Outcome.OK:
+        if head.status == ACCEPTED or of_status(self._spec, head.status) is not Outcome.OK:
             raise Unusual
         if len(self._heads) >= _MOST:
             self._heads.clear()
@@ -200,6 +203,11 @@ class HttpWire:
         reply = judged(operation, outcome, {**fields, **scope}, fields)
         if reply.error in NOT_THERE and reply.error in self._spec.fail_on:
             return replace(reply, error=f"{reply.error}, {CALLED_FAILED}")
+        if reply.error in NOT_THERE and operation.verb not in VERBS:
+            # The history has no method, and only the method shows that this is a write.
+            method = self._request(operation, scope).method
+            if method in _STORING:
+                return replace(reply, error=f"{reply.error} to {method}")
         return reply
 
     def resume(self, told: Answer | Exception) -> None:

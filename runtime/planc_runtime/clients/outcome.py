@@ -14,9 +14,16 @@ from planc_runtime.clients.redirects import REPEATS
 from planc_runtime.clients.spec import ClientSpec, OperationSpec, Scope
 from planc_runtime.protocols.client import Reply
 from planc_runtime.protocols.outcome import Outcome
+from planc_vocabulary.operations import VERBS
 
 CALLED_UNKNOWN, CALLED_FAILED = "the plan calls it unknown", "the plan calls it failed"
 PLANS_WORDS = frozenset({CALLED_UNKNOWN, CALLED_FAILED})
+ACCEPTED, NOT_MODIFIED = 202, 304
+REJECTIONS = REPEATS | {
+    *range(400, 408), *range(409, 418), 421, 422, 423, 425, 426, 428, 429, 431, 451,
+}  # fmt: skip
+"""The statuses that prove that a request had no effect. Gateways use 408, 424 and 499 for upstream
+calls that were cancelled or failed after they had been sent, so those are not listed."""
 _LAST_WORDS = 200
 _SAYS_NOTHING: Mapping[str, Any] = {
     "status": 200,
@@ -64,40 +71,44 @@ def of_trouble(spec: ClientSpec, word: str, *, sent: bool) -> Reply:
 
 
 def of_status(spec: ClientSpec, status: int) -> Outcome:
-    """Return the outcome of an HTTP status; the plan's own words go before the defaults.
-
-    By default 2xx is ok and 4xx a refusal. 5xx is unknown, a server in trouble may have done what
-    it was asked before it said so; and so is 3xx, which many send when the work is done. Only 307
-    and 308 say that it was not: they want the same request once more, somewhere else.
-    """
-    names = _names(status)
-    if names & spec.unknown_on:
-        return Outcome.UNKNOWN
-    if names & spec.fail_on:
-        return Outcome.FAIL
+    """Return the outcome of an HTTP status: what the plan says of it, or else the default."""
+    if (declared := _declared(spec, status)) is not None:
+        return declared
     if 200 <= status < 300:
         return Outcome.OK
-    return Outcome.FAIL if 400 <= status < 500 or status in REPEATS else Outcome.UNKNOWN
+    return Outcome.FAIL if status in REJECTIONS else Outcome.UNKNOWN
 
 
 def of_answer(spec: ClientSpec, operation: OperationSpec, status: int) -> Outcome:
-    """Return the outcome of an HTTP status in answer to an operation.
+    """Return the outcome of an HTTP status in response to an operation.
 
-    Where `returns` says what a status brings, as nothing for a 404, it is a good answer, unless the
-    client calls it something else.
+    A status that `returns` asks for by number is ok, unless the client declares another outcome.
     """
-    if status in operation.answers and not is_named(spec, status):
+    if (declared := _declared(spec, status)) is not None:
+        return declared
+    if status in operation.answers:
+        return Outcome.OK
+    if status == ACCEPTED and operation.verb in VERBS and operation.verb != "enqueue":
+        # The work may happen later or never. To accept a message is all that enqueue promises.
+        return Outcome.UNKNOWN
+    if status == NOT_MODIFIED and operation.verb not in VERBS and operation.returns is None:
         return Outcome.OK
     return of_status(spec, status)
 
 
 def is_named(spec: ClientSpec, status: int) -> bool:
     """Say whether the plan itself says what a status means."""
-    return bool(_names(status) & (spec.unknown_on | spec.fail_on))
+    return _declared(spec, status) is not None
 
 
-def _names(status: int) -> set[str]:
-    return {str(status), f"{status // 100}xx"}
+def _declared(spec: ClientSpec, status: int) -> Outcome | None:
+    """Return the outcome that the plan gives a status; a number takes precedence over a class."""
+    for name in (str(status), f"{status // 100}xx"):
+        if name in spec.unknown_on:
+            return Outcome.UNKNOWN
+        if name in spec.fail_on:
+            return Outcome.FAIL
+    return None
 
 
 def judged(
@@ -122,13 +133,22 @@ def judged(
         ):
             return Reply(Outcome.FAIL, error=CALLED_FAILED, fields=fields)
         if outcome is not Outcome.OK:
-            return Reply(outcome, error=_refusal(fields), fields=fields)
+            value = _receipt(operation, scope) if fields.get("status") == ACCEPTED else None
+            return Reply(outcome, value, _refusal(fields), fields=fields)
         value = operation.returns(scope) if operation.returns else None
     except (KeyError, IndexError, TypeError, ValueError, LookupError) as problem:
         error = f"cannot read the answer: {problem}"
         worst = Outcome.UNKNOWN if outcome is Outcome.OK else outcome
         return Reply(worst, error=error, fields=fields)
     return Reply(Outcome.OK, value=value, fields=fields)
+
+
+def _receipt(operation: OperationSpec, scope: Mapping[str, Any]) -> Any:
+    """Return what `returns` finds in a 202 response, such as a job's id; it may find nothing."""
+    try:
+        return operation.returns(scope) if operation.returns else None
+    except (LookupError, TypeError, ValueError):
+        return None
 
 
 def _refusal(fields: Mapping[str, Any]) -> str:

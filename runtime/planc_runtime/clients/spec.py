@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.clients.tls.terms import Terms
-from planc_vocabulary import Meaning
+from planc_vocabulary import Meaning, verb_called
 
 Scope = Mapping[str, Any]
 """Names an operation's expressions may use: its parameters, and what the answer brought."""
@@ -133,6 +133,11 @@ class OperationSpec:
     """Statuses that `returns` asks for by number: what it says of them is a value."""
     brings: Callable[[Scope], Any] | None = None
     """The same as `returns`, quicker; may raise, as a form may."""
+
+    @property
+    def verb(self) -> str:
+        """The checkers' word for the operation, or its own name where they have none."""
+        return verb_called(self.name) if self.means is None else self.means.verb
 
 
 @dataclass(frozen=True, slots=True)

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from planc_runtime.clients.sql import is_syntax_error
 from planc_runtime.clients.ways_out import way_out
+from planc_runtime.engine.absences import found_nothing
 from planc_runtime.engine.steps import Steps, Unanswered
 from planc_runtime.errors import StepFailed
 from planc_runtime.plan.actions import Step
@@ -32,6 +34,9 @@ async def ending_of(steps: Steps, step: Step) -> Ending:
                 )
                 if first.over == "sql" and is_syntax_error(reply):
                     return replace(_of_client(reply), mistaken=True, help=_MEND)
+                if found_nothing(first, operation, reply):
+                    assume = partial(steps.assume_absent, first, operation, reply)
+                    return replace(_of_client(reply), assume_absent=assume)
                 return _of_client(reply)
             case "http":
                 return await _of_request(steps, first, rest[0], step.options)
@@ -43,9 +48,9 @@ async def ending_of(steps: Steps, step: Step) -> Ending:
 
 
 def _of_client(reply: Reply) -> Ending:
-    ok = reply.outcome is Outcome.OK
+    ok = reply.succeeded
     names = {**reply.fields, "outcome": reply.outcome.value, "error": reply.error}
-    if ok:
+    if reply.outcome is Outcome.OK or (ok and reply.value is not None):
         names["value"] = reply.value
     told = f"ended {reply.outcome.value}" + (f": {reply.error}" if reply.error else "")
     return Ending(ok, told, reply.error in _LATE, names, way_out(reply.error))

@@ -15,6 +15,7 @@ from types import MappingProxyType
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.debugger import look
+from planc_runtime.engine.absences import Absences
 from planc_runtime.engine.changes import Called
 from planc_runtime.engine.events import EventLog
 from planc_runtime.engine.modules import project_path
@@ -128,6 +129,7 @@ class Stage:
     """The same, exactly, where the world tells of each line."""
     authors: Authors = field(init=False)
     papers: Papers = field(init=False)
+    absences: Absences = field(init=False)
     _folders: dict[tuple[str | Sequence[str], ...], list[Path]] = field(default_factory=dict)
     """Folders of the author's modules, by what they depend on: a status may ask for them."""
 
@@ -135,6 +137,7 @@ class Stage:
         self.view = StageView(self)
         self.authors = Authors(self)
         self.papers = Papers(self)
+        self.absences = Absences(self)
         self.observer = Observer(self)
         self.ledger = Ledger(self)
         self.gauges = Gauges(self)

@@ -12,6 +12,7 @@ from planc_runtime.clients.connect import connect
 from planc_runtime.clients.tls.reasons import reason_of
 from planc_runtime.clients.tls.terms import Terms
 from planc_runtime.clients.ways_out import way_out
+from planc_runtime.engine.absences import found_nothing
 from planc_runtime.engine.changes import noted, recorded
 from planc_runtime.engine.load import client_spec, endpoints, served_by
 from planc_runtime.engine.nodes.after_ready import HOME
@@ -29,7 +30,6 @@ from planc_runtime.plan.expr import evaluate
 from planc_runtime.plan.nouns import Client, Schedule
 from planc_runtime.plan.requests import NOTHING
 from planc_runtime.protocols.client import Connection, Reply
-from planc_runtime.protocols.outcome import Outcome
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -77,8 +77,13 @@ class Steps:
             host = await self._host(origin)
             async with self._connection(client, await self._nodes(client, on), host) as connection:
                 await self.as_tester(connection.prepare(), host)
-        reply = await self.reply(client, operation, args, on, origin)
-        if must and reply.outcome is not Outcome.OK:
+        values = await self._values(args)
+        reply = await self._invoke(client, operation, values, on, origin)
+        if must and not reply.succeeded:
+            stored = self._stage.absences.was_stored
+            if found_nothing(client, operation, reply) and not stored(client, operation, values):
+                self.assume_absent(client, operation, reply)
+                return reply
             said = f"{client.name}.{operation} ended {reply.outcome.value}{_why(reply)}"
             if (reply.error or "").startswith("connection refused:"):
                 said += f"; the log of {reply.node} says whether it listens there"
@@ -89,13 +94,26 @@ class Steps:
         self, client: Client, operation: str, args: Sequence[Any], on: Any, origin: Any = None
     ) -> Reply:
         """Call an operation and return its reply, however it ended."""
+        return await self._invoke(client, operation, await self._values(args), on, origin)
+
+    def assume_absent(self, client: Client, operation: str, reply: Reply) -> None:
+        """See `Absences.assume`."""
+        self._stage.absences.assume(client, operation, reply)
+
+    async def _values(self, args: Sequence[Any]) -> list[Any]:
         scope = self._stage.scope()
-        values = [await evaluate(argument, scope) for argument in args]
+        return [await evaluate(argument, scope) for argument in args]
+
+    async def _invoke(
+        self, client: Client, operation: str, values: Sequence[Any], on: Any, origin: Any
+    ) -> Reply:
         nodes, host = await self._nodes(client, on), await self._host(origin)
         async with self._connection(client, nodes, host) as connection:
             called = self.as_tester(connection.invoke(operation, values), host)
             called = noted(self._stage, nodes, client, operation, values, called)
-            return await recorded(self._stage, client, operation, values, called)
+            reply = await recorded(self._stage, client, operation, values, called)
+        self._stage.absences.record(client, operation, reply)
+        return reply
 
     @asynccontextmanager
     async def _connection(
@@ -187,9 +205,7 @@ class Steps:
         return done
 
     async def python(self, reference: str, args: Sequence[Any]) -> Any:
-        scope = self._stage.scope()
-        values = [await evaluate(argument, scope) for argument in args]
-        return await self.as_tester(self._stage.escape(reference, values))
+        return await self.as_tester(self._stage.escape(reference, await self._values(args)))
 
     async def play(self, schedule: Schedule, client: Client, level: Any, showing: Any) -> Verdict:
         """Play a schedule on the first node that has the client's port."""

@@ -1,30 +1,65 @@
-"""What a service says of things that are not there: 404 or 410.
+"""The meaning of HTTP 404 and 410 where the client does not declare what "absent" looks like.
 
-For a read that is an answer, it found nothing; a change of what is not there was refused, as a cas
-that found another value. But a client that asks at a wrong address is told the same each time: it
-counts only where operations of the same kind have been ok as well. A plan that says `fail on 404`
-means that nothing was told, and its history has another word for it.
+A read that gets such a response found nothing. A delete or cas was refused because its key does
+not exist, so it was served. A write needs no existing key, so it was not served.
+
+A client with a wrong URL gets the same status every time. The status therefore means "absent" only
+where an operation of the same kind has also ended ok. With `fail on 404` the client records another
+error, and this module leaves the operation as it is.
 """
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from dataclasses import replace
 
 from planc_runtime.history.operation import READS, Operation, Outcome
 from planc_vocabulary import verb_called
 
 NOT_THERE = frozenset({"404", "410"})
+CREATING_VERBS = frozenset(
+    {"write", "add", "append", "increment", "decrement", "enqueue", "push", "acquire"}
+    | {"transfer", "txn"}
+)
+"""Verbs for which "absent" is no valid response."""
 
 
-def with_absences(operations: list[Operation]) -> list[Operation]:
-    """Return the same operations, where such answers are understood."""
+def with_absences(operations: list[Operation], *, as_data: bool = False) -> list[Operation]:
+    """Return the operations with 404 and 410 interpreted.
+
+    While writes get 404 too, the routes are gone and a read that gets 404 was not served. For
+    consistency checkers (`as_data`) such a read still shows that the key cannot be found.
+    """
     if NOT_THERE.isdisjoint({operation.error for operation in operations}):
         return operations
-    works = {_kind(o) for o in operations if o.outcome is Outcome.OK}
-    return [_understood(o) if _is_told(o) and _kind(o) in works else o for o in operations]
+    working = {_kind(o) for o in operations if o.outcome is Outcome.OK} - CREATING_VERBS
+    routes = _Routes([] if as_data else operations)
+    return [
+        _interpreted(o) if _is_not_found(o) and _kind(o) in working and routes.exist(o) else o
+        for o in operations
+    ]
 
 
-def _is_told(operation: Operation) -> bool:
+class _Routes:
+    """Tracks for each node whether the latest write that it answered got 404."""
+
+    def __init__(self, operations: list[Operation]) -> None:
+        self._writes: dict[tuple[str, str | None], list[tuple[float, bool]]] = {}
+        for o in operations:
+            answered = o.outcome is Outcome.OK or _is_not_found(o)
+            if answered and o.completed is not None and _kind(o) == "write":
+                seen = self._writes.setdefault((o.workload, o.node), [])
+                seen.append((o.completed, o.outcome is Outcome.OK))
+        for seen in self._writes.values():
+            seen.sort()
+
+    def exist(self, operation: Operation) -> bool:
+        seen = self._writes.get((operation.workload, operation.node), [])
+        earlier = bisect_right(seen, (operation.completed or operation.invoked, True))
+        return not earlier or seen[earlier - 1][1]
+
+
+def _is_not_found(operation: Operation) -> bool:
     return operation.outcome is Outcome.FAIL and operation.error in NOT_THERE
 
 
@@ -34,7 +69,7 @@ def _kind(operation: Operation) -> str:
     return "read" if verb in READS else verb
 
 
-def _understood(operation: Operation) -> Operation:
+def _interpreted(operation: Operation) -> Operation:
     own = operation.own or operation
     if _kind(operation) == "read":
         return replace(operation, outcome=Outcome.OK, value=None, error=None, own=own)

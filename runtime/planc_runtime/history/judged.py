@@ -15,7 +15,7 @@ from planc_vocabulary import verb_called
 
 def judged_form(history: History) -> History:
     """Return a history in the form of the judges; the same one if it is in it already."""
-    operations = with_absences(history.operations)
+    operations = with_absences(history.operations, as_data=True)
     # Two short loops over a million operations instead of a million calls.
     names = {operation.f for operation in operations}
     told = [operation for operation in operations if operation.means is not None]

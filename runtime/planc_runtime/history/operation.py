@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Any
 
+from planc_runtime.protocols.outcome import UNCONFIRMED
 from planc_runtime.protocols.outcome import Outcome as Outcome
 from planc_vocabulary import Meaning
 
@@ -69,15 +70,21 @@ class Operation:
         return None if self.completed is None else self.completed - self.intended
 
     @property
+    def succeeded(self) -> bool:
+        """Say whether the response reported success: it ended ok, or got 202 or 304."""
+        unconfirmed = self.outcome is Outcome.UNKNOWN and self.error in UNCONFIRMED
+        return unconfirmed or self.outcome is Outcome.OK
+
+    @property
     def served(self) -> bool:
         """Say whether the system did its work: it said ok, or refused for a reason of its own.
 
         A cas that found another value was refused, and so served; a connection that was refused,
-        or a 503, was not.
+        or a 503, was not. Apply `with_absences` first: it decides which 404 was served.
         """
         match self.outcome:
             case Outcome.FAIL:
                 return self.error in REFUSALS
             case Outcome.UNKNOWN:
-                return self.error in REDIRECTS
+                return self.error in REDIRECTS or self.error in UNCONFIRMED
         return True

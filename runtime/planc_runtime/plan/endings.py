@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Literal
 
 from planc_runtime.plan.actions import Action, Step
-from planc_runtime.plan.expr import Expr, Reading, describe, only_expressions, value_of
+from planc_runtime.plan.expr import Expr, Reading, Var, describe, only_expressions, value_of
 from planc_runtime.plan.scope import Missing, Scope
 
 Wanted = Literal["ok", "fails", "late", "has"]
@@ -28,6 +28,8 @@ class Ending:
     """What to do about it, where it was to succeed."""
     mistaken: bool = False
     """Whether what was asked makes no sense, so that the system has refused nothing."""
+    assume_absent: Callable[[], None] | None = None
+    """Set where a read got 404: its `value` is none. Called when a condition relies on that."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -52,6 +54,8 @@ class Ends(Reading):
                 return not ending.ok and not ending.mistaken
             case "late":
                 return ending.late
+        if ending.assume_absent is not None and _uses_value(self.has):
+            ending.assume_absent()
         return bool(value_of(self.has, self._inside(scope, ending)))
 
     def describe(self) -> str:
@@ -79,7 +83,14 @@ class Ends(Reading):
         return found
 
     def _inside(self, scope: Scope, ending: Ending) -> Scope:
-        return replace(scope, names={**scope.names, **ending.names})
+        absent = {} if ending.assume_absent is None else {"value": None}
+        return replace(scope, names={**scope.names, **absent, **ending.names})
+
+
+def _uses_value(condition: Any) -> bool:
+    if isinstance(condition, Var):
+        return condition.name == "value"
+    return isinstance(condition, Expr) and any(map(_uses_value, condition.parts()))
 
 
 def succeeds(call: Action) -> Expr:

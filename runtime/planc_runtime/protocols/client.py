@@ -6,7 +6,7 @@ from collections.abc import Callable, Coroutine, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Protocol, runtime_checkable
 
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.protocols.outcome import UNCONFIRMED, Outcome
 
 
 @dataclass(slots=True)
@@ -19,6 +19,12 @@ class Reply:
     """The node that was asked last."""
     fields: dict[str, Any] = field(default_factory=dict)
     """What a step may look at: status, headers, json, text; reply; output, exit."""
+
+    @property
+    def succeeded(self) -> bool:
+        """Say whether the response reported success, even if the effect or value is unknown."""
+        unconfirmed = self.outcome is Outcome.UNKNOWN and self.error in UNCONFIRMED
+        return unconfirmed or self.outcome is Outcome.OK
 
 
 class Connection(Protocol):

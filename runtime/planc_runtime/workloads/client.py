@@ -251,7 +251,10 @@ class Client:
             run.load.outcomes[outcome] += 1
             if outcome is Outcome.UNKNOWN:
                 self._process = next(run.processes)
-            self._turns.failed(self, now)
+            if reply.succeeded:
+                self._turns.free(self, now)
+            else:
+                self._turns.failed(self, now)
         except Exception as trouble:
             run.fail(trouble)
 

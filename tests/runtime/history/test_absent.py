@@ -40,3 +40,24 @@ def test_such_an_answer_counts_as_service_where_the_same_works_elsewhere() -> No
     for others, share in (([WROTE, FOUND], 2 / 3), ([op(0, "delete", "y", at=(0, 1))], 1.0)):
         made = history(*others, gone)
         assert measure("availability", made, Timeline(0.0, 6.0)).value == pytest.approx(share)
+
+
+def availability(*operations: Operation) -> float | None:
+    return measure("availability", history(*operations), Timeline(0.0, 10.0)).value
+
+
+@pytest.mark.parametrize("verb", ["write", "append", "add", "increment", "enqueue"])
+def test_a_write_that_gets_404_is_not_served(verb: str) -> None:
+    assert availability(op(0, verb, "x", 1, at=(0, 1)), missing(verb, "x", 2, at=(2, 3))) == 0.5
+
+
+def test_a_read_that_gets_404_is_not_served_while_writes_get_404() -> None:
+    gone = [missing("write", "x", 2, at=(4, 5)), missing("read", "y", at=(5.5, 6))]
+    back = [op(0, "write", "x", 3, at=(7, 8)), missing("read", "y", at=(8.5, 9))]
+    assert availability(WROTE, FOUND, *gone, *back) == pytest.approx(4 / 6)
+
+
+@pytest.mark.parametrize(("status", "served"), [("202", True), ("304", True), ("499", False)])
+def test_accepted_and_not_modified_are_served(status: str, served: bool) -> None:
+    operation = op(0, "write", "x", 1, at=(0, 1), outcome=Outcome.UNKNOWN, error=status)
+    assert (operation.served, operation.succeeded) == (served, served)

@@ -38,6 +38,7 @@ def doubts(stage: Stage) -> Iterator[str]:
     yield from _unmet_faults(stage)
     yield from _unreached(stage)
     yield from _misread(stage)
+    yield from stage.absences.doubts()
     yield from slow_generators(stage, [block for block in stage.blocks if not block.judged])
     yield from _idle_faults(stage)
 

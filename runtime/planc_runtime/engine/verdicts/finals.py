@@ -15,14 +15,14 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.checkers.order import changed_nothing
 from planc_runtime.checkers.values import canonical
 from planc_runtime.clients.connect import connect
+from planc_runtime.engine.absences import found_nothing
 from planc_runtime.engine.changes import close
 from planc_runtime.engine.load import client_spec, endpoints, served_by
-from planc_runtime.history.absent import NOT_THERE
 from planc_runtime.history.history import History
 from planc_runtime.history.judged import judged_operation
 from planc_runtime.history.operation import Operation as Recorded
 from planc_runtime.plan.nouns import Client, Operation, Workload
-from planc_runtime.protocols.client import Connection, Reply
+from planc_runtime.protocols.client import Connection
 from planc_runtime.protocols.outcome import Outcome
 
 if TYPE_CHECKING:
@@ -107,20 +107,13 @@ async def _read_back(
     ordered = sorted(where, key=lambda each: each.node != write.node)
     rng = stage.rng("final reads of calls", write.index)
     connection = connect(client_spec(client, stage), ordered, clock=stage.world.now, rng=rng)
-    # 404 is an answer where the same read has found other keys.
-    proven = any(each.client is client for each in stage.workloads)
     try:
         while True:
             now = stage.world.now()
             operation = history.begin(Recorded(-1, -1, "final_read", (write.key,), now, now))
             reply = await connection.invoke(read.name, (write.key,))
-            absent = reply.outcome is Outcome.FAIL and reply.error in NOT_THERE
-            close(
-                operation,
-                Reply(Outcome.OK, node=reply.node) if absent and proven else reply,
-                stage,
-                history,
-            )
+            absent = found_nothing(client, read.name, reply)
+            close(operation, stage.absences.interpreted(client, read.name, reply), stage, history)
             if absent or reply.outcome is Outcome.OK or stage.world.now() >= deadline:
                 return
             await asyncio.sleep(PAUSE)
