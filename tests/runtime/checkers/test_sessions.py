@@ -77,6 +77,15 @@ def test_two_versions_that_alternate_are_not_monotonic_even_if_written_concurren
     assert judge("monotonic-reads", *writes, *reads[:2]).result is Result.PASSED
 
 
+@pytest.mark.parametrize("other_write_ends", [0.5, 9])
+def test_a_stale_read_after_an_own_write_breaks_no_guarantee_about_reads(other_write_ends) -> None:
+    older = op(1, "write", "x", 1, at=(0, other_write_ends))
+    lagging = [older, write(2, "x", 2, 1), read(2, "x", 1, 2), write(2, "y", 3, 3)]
+    later = [read(2, "x", 2, 4), read(3, "y", 3, 5), read(3, "x", 2, 6)]
+    assert judge("monotonic-reads", *lagging, *later).result is Result.PASSED
+    assert judge("writes-follow-reads", *lagging, *later).result is Result.PASSED
+
+
 def test_another_sessions_later_write_may_be_read_instead_of_ones_own() -> None:
     operations = (write(1, "x", 1, 0), write(2, "x", 2, 1), read(1, "x", 2, 2))
     assert judge("read-your-writes", *operations).result is Result.PASSED

@@ -66,8 +66,8 @@ class Session:
     accesses: list[tuple[Hashable, Access]] = field(default_factory=list)
     reads: dict[Hashable, Track] = field(default_factory=lambda: defaultdict(Track))
     writes: dict[Hashable, Track] = field(default_factory=lambda: defaultdict(Track))
-    first: dict[tuple[Hashable, int], int] = field(default_factory=dict)
-    """Where it had a version first, by key and index of the version's writer."""
+    first: dict[tuple[Hashable, int, bool], int] = field(default_factory=dict)
+    """Where it first accessed a version: by key, index of its writer, and whether it wrote it."""
 
     def add(
         self, key: Hashable, operation: Operation, version: Version | None, *, writes: bool
@@ -79,15 +79,20 @@ class Session:
             return
         self.track(key, writes=writes).add(access)
         if version is not None:
-            self.first.setdefault((key, version.index), access.place)
+            self.first.setdefault((key, version.index, writes), access.place)
 
     def track(self, key: Hashable, *, writes: bool) -> Track:
         """Return what it wrote to a key, or what it read of it."""
         return (self.writes if writes else self.reads)[key]
 
-    def had(self, key: Hashable, version: Version, before: int) -> bool:
-        """Say whether it read or wrote a version of a key before a place."""
-        return self.first.get((key, version.index), before) < before
+    def orders(self, key: Hashable, version: Version, place: int) -> bool:
+        """Say whether its accesses show a version to be older than the one at a place.
+
+        A read after an own write shows no order: it may be stale, which breaks read-your-writes
+        and no other guarantee.
+        """
+        kinds = (False, True) if self.accesses[place][1].writes else (False,)
+        return any(self.first.get((key, version.index, kind), place) < place for kind in kinds)
 
 
 class Sessions:

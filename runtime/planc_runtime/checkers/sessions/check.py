@@ -148,8 +148,10 @@ def _behind(access: Access, demand: Demand) -> bool:
         return False
     if access.version is None or precedes(access.version, demand.version):
         return True
+    if precedes(demand.version, access.version):
+        return False
     key = canonical(access.operation.key)
-    return demand.source.had(key, access.version, demand.place)
+    return demand.source.orders(key, access.version, demand.place)
 
 
 _WHY = {
