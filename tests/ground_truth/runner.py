@@ -1,0 +1,45 @@
+"""Compiles and runs a plan against the reference services, in this process."""
+
+from __future__ import annotations
+
+import contextlib
+import io
+import runpy
+import shutil
+from dataclasses import dataclass
+from pathlib import Path
+
+from planc.cli.main import main
+from planc_runtime.engine.options import Options, Test
+from planc_runtime.engine.run import run_scenario
+from planc_runtime.history.summary import ScenarioSummary
+
+from .services.reference import EXPOSED
+
+SERVICES = Path(__file__).parent / "services"
+
+
+@dataclass(frozen=True)
+class Run:
+    summary: ScenarioSummary
+    exposed: bool
+    """Whether a service logged that its defect had an effect."""
+
+
+def run_plan(project: Path, text: str, seed: int = 0, backend: str = "sim") -> Run:
+    """Run the only scenario of a plan. The project folder is created, and can be used again."""
+    if not (project / "plans").exists():
+        shutil.copytree(SERVICES, project / "plans")
+        (project / "planc.yaml").write_text("plans: plans\n")
+    (project / "plans/cell.plan").write_text(text)
+    with contextlib.chdir(project):
+        output = io.StringIO()
+        with contextlib.redirect_stdout(output), contextlib.redirect_stderr(output):
+            status = main(["compile"])
+        assert status == 0, output.getvalue()
+        names = runpy.run_path(str(project / "generated/test_cell.py"))
+        (name,) = (name for name in names if name.startswith("test_"))
+        options = Options(backend=backend, seed=seed, reports=project / "reports")
+        summary, folder = run_scenario(names[name].planc_scenario, {}, options, Test(name))
+    logs = (folder / node.log for node in summary.nodes)
+    return Run(summary, any(EXPOSED in log.read_text() for log in logs if log.is_file()))

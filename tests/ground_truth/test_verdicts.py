@@ -1,0 +1,69 @@
+"""The fixed sample of the ground-truth suite that CI runs, and that the suite is complete."""
+
+import pytest
+
+from planc.cli.hunting.keeping import walk
+from planc.source import SourceFile
+from planc.syntax import nodes, parse
+from planc.vocabulary.expectations import HISTORY_PROPERTIES, MEASURES, NO_LOST_WRITES, WINDOWS
+
+from .families import FAMILIES
+from .grid import Truth, cells, compare
+from .model import Cell
+
+SEED, SHAPES = 0, 2
+MOST_INCONCLUSIVE = 1 / 3
+"""Of the verdicts on what a family's defects break. A defect should fail, not only not pass."""
+
+
+@pytest.mark.parametrize("family", FAMILIES.values(), ids=FAMILIES)
+def test_no_verdict_contradicts_the_truth(family, tmp_path):
+    found = {
+        behaviour: [
+            each
+            for cell in cells(family, behaviour, SEED, SHAPES)
+            for each in compare(cell, tmp_path)
+        ]
+        for behaviour in family.behaviours
+    }
+
+    assert [str(each) for results in found.values() for each in results if each.wrong] == []
+    broken = {
+        behaviour: [each.result for each in results if each.truth is Truth.BROKEN]
+        for behaviour, results in found.items()
+        if family.behaviours[behaviour].breaks
+    }
+    assert [behaviour for behaviour, results in broken.items() if not results] == []
+    verdicts = [result for results in broken.values() for result in results]
+    assert verdicts.count("inconclusive") <= MOST_INCONCLUSIVE * len(verdicts)
+
+
+def words_of(family, text):
+    """Return the measures, properties and windows that an expectation uses."""
+    cell = Cell(family, "healthy", family.all_shapes()[0], SEED, only=text)
+    tree, diagnostics = parse(SourceFile("cell.plan", cell.plan()))
+    assert not diagnostics
+    fields = {nodes.Measure: "name", nodes.Window: "kind", nodes.ExpectHistory: "property"}
+    return {getattr(node, fields[type(node)]) for node in walk(tree) if type(node) in fields}
+
+
+def test_every_word_of_the_vocabulary_has_a_defect_that_breaks_it_and_a_healthy_run():
+    broken, healthy = set(), set()
+    for family in FAMILIES.values():
+        for text, quality in family.rows():
+            words = words_of(family, text)
+            if any(quality in each.breaks.split() for each in family.behaviours.values()):
+                broken |= words
+            if "healthy" in family.behaviours:
+                healthy |= words
+
+    vocabulary = {*MEASURES, *HISTORY_PROPERTIES, NO_LOST_WRITES, *WINDOWS}
+    assert vocabulary - broken == set()
+    assert vocabulary - healthy == set()
+
+
+@pytest.mark.parametrize("family", FAMILIES.values(), ids=FAMILIES)
+def test_behaviours_name_only_qualities_of_their_family(family):
+    for each in family.behaviours.values():
+        named = f"{each.breaks} {each.undefined} {each.unprovable}".split()
+        assert set(named) <= family.expectations.keys()
