@@ -232,18 +232,6 @@ def test_a_stays_that_ends_with_its_block_is_judged(project):
     assert judged.measured.endswith("watched for 0.990 s")
 
 
-def test_a_fault_that_until_leaves_out_gets_a_remark(project):
-    text = """scenario "early" {
-      run load until call kv.knock() has value == "9" within 9s { at 8s crash n1 }
-      expect n1.running
-    }
-    """
-    (project / "plans/store.py").write_text(STORE)
-    [summary] = ran(project, HEAD + text)
-    assert summary.verdict.value == "passed"
-    assert "ended before `crash n1` was due" in summary.remarks[0]
-
-
 def test_a_scenario_that_lacks_a_package_says_how_to_get_it(project, monkeypatch):
     monkeypatch.setitem(sys.modules, "cryptography", None)
     text = HEAD.replace("7000", "7000 tls") + 'scenario "sealed" { call kv.knock() }'

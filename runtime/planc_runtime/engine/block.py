@@ -20,6 +20,7 @@ from planc_runtime.engine.nodes.texts import number
 from planc_runtime.engine.stage import DrivenBlock
 from planc_runtime.engine.waits import not_in_time
 from planc_runtime.errors import PlancError
+from planc_runtime.faults.agenda import Entry
 from planc_runtime.faults.ledger import finished
 from planc_runtime.faults.perform import Performer
 from planc_runtime.plan.actions import Action
@@ -67,14 +68,14 @@ class Block:
         reached = None if until is None else asyncio.get_running_loop().create_future()
         missed: PlancError | None = None
         record = DrivenBlock(stage.world.now(), 0.0, [], driven=bool(workloads))
-        earlier = len(stage.summary.expectations)
         try:
             async with asyncio.TaskGroup() as group:
                 running.group = group
                 for monitor in monitors:
                     running.spawn(monitor.watch())
                 for begin, actions in self._planned:
-                    running.spawn(running.at(begin, actions))
+                    entries = [running.performer.plan(action) for action in actions]
+                    running.spawn(running.at(begin, actions, entries))
                 loads = [
                     group.create_task(
                         drive_workload(
@@ -90,15 +91,11 @@ class Block:
                 record.end = stage.world.now()
                 for monitor in monitors:
                     await monitor.once()
+                self._cut_off(running.performer, record, seconds, early=until is not None)
                 running.stop()
                 # What is under way at the end finds a mended system.
                 await finished(running.performer.heal_opened())
             record.loads = [task.result() for task in loads]
-            # A `stays` is judged also when it lacks its last moment.
-            judged = {each.line for each in stage.summary.expectations[earlier:]}
-            left = running.performer.agenda.left()
-            record.left = [(at, words) for at, words in left if str(stage.line(at)) not in judged]
-            stage.summary.remarks += running.undue
         except BaseExceptionGroup as troubles:
             raise first_of(troubles) from None
         finally:
@@ -113,6 +110,21 @@ class Block:
             await finished(running.performer.heal_opened())
         if missed is not None:
             raise missed
+
+    def _cut_off(
+        self, performer: Performer, record: DrivenBlock, seconds: float | None, *, early: bool
+    ) -> None:
+        """Report the statements that the end of the block leaves unexecuted."""
+        entries = performer.entries
+        if early:
+            advice = "move it earlier, or use `run ... for` with a fixed duration"
+        else:
+            advice = "move it earlier, or make the block longer"
+        if early or seconds is None:
+            # A block of fixed length states when it heals its faults; lint checks their durations.
+            entries = [*entries, *performer.durations]
+        ended = f"its block ended after {round(record.end - record.start, 2):g} s"
+        self._stage.agenda.cut_off(entries, ended, advice)
 
     async def _until_true(
         self, condition: Any, seconds: float, reached: asyncio.Future[float]
@@ -146,7 +158,6 @@ class Running:
         self._tasks: dict[asyncio.Task[None], None] = {}
         # A dict, not a set: they are cancelled in an order that is the same in every run.
         self._done = 0
-        self.undue: list[str] = []
         self._progress = asyncio.Event()
         self.group: asyncio.TaskGroup | None = None
         self.performer: Performer = stage.performer(self.spawn, until)
@@ -157,19 +168,11 @@ class Running:
         self._tasks[task] = None
         task.add_done_callback(lambda done: self._tasks.pop(done, None))
 
-    async def at(self, begin: float, actions: Sequence[Action]) -> None:
-        try:
-            await asyncio.sleep(begin)
-        except asyncio.CancelledError:
-            # `until` is there to end a block early: no doubt, but nobody should take it for done.
-            for step in (_step(action, self._stage) for action in actions):
-                said = f"{step['line']}: its block ended before `{step['text']}` was due"
-                self.undue.append(said)
-            raise
-        self.performer.agenda.plan(actions)
-        for action in actions:
+    async def at(self, begin: float, actions: Sequence[Action], entries: Sequence[Entry]) -> None:
+        await asyncio.sleep(begin)
+        for action, entry in zip(actions, entries, strict=True):
             self._stage.tell("step", **_step(action, self._stage))
-            await self.performer.perform(action)
+            await self.performer.perform(action, entry)
         self._done += 1
         self._progress.set()
 

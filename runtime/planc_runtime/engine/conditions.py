@@ -15,11 +15,15 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 
+from planc_runtime.engine.fanout import on_each_node
 from planc_runtime.engine.watching import spoken
 from planc_runtime.engine.watching.looks import Look, is_plain, look
+from planc_runtime.errors import Inconclusive, StepFailed
+from planc_runtime.faults.agenda import lasted_enough
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.endings import Ends
 from planc_runtime.plan.expr import describe
+from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.spot import Spot
 
 if TYPE_CHECKING:
@@ -59,11 +63,36 @@ async def _ends_so(
     with contextlib.suppress(TimeoutError):
         async with asyncio.timeout(within):
             while True:
-                last = await look(condition, stage, since)
+                last = await _look_at_call(condition, stage, since)
                 if last.holds:
                     return stage.world.now() - began, last
                 await asyncio.sleep(_BETWEEN_CALLS)
     return None, last
+
+
+async def _look_at_call(condition: Ends, stage: Stage, since: float) -> Look:
+    """Make a call on every node that it names. The condition has to hold on each of them."""
+    try:
+        looks = await on_each_node(
+            condition.step, stage, lambda step: look(replace(condition, step=step), stage, since)
+        )
+    except Inconclusive as nobody:
+        return Look(None, doubts=[nobody.message])
+    except StepFailed as nobody:
+        if condition.wanted in ("fails", "late"):
+            return Look(None, doubts=[f"the call was never sent: {nobody.message}"])
+        return Look(False, [nobody.message])
+    except Missing as missing:
+        return Look(None, [missing.message])
+    if len(looks) == 1:
+        return next(iter(looks.values()))
+    refuted = {node: each for node, each in looks.items() if not each.holds and not each.unseen}
+    deciding = refuted or {node: each for node, each in looks.items() if each.unseen} or looks
+    return replace(
+        next(iter(deciding.values())),
+        seen=[f"on {node}: {text}" for node, each in deciding.items() for text in each.seen],
+        doubts=[f"on {node}: {text}" for node, each in deciding.items() for text in each.doubts],
+    )
 
 
 async def now(condition: Any, stage: Stage) -> Look:
@@ -74,6 +103,8 @@ async def now(condition: Any, stage: Stage) -> Look:
     await stage.observer.look_at_all()
     clock = stage.world.now
     began = clock()
+    if isinstance(condition, Ends):
+        return await _look_at_call(condition, stage, began)
     found = await look(condition, stage, began)
     while found.holds is None and found.doubts and clock() - began < _MOMENT:
         await stage.observed()
@@ -87,8 +118,6 @@ _BETWEEN_CALLS = 0.1
 """Seconds from the end of a call that did not end as wanted to the next one."""
 _AT_ONCE = 0.0005
 """Seconds that nobody calls a wait."""
-_NEARLY = 0.9
-"""The share of a `stays` that will do: one that is to end with its block begins late."""
 
 
 async def eventually(condition: Any, within: float, stage: Stage) -> Verdict:
@@ -145,7 +174,7 @@ async def stays(
         pass
     except asyncio.CancelledError:
         watched = stage.world.now() - monitor.since
-        if cut is not None and watched >= seconds * _NEARLY:
+        if cut is not None and lasted_enough(watched, seconds):
             verdict = monitor.verdict(wanted)
             cut(replace(verdict, measured=f"{verdict.measured}; watched for {watched:.3f} s"))
         raise

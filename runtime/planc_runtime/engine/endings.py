@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from dataclasses import replace
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients.sql import is_syntax_error
 from planc_runtime.clients.ways_out import way_out
 from planc_runtime.engine.absences import found_nothing
 from planc_runtime.engine.steps import Steps, Unanswered
+from planc_runtime.engine.unsent import NOT_FOUND, why_unsent
 from planc_runtime.errors import StepFailed
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.endings import Ending
@@ -17,12 +18,15 @@ from planc_runtime.plan.requests import NOTHING
 from planc_runtime.protocols.client import Reply
 from planc_runtime.protocols.outcome import Outcome
 
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
 _MEND = "a syntax error is no refusal: mend the query, or ask for the error with `has`"
 _LATE = ("timeout", "no connection")
 """What the history says of an operation that nobody answered."""
 
 
-async def ending_of(steps: Steps, step: Step) -> Ending:
+async def ending_of(steps: Steps, step: Step, stage: Stage | None = None) -> Ending:
     """Make a call, and say how it ended; whatever keeps it from being made is an end, too."""
     first, *rest = step.arguments
     try:
@@ -32,6 +36,8 @@ async def ending_of(steps: Steps, step: Step) -> Ending:
                 reply = await steps.reply(
                     first, operation, arguments, step.options["on"], step.options.get("origin")
                 )
+                if stage is not None and (why := why_unsent(first, reply, stage)):
+                    return replace(_of_client(reply), unsent=why)
                 if first.over == "sql" and is_syntax_error(reply):
                     return replace(_of_client(reply), mistaken=True, help=_MEND)
                 if found_nothing(first, operation, reply):
@@ -41,10 +47,15 @@ async def ending_of(steps: Steps, step: Step) -> Ending:
             case "http":
                 return await _of_request(steps, first, rest[0], step.options)
         done = await steps.exec(first, step.options["on"], must=False)
-        return Ending(done["exit"] == 0, f"ended with {done['exit']}", names=done)
+        ending = Ending(done["exit"] == 0, f"ended with {done['exit']}", names=done)
+        if done["exit"] == NOT_FOUND:
+            return replace(ending, unsent="its program was not found")
+        return ending
     except StepFailed as trouble:
         late = isinstance(trouble, Unanswered) and trouble.late
-        return Ending(False, trouble.message, late, help=trouble.help)
+        sent = isinstance(trouble, Unanswered) and not getattr(trouble, "unsent", False)
+        unsent = "" if sent else trouble.message
+        return Ending(False, trouble.message, late, help=trouble.help, unsent=unsent)
 
 
 def _of_client(reply: Reply) -> Ending:

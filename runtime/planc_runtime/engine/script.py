@@ -13,11 +13,13 @@ from planc_runtime.engine.block import Block, block
 from planc_runtime.engine.conditions import Monitor
 from planc_runtime.engine.endings import ending_of
 from planc_runtime.engine.explore import explore
+from planc_runtime.engine.fanout import on_each_node
 from planc_runtime.engine.generated.asking import order
 from planc_runtime.engine.generated.trials import Trials
 from planc_runtime.engine.nodes.texts import filled, number
 from planc_runtime.engine.search import Search
 from planc_runtime.engine.steps import Steps
+from planc_runtime.engine.unsent import why_unsent
 from planc_runtime.engine.verdicts.concerns import concern_of
 from planc_runtime.engine.verdicts.judge import judge
 from planc_runtime.engine.waits import not_in_time
@@ -26,6 +28,8 @@ from planc_runtime.history.verdict import Concern
 from planc_runtime.history.windows import Window
 from planc_runtime.plan import declarations
 from planc_runtime.plan.actions import Action, Step
+from planc_runtime.plan.answers import CommonAnswer, UnsentAnswer
+from planc_runtime.plan.endings import UNSENT_HELP
 from planc_runtime.plan.expr import Answer, Expr, Known, describe, evaluate, value_of
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.nouns import (
@@ -54,7 +58,7 @@ class Script:
         self._monitors: list[tuple[Monitor, asyncio.Task[None]]] = []
         self._performer = stage.performer()
         stage.step_taker = self.take
-        stage.step_asker = partial(ending_of, self._steps)
+        stage.step_asker = partial(ending_of, self._steps, stage=stage)
 
     async def judge_monitors(self) -> None:
         """Judge what was to hold until now."""
@@ -91,10 +95,8 @@ class Script:
     ) -> Expr:
         spot = here()
         self._tell(spot, f"call {client.name}.{op}")
-        must = not result_is_kept()
-        reply = await self._steps.call(client, op, args, on, must=must, origin=origin)
-        beside = {**reply.fields, "outcome": reply.outcome.value, "error": reply.error}
-        return Answer(reply.value, None, spot, beside)
+        step = Step("call", (client, op, *args), {"on": on, "origin": origin}, spot)
+        return await self._ask(step, must=not result_is_kept())
 
     async def http(
         self,
@@ -109,24 +111,14 @@ class Script:
     ) -> Expr:
         spot = here()
         self._tell(spot, f"http {describe(method)} {describe(url)}")
-        must = not result_is_kept()
-        found = await self._steps.http(
-            method,
-            url,
-            headers=headers,
-            json=json,
-            body=body,
-            timeout=timeout,
-            must=must,
-            origin=origin,
-        )
-        return _known(found, spot)
+        options = {"headers": headers, "json": json, "body": body, "timeout": timeout}
+        step = Step("http", (method, url), {**options, "origin": origin}, spot)
+        return await self._ask(step, must=not result_is_kept())
 
     async def exec(self, text: Any, on: Any = None) -> Expr:
         spot = here()
         self._tell(spot, f"exec {describe(text)}")
-        must = not result_is_kept()
-        return _known(await self._steps.exec(text, on, must=must), spot)
+        return await self._ask(Step("exec", (text,), {"on": on}, spot), must=not result_is_kept())
 
     async def python(self, ref: str, *args: Any) -> Expr:
         spot = here()
@@ -168,8 +160,11 @@ class Script:
             raise StepFailed(f"{describe(value)} has no value: {nothing}") from None
 
     async def each(self, values: Any) -> Sequence[Expr]:
+        spot = here()
         found = await evaluate(values, self._stage.scope())
-        return [Known(v) for v in (found.one_by_one() if isinstance(found, NodeSet) else found)]
+        items = [Known(v) for v in (found.one_by_one() if isinstance(found, NodeSet) else found)]
+        self._stage.agenda.loop(spot, self._loop_text(spot), len(items))
+        return items
 
     def find_largest(self, name: str, values: Any, unit: str = "") -> AsyncIterator[Expr]:
         return Search(self._stage, here(), name, values, unit)
@@ -196,7 +191,12 @@ class Script:
         return found.holds
 
     def times(self, n: Any) -> Iterator[int]:
-        return iter(range(int(value_of(n, self._stage.scope()))))
+        spot, count = here(), int(value_of(n, self._stage.scope()))
+        self._stage.agenda.loop(spot, self._loop_text(spot), count)
+        return iter(range(count))
+
+    def _loop_text(self, spot: Spot) -> str:
+        return self._stage.line(spot).text.partition(" {")[0]
 
     # --- expectations --------------------------------------------------------------------------
 
@@ -236,17 +236,8 @@ class Script:
         """Carry out a step that stood among actions."""
         options = dict(step.options)
         match step.kind:
-            case "call":
-                client, operation, *args = step.arguments
-                await self._steps.call(
-                    client, operation, args, options["on"], must=True, origin=options.get("origin")
-                )
-            case "http":
-                method, url = step.arguments
-                unset = {"headers": None, "json": NOTHING, "body": None, "timeout": None}
-                await self._steps.http(method, url, **{**unset, **options}, must=True)
-            case "exec":
-                await self._steps.exec(step.arguments[0], options["on"], must=True)
+            case "call" | "http" | "exec":
+                await self._ask(step, must=True)
             case "python":
                 reference, *args = step.arguments
                 await self._steps.python(reference, args)
@@ -262,6 +253,31 @@ class Script:
                 await self._stays(step.spot, step.arguments[0], options["seconds"])
             case "expect":
                 await self._expect(step.spot, step.arguments[0], options["window"])
+
+    async def _ask(self, step: Step, *, must: bool) -> Expr:
+        """Take a `call`, `http` or `exec` step on every node that it names."""
+        answers = await on_each_node(step, self._stage, partial(self._ask_one, must=must))
+        if len(answers) == 1:
+            return next(iter(answers.values()))
+        return CommonAnswer(None, None, step.spot, answers)
+
+    async def _ask_one(self, step: Step, *, must: bool) -> Expr:
+        first, *rest = step.arguments
+        if step.kind == "exec":
+            return _known(await self._steps.exec(first, step.options["on"], must=must), step.spot)
+        if step.kind == "http":
+            options = {"headers": None, "json": NOTHING, "body": None, "timeout": None}
+            found = await self._steps.http(first, rest[0], **{**options, **step.options}, must=must)
+            return _known(found, step.spot)
+        on, origin = step.options["on"], step.options.get("origin")
+        reply = await self._steps.call(first, rest[0], rest[1:], on, must=must, origin=origin)
+        beside = {**reply.fields, "outcome": reply.outcome.value, "error": reply.error}
+        if why := why_unsent(first, reply, self._stage):
+            agenda, text = self._stage.agenda, step.describe()
+            entry = agenda.omit(step.spot, text, f"`{text}` was never sent: {why}; {UNSENT_HELP}")
+            acknowledge = partial(agenda.discard, entry)
+            return UnsentAnswer(None, None, step.spot, beside, acknowledge=acknowledge)
+        return Answer(reply.value, None, step.spot, beside)
 
     async def _wait_until(self, condition: Any, within: Any) -> None:
         seconds = number(within, self._stage.scope())
@@ -294,5 +310,5 @@ class Script:
         self._stage.tell("step", line=str(self._stage.line(spot)), text=text)
 
 
-def _known(value: Any, spot: Spot) -> Expr:
+def _known(value: Any, spot: Spot | None) -> Expr:
     return Known(value, None, spot)

@@ -37,6 +37,7 @@ from planc_runtime.engine.watching.one_log import NOTES
 from planc_runtime.engine.watching.strain import Strain
 from planc_runtime.engine.watching.view import StageView
 from planc_runtime.engine.workshop.authors import TESTER, Authors
+from planc_runtime.faults.agenda import Agenda
 from planc_runtime.faults.ledger import Ledger
 from planc_runtime.faults.perform import Performer, Spawn
 from planc_runtime.history.columns import Columns
@@ -81,8 +82,6 @@ class DrivenBlock:
     driven: bool = True
     judged: bool = False
     """Whether somebody has judged already if the load generator kept up."""
-    left: Sequence[tuple[Spot | None, str]] = ()
-    """Statements that it ended too soon for."""
 
 
 @dataclass(slots=True)
@@ -95,6 +94,7 @@ class Stage:
     world: World
     events: EventLog
     history: History = field(default_factory=History)
+    agenda: Agenda = field(default_factory=Agenda)
     clusters: dict[str, list[ClusterNode]] = field(default_factory=dict)
     mocks: dict[str, RunningMock] = field(default_factory=dict)
     machines: set[str] = field(default_factory=set)
@@ -195,6 +195,13 @@ class Stage:
 
     def patients(self) -> Sequence[ClusterNode]:
         return [node for nodes in self.clusters.values() for node in nodes]
+
+    async def admit(self, host: str = TESTER) -> None:
+        """Register a host that sends requests, and extend the active link faults to it."""
+        self.world.host(host)
+        if host not in self.hosts and all(node.machine != host for node in self.patients()):
+            self.hosts[host] = None
+            await self.ledger.reach()
 
     def load_hosts(self) -> Sequence[str]:
         return list(self.hosts)

@@ -217,11 +217,7 @@ class Steps:
     async def as_tester(self, work: Coroutine[Any, Any, T], host: str = TESTER) -> T:
         """Do something from the machine that steps are taken from, or from another."""
         context = self._stage.world.host(host)
-        if host not in self._stage.hosts and all(
-            node.machine != host for node in self._stage.patients()
-        ):
-            self._stage.hosts[host] = None
-            await self._stage.ledger.reach()
+        await self._stage.admit(host)
         return await asyncio.get_running_loop().create_task(work, context=context)
 
     async def _host(self, origin: Any) -> str:

@@ -1,41 +1,95 @@
-"""What a block still has to do: where it ends first, its green would not be that of the plan."""
+"""Tracks whether each statement of a scenario was executed.
+
+A statement gets an entry as soon as it is known to be due. The entry is either completed or given
+a reason why it was not. Any entry with a reason makes the scenario inconclusive.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
 
-from planc_runtime.plan.actions import Action, Fault, Heal, Step
 from planc_runtime.plan.spot import Spot
 
-_NEEDLESS = frozenset({"start", "resume", "wait", "mark"})
-"""What the end of a block does by itself, or what asks nothing of the system."""
-_ANSWERED_AT_THEIR_END = frozenset({"expect", "eventually", "stays", "wait_until"})
+_SLACK = 0.25
+"""Seconds by which a timed statement may fall short because it began late."""
+
+
+@dataclass(eq=False, slots=True)
+class Entry:
+    """One occurrence of a statement."""
+
+    spot: Spot | None
+    text: str
+    once: bool = False
+    """Whether another, completed occurrence of the same statement makes up for this one."""
+    progress: str = ""
+    """How far the statement got, as in "it reached 2 of 5 nodes"."""
+    harmless: Callable[[], bool] | None = None
+    """Returns whether the end of its block, at this moment, would leave nothing untested."""
+    reason: str = ""
+    """Why it was not executed and what to change. Empty while it can still be executed."""
 
 
 class Agenda:
-    """Once is enough for a statement: the last round of `repeat every` is cut short by nature."""
+    """The entries of one scenario."""
 
     def __init__(self) -> None:
-        self._done: dict[tuple[Spot | None, str], bool] = {}
+        self._open: dict[Entry, None] = {}
+        self._executed: set[tuple[Spot | None, str]] = set()
 
-    def plan(self, actions: Iterable[Action]) -> None:
-        for action in actions:
-            if not isinstance(action, Heal) and _kind(action) not in _NEEDLESS:
-                self._done.setdefault((action.spot, action.describe()), False)
+    def add(self, spot: Spot | None, text: str, *, once: bool = False) -> Entry:
+        entry = Entry(spot, text, once)
+        self._open[entry] = None
+        return entry
 
-    def begin(self, action: Action) -> None:
-        if _kind(action) in _ANSWERED_AT_THEIR_END:
-            self.plan([action])
+    def complete(self, entry: Entry) -> None:
+        self._open.pop(entry, None)
+        self._executed.add((entry.spot, entry.text))
+
+    def discard(self, entry: Entry) -> None:
+        self._open.pop(entry, None)
+
+    def omit(self, spot: Spot | None, text: str, reason: str, *, once: bool = False) -> Entry:
+        """Record that a statement was not executed, or only in part."""
+        entry = self.add(spot, text, once=once)
+        entry.reason = reason
+        return entry
+
+    def loop(self, spot: Spot | None, text: str, iterations: int) -> None:
+        """Record how often a loop runs its body. An inner loop may be empty in some iterations."""
+        reason = (
+            f"the body of `{text}` was never executed, because the loop was empty; "
+            "make the scenario produce the values, or guard the loop with `when`"
+        )
+        self.at_least_once(spot, text, "" if iterations > 0 else reason)
+
+    def at_least_once(self, spot: Spot | None, text: str, reason: str) -> None:
+        """Record one occurrence of a statement that has to be executed in full at least once."""
+        if reason:
+            self.omit(spot, text, reason, once=True)
         else:
-            self.end(action)
+            self._executed.add((spot, text))
 
-    def end(self, action: Action) -> None:
-        self._done[action.spot, action.describe()] = True
+    def cut_off(self, entries: Iterable[Entry], ended: str, advice: str) -> None:
+        """Give a reason to the entries that are still open when their block ends."""
+        for entry in [each for each in entries if each in self._open and not each.reason]:
+            if entry.harmless is not None and entry.harmless():
+                self.discard(entry)
+            else:
+                progress = f" ({entry.progress})" if entry.progress else ""
+                entry.reason = f"{ended}, too soon for `{entry.text}`{progress}; {advice}"
 
-    def left(self) -> Iterator[tuple[Spot | None, str]]:
-        """Yield the place and the words of each statement that has not had its turn."""
-        return (statement for statement, done in self._done.items() if not done)
+    def omitted(self) -> list[Entry]:
+        """Return the entries that were not executed, one for each statement."""
+        found: dict[tuple[Spot | None, str], Entry] = {}
+        for entry in self._open:
+            key = (entry.spot, entry.text)
+            if entry.reason and not (entry.once and key in self._executed):
+                found.setdefault(key, entry)
+        return list(found.values())
 
 
-def _kind(action: Action) -> str:
-    return action.kind if isinstance(action, Fault | Step) else ""
+def lasted_enough(elapsed: float, wanted: float) -> bool:
+    """Return whether a statement that began late ran for practically all of its duration."""
+    return wanted - elapsed <= min(_SLACK, wanted / 10) + 1e-9

@@ -134,7 +134,7 @@ async def impair(fault: Fault, victims: Victims, site: Site, rng: Random) -> lis
         # Connections are reset once; there is nothing that lasts.
         healed = await lease.heal()
         return [Mendable(replace(lease.evidence, effect=healed.effect))]
-    return [Reaching(lease, known, partial(pairs_to, fault, victims), lay)]
+    return [Reaching(lease, known, partial(pairs_to, fault, victims), lay, linkless=not pairs)]
 
 
 async def flap(world: HasLinks, pairs: Pairs, period: float) -> Lease:

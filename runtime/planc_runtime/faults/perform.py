@@ -6,17 +6,27 @@ import asyncio
 import math
 from collections import Counter
 from collections.abc import Callable, Coroutine, Sequence
+from contextvars import ContextVar
+from functools import partial
 from random import Random
 from typing import Any
 
 from planc_runtime.errors import PlancError, StepFailed
-from planc_runtime.faults.agenda import Agenda
+from planc_runtime.faults.agenda import Entry, lasted_enough
 from planc_runtime.faults.install import install
 from planc_runtime.faults.lease import Mendable
 from planc_runtime.faults.ledger import BY_START, Ledger, Trouble, finished
 from planc_runtime.faults.nodes import UP, on_each, start
 from planc_runtime.faults.site import Patient, Site
-from planc_runtime.faults.targets import Victims, drawn, find_victims, patients_in, seconds_of
+from planc_runtime.faults.targets import (
+    Victims,
+    check_counts,
+    drawn,
+    find_victims,
+    patients_in,
+    seconds_of,
+    targets_of,
+)
 from planc_runtime.plan.actions import (
     Action,
     Fault,
@@ -31,7 +41,7 @@ from planc_runtime.plan.actions import (
     Weighted,
     When,
 )
-from planc_runtime.plan.expr import Known, evaluate, let, value_of
+from planc_runtime.plan.expr import Expr, Known, evaluate, let, value_of
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.targets import Several
@@ -40,6 +50,9 @@ from planc_runtime.protocols.evidence import installed
 from planc_vocabulary.faults import FAULTS
 
 Spawn = Callable[[Coroutine[Any, Any, None]], object]
+
+_LATER_ROUND: ContextVar[bool] = ContextVar("planc_later_round", default=False)
+"""Whether `repeat every` has finished a round. Its last round is always cut off by the block."""
 
 
 class Performer:
@@ -64,51 +77,113 @@ class Performer:
         self._spawn = spawn
         self._until = until - 1e-6  # periods are added up, and sums of floats are not exact
         self.opened: list[Trouble] = []
-        self.agenda = Agenda()
+        self.entries: list[Entry] = []
+        """The statements that became due here. The block reports those that it cuts off."""
+        self.durations: list[Entry] = []
+        """The faults that are to last for a stated time."""
 
-    async def perform(self, action: Action) -> None:
+    def plan(self, action: Action) -> Entry:
+        """Put an action on the agenda."""
+        entry = self._site.agenda.add(action.spot, action.describe(), once=_LATER_ROUND.get())
+        entry.harmless = partial(self._is_redundant, action)
+        if self._spawn is not None:
+            self.entries.append(entry)
+        return entry
+
+    async def perform(self, action: Action, entry: Entry | None = None) -> None:
         """Carry an action out; raises what its steps raise, and NotSupported."""
-        self.agenda.begin(action)
-        await _blamed(action, self._perform(action))
-        self.agenda.end(action)
+        await _blamed(action, self._perform(action, entry or self.plan(action)))
 
-    async def _perform(self, action: Action) -> None:
+    async def _perform(self, action: Action, entry: Entry) -> None:
+        complete = partial(self._site.agenda.complete, entry)
         match action:
             case Fault():
-                await self._fault(action)
+                await self._fault(action, entry)
             case Heal():
                 await self._heal(action)
+                complete()
             case Step():
-                await self._site.step(action)
+                await self._step(action, entry)
+                complete()
             case Sequence_():
+                complete()
                 await self._one_by_one(action.actions)
             case Together():
+                complete()
                 async with asyncio.TaskGroup() as group:
                     for inner in action.actions:
-                        group.create_task(self.perform(inner))
+                        group.create_task(self.perform(inner, self.plan(inner)))
             case Pick():
-                await self._pick(action)
+                complete()
+                await self._one_by_one(self._pick(action))
             case Repeat():
-                for _ in range(int(value_of(action.times, self._site.scope()))):
-                    await self._one_by_one(action.actions)
+                times = int(value_of(action.times, self._site.scope()))
+                await self._loop(entry, range(times), lambda _: action.actions)
             case RepeatEvery():
-                self._in_background(_blamed(action, self._repeat(action)))
+                self._in_background(_blamed(action, self._repeat(action, entry)))
             case When():
                 holds = await evaluate(action.condition, self._site.scope())
+                complete()
                 await self._one_by_one(action.then if holds else action.otherwise)
             case ForEach():
-                await self._for_each(action)
+                await self._for_each(action, entry)
             case _:
                 raise PlancError(f"planc does not know how to do {action!r}")
+
+    async def _step(self, step: Step, entry: Entry) -> None:
+        entry.progress = "it had begun, but not finished"
+        if step.kind == "stays":
+            wanted = seconds_of(step.options["seconds"], self._site, Random(0)) or 0.0
+            entry.harmless = self._timer(self._site.world.now(), wanted)
+        await self._site.step(step)
+
+    def _timer(self, since: float, wanted: float) -> Callable[[], bool]:
+        return lambda: lasted_enough(self._site.world.now() - since, wanted)
+
+    def _is_redundant(self, action: Action) -> bool:
+        """Return whether an action asks nothing of the system that the end of the block omits."""
+        if isinstance(action, Step):
+            return action.kind in ("wait", "mark")
+        if isinstance(action, Heal):
+            targets: tuple[Expr, ...] = () if action.target is None else (action.target,)
+        elif isinstance(action, Fault) and action.kind in ("start", "resume"):
+            targets = action.targets
+        else:
+            return False
+        try:
+            nodes = [n for target in targets for n in patients_in(target, self._site, Random(0))]
+        except Missing:
+            nodes = []
+        active = [each for each in self._ledger.troubles if each.record.end is None]
+        healed = [node for each in active if each in self.opened for node in each.patients]
+        if isinstance(action, Fault) and action.kind == "start":
+            return all(node.state in UP or node in healed for node in nodes)
+        return not any(
+            each not in self.opened and (not targets or any(n in each.patients for n in nodes))
+            for each in active
+        )
 
     async def heal_opened(self) -> None:
         """Mend everything that this performer opened and that is still in force."""
         await self._ledger.heal_where(lambda trouble: trouble in self.opened)
 
     async def _one_by_one(self, actions: Sequence[Action]) -> None:
-        self.agenda.plan(actions)
-        for action in actions:
-            await self.perform(action)
+        for action, entry in [(action, self.plan(action)) for action in actions]:
+            await self.perform(action, entry)
+
+    async def _loop(
+        self, entry: Entry, values: Sequence[Any], body: Callable[[Any], Sequence[Action]]
+    ) -> None:
+        """Run a finite loop. Its entry stays open until the last iteration has begun."""
+        agenda = self._site.agenda
+        if not values:
+            agenda.discard(entry)
+            agenda.loop(entry.spot, entry.text, 0)
+        for number, value in enumerate(values, start=1):
+            entry.progress = f"it was in iteration {number} of {len(values)}"
+            if number == len(values):
+                agenda.complete(entry)
+            await self._one_by_one(body(value))
 
     def _in_background(self, work: Coroutine[Any, Any, None]) -> None:
         if self._spawn is None:
@@ -116,30 +191,37 @@ class Performer:
             raise StepFailed("`repeat every` needs a block with an end around it: run or over")
         self._spawn(work)
 
-    async def _repeat(self, action: RepeatEvery) -> None:
+    async def _repeat(self, action: RepeatEvery, entry: Entry) -> None:
         rng = self._stream(action)
         clock = self._site.world.now
         # A round that begins as the block ends would trouble nobody and prove nothing.
         while (began := clock()) < self._until:
             period = drawn(value_of(action.period, self._site.scope(rng)), rng)
+            self._site.agenda.complete(entry)
             await self._one_by_one(action.actions)
+            _LATER_ROUND.set(True)
             # A period of nothing must not keep the loop from everything else.
             await asyncio.sleep(max(0.001, began + period - clock()))
 
-    async def _pick(self, action: Pick) -> None:
+    def _pick(self, action: Pick) -> list[Action]:
         rng = self._stream(action)
         count = int(value_of(action.count, self._site.scope(rng)))
         left = list(action.choices)
+        picked: list[Action] = []
         for _ in range(min(count, len(left))):
             chosen = _by_weight(left, self._site, rng)
             left.remove(chosen)
-            await self._one_by_one(chosen.actions)
+            picked += chosen.actions
+        return picked
 
-    async def _for_each(self, action: ForEach) -> None:
-        values = await evaluate(action.values, self._site.scope())
-        for value in values.one_by_one() if isinstance(values, NodeSet) else values:
+    async def _for_each(self, action: ForEach, entry: Entry) -> None:
+        def body(value: Any) -> Sequence[Action]:
             made = action.body(let(action.name, value))
-            await self._one_by_one(made if isinstance(made, list | tuple) else [made])
+            return made if isinstance(made, list | tuple) else [made]
+
+        found = await evaluate(action.values, self._site.scope())
+        values = found.one_by_one() if isinstance(found, NodeSet) else list(found)
+        await self._loop(entry, values, body)
 
     async def _heal(self, action: Heal) -> None:
         if action.target is None:
@@ -148,24 +230,30 @@ class Performer:
             patients = patients_in(action.target, self._site, self._stream(action))
             await self._ledger.heal_of(patients)
 
-    async def _fault(self, fault: Fault) -> None:
-        rng = self._stream(fault)
+    async def _fault(self, fault: Fault, entry: Entry) -> None:
+        rng, agenda = self._stream(fault), self._site.agenda
+        entry.progress = "it was waiting for its target"
         try:
             victims = await find_victims(fault, self._site, rng)
         except Missing as nobody:
             self._ledger.miss(fault, nobody.message)
+            agenda.complete(entry)  # The ledger reports a fault that missed.
             return
+        entry.progress = ""
+        check_counts(fault.spot, entry.text, targets_of(fault), self._site)
         lasts = None if _outlasts(fault) else seconds_of(fault.seconds, self._site, rng)
         if _is_rolling(fault):
-            rolling = self._rolling(fault, victims, lasts, rng)
+            rolling = self._rolling(fault, victims, lasts, rng, entry)
             await self._take_time(_blamed(fault, rolling))
             return
         if fault.kind == "resume":
             await self._ledger.heal_of(victims.all, {"pause"})
+            agenda.complete(entry)
             return
         trouble = await self._lay(fault, victims, rng)
+        agenda.complete(entry)
         if (duration := _duration(fault, lasts)) is not None:
-            await self._take_time(_blamed(fault, self._heal_after(trouble, duration)))
+            await self._take_time(_blamed(fault, self._heal_after(fault, trouble, duration)))
 
     async def _take_time(self, work: Coroutine[Any, Any, None]) -> None:
         if self._spawn is None:
@@ -174,21 +262,25 @@ class Performer:
             self._spawn(work)
 
     async def _rolling(
-        self, fault: Fault, victims: Victims, lasts: float | None, rng: Random
+        self, fault: Fault, victims: Victims, lasts: float | None, rng: Random, entry: Entry
     ) -> None:
         """Lay a trouble on one node after the other.
 
         With `every` they begin so far apart; without it the next begins when the one before ends.
         """
         every = seconds_of(fault.every, self._site, rng)
-        for patient in victims.sides[0]:
+        patients = victims.sides[0]
+        for number, patient in enumerate(patients, start=1):
             began = self._site.world.now()
             trouble = await self._lay(fault, Victims(((patient,),), victims.amounts), rng)
+            entry.progress = f"it had reached {number} of {len(patients)} nodes"
+            if number == len(patients):
+                self._site.agenda.complete(entry)
             duration = _duration(fault, lasts)
             if duration is not None and (every is None or duration <= every):
-                await self._heal_after(trouble, duration)
+                await self._heal_after(fault, trouble, duration)
             elif duration is not None and self._spawn is not None:
-                self._spawn(_blamed(fault, self._heal_after(trouble, duration)))
+                self._spawn(_blamed(fault, self._heal_after(fault, trouble, duration)))
             if every is not None:
                 await asyncio.sleep(max(0.0, began + every - self._site.world.now()))
 
@@ -220,9 +312,16 @@ class Performer:
         again = [Mendable(installed(f"{patient.name} runs again")) for patient in revived]
         return [*again, *await on_each(rest, start)]
 
-    async def _heal_after(self, trouble: Trouble, seconds: float) -> None:
+    async def _heal_after(self, fault: Fault, trouble: Trouble, seconds: float) -> None:
         """Mend it when it has lasted so long, whatever time its proof and its record took."""
+        agenda = self._site.agenda
+        entry = agenda.add(fault.spot, fault.describe(), once=_LATER_ROUND.get())
+        entry.progress = f"it was healed before its {seconds:.3g} s were over"
+        lasted = self._timer(trouble.since, seconds)
+        entry.harmless = lambda: trouble.record.end is not None or lasted()
+        self.durations.append(entry)
         await asyncio.sleep(max(0.0, trouble.since + seconds - self._site.world.now()))
+        agenda.complete(entry)
         await self._ledger.heal(trouble)
 
     def _stream(self, action: Action) -> Random:

@@ -23,8 +23,18 @@ Lay = Callable[[Pairs], Awaitable[Lease]]
 class Reaching:
     """One lease for all that a trouble has been laid on, `known` machines first."""
 
-    def __init__(self, first: Lease, known: Collection[str], links: LinksTo, lay: Lay) -> None:
+    def __init__(
+        self,
+        first: Lease,
+        known: Collection[str],
+        links: LinksTo,
+        lay: Lay,
+        *,
+        linkless: bool = False,
+    ) -> None:
+        """`linkless` says that `first` covers no link, as on a single node without clients."""
         self._leases = [first]
+        self._linkless = linkless
         self._known = set(known)
         self._links = links
         self._lay = lay
@@ -67,7 +77,12 @@ class Reaching:
         if not pairs:
             return None
         lease = await self._lay(pairs)
-        self._leases.append(lease)
+        if self._linkless:
+            # The fault is proven by the first links that exist, so the empty lease is dropped.
+            empty, self._leases, self._linkless = self._leases[0], [lease], False
+            await empty.heal()
+        else:
+            self._leases.append(lease)
         if self._over:
             # It was healed while this was on its way.
             await lease.heal()

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from random import Random
 from typing import Any, Protocol
 
+from planc_runtime.faults.agenda import Agenda
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.nodeset import NodeView
 from planc_runtime.plan.scope import Scope
@@ -47,6 +48,8 @@ class Patient(NodeView, Protocol):
 class Site(Protocol):
     @property
     def world(self) -> World: ...
+    @property
+    def agenda(self) -> Agenda: ...
 
     def scope(self, rng: Random | None = None, taken: Sequence[NodeView] = ()) -> Scope: ...
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from random import Random
 from typing import Any
@@ -14,7 +14,8 @@ from planc_runtime.plan.expr import Expr, value_of
 from planc_runtime.plan.forms import Range
 from planc_runtime.plan.nouns import Mock
 from planc_runtime.plan.scope import Missing
-from planc_runtime.plan.targets import Others, nodes_in
+from planc_runtime.plan.spot import Spot
+from planc_runtime.plan.targets import AnyOf, Others, Several, nodes_in
 
 PATIENCE = 5.0
 """Seconds in which a target (a leader) may still come to be before the statement is skipped."""
@@ -53,10 +54,30 @@ async def find_victims(fault: Fault, site: Site, rng: Random) -> Victims:
         await site.observed()
 
 
-def _victims(fault: Fault, site: Site, rng: Random, began: float) -> Victims:
-    targets = list(fault.targets)
+def targets_of(fault: Fault) -> list[Expr]:
     if fault.links is not None:
-        targets = [t for t in (fault.links.first, fault.links.second) if t is not None]
+        return [t for t in (fault.links.first, fault.links.second) if t is not None]
+    return list(fault.targets)
+
+
+def check_counts(spot: Spot | None, text: str, targets: Iterable[Any], site: Site) -> None:
+    """Record a statement as incomplete where `any N of` finds fewer than N nodes."""
+    for target in targets:
+        if isinstance(target, AnyOf):
+            scope = site.scope(Random(0))
+            wanted = int(value_of(target.count, scope))
+            found = len(nodes_in(target.target, scope))
+            reason = (
+                f"`{text}` asks for {wanted} nodes, but `{target.target.describe()}` had only "
+                f"{found}; ask for fewer, or wait until there are enough"
+            )
+            site.agenda.at_least_once(spot, target.describe(), reason if found < wanted else "")
+        elif isinstance(target, Several):
+            check_counts(spot, text, target.targets, site)
+
+
+def _victims(fault: Fault, site: Site, rng: Random, began: float) -> Victims:
+    targets = targets_of(fault)
     found: dict[int, tuple[Patient, ...]] = {}
     # Whoever is named by itself is found first; `others` is what is then left.
     for position, target in sorted(enumerate(targets), key=lambda pair: _is_others(pair[1])):

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from enum import StrEnum
 from pathlib import Path
-from typing import Any
+from typing import Any, Literal
 
 from pydantic import BaseModel, ConfigDict, Field, field_validator
 
@@ -125,6 +125,11 @@ class StatementSummary(Record):
     text: str
 
 
+class OmissionSummary(StatementSummary):
+    reason: str = ""
+    """Why the statement was not executed, or only in part, and what to change."""
+
+
 class ScenarioSummary(Record):
     version: int = 1
     """Of the file's form; one of the first release says none."""
@@ -150,6 +155,8 @@ class ScenarioSummary(Record):
     verdict: ScenarioVerdict = ScenarioVerdict.INTERRUPTED
     because: str = ""
     """One sentence; empty when passed."""
+    skip: Literal["declared", "unavailable"] | None = None
+    """Why it was skipped: the plan excludes it, or a program or capability is missing."""
     duration: float = 0.0
     """Seconds on the controller's clock: simulated ones on sim."""
     wall: float = 0.0
@@ -171,6 +178,8 @@ class ScenarioSummary(Record):
     statements: list[StatementSummary] = Field(default_factory=list)
     """All statements of the scenario's body, in the plan's order."""
     not_reached: list[StatementSummary] = Field(default_factory=list)
+    not_executed: list[OmissionSummary] = Field(default_factory=list)
+    """Statements that were due but dropped. Any of them prevents a pass."""
 
     def write(self, folder: Path) -> Path:
         """Write `summary.json` into a folder, all of it or nothing; return its path."""

@@ -1,46 +1,55 @@
-"""What `let x = call ...` makes of x: the value that came back, and how the call ended."""
+"""Results of `let x = call ...` that need more than a plain `Answer`."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass, field, replace
 from typing import Any
 
-from planc_runtime.plan.expr import Expr, Field, Known
-from planc_runtime.plan.nodeset import field_of
-from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.expr import Answer, Expr, Field, Known
+from planc_runtime.plan.scope import Disagreement, Missing, Scope
+from planc_runtime.plan.show import show
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class Answered(Known):
-    """The value of a call; there is none where it did not end ok, and `x.outcome` says so."""
+class UnsentAnswer(Answer):
+    """The result of a call that was never sent. A plan that reads its `error` expects that."""
 
-    ending: Mapping[str, Any] = field(default_factory=dict)
-    """`outcome`, `error`, and what the answer brought: status, json, text, reply, ..."""
+    acknowledge: Callable[[], None] = field(kw_only=True)
+
+    def part(self, key: Any, scope: Scope) -> Any:
+        if key == "error":
+            self.acknowledge()
+        return Answer.part(self, key, scope)
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class CommonAnswer(Known):
+    """The result of a step on several nodes. A field has a value only where all nodes agree."""
+
+    answers: Mapping[str, Expr] = field(default_factory=dict)
 
     def value(self, scope: Scope) -> Any:
-        if self.ending["outcome"] != "ok":
-            raise Missing(f"the call ended {self.ending['outcome']}: {self.ending['error']}")
-        return self.known
+        found: dict[str, Any] = {}
+        for node, answer in self.answers.items():
+            try:
+                found[node] = answer.value(scope)
+            except Missing as missing:
+                found[node] = missing
+        first, *rest = found.values()
+        if all(isinstance(each, Missing) for each in found.values()):
+            raise first
+        if all(each == first for each in rest):
+            return first
+        shown = ", ".join(
+            f"{node}: {each.message if isinstance(each, Missing) else show(each)}"
+            for node, each in found.items()
+        )
+        raise Disagreement(f"the nodes disagree about `{self.describe()}` ({shown})")
 
     def __getitem__(self, key: Any) -> Expr:
-        return Part(self, key)
+        parts = {node: answer[key] for node, answer in self.answers.items()}
+        return replace(self, name=Field(self, key).describe(), answers=parts)
 
     def parts(self) -> Iterable[Expr]:
-        return ()
-
-
-@dataclass(frozen=True, eq=False, slots=True)
-class Part(Field):
-    """A field of the value, or else of how the call ended: `x.outcome`."""
-
-    owner: Answered
-
-    def value(self, scope: Scope) -> Any:
-        ending = self.owner.ending
-        try:
-            return Field.value(self, scope)
-        except Missing:
-            if self.key not in ending:
-                raise
-            return field_of(ending, self.key)
+        return self.answers.values()

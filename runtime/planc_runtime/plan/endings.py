@@ -8,9 +8,10 @@ from typing import Any, Literal
 
 from planc_runtime.plan.actions import Action, Step
 from planc_runtime.plan.expr import Expr, Reading, Var, describe, only_expressions, value_of
-from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.scope import Missing, Scope, Unseen
 
 Wanted = Literal["ok", "fails", "late", "has"]
+UNSENT_HELP = "remove that cause, or check the call's `error` if it is what you expect"
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,6 +31,8 @@ class Ending:
     """Whether what was asked makes no sense, so that the system has refused nothing."""
     assume_absent: Callable[[], None] | None = None
     """Set where a read got 404: its `value` is none. Called when a condition relies on that."""
+    unsent: str = ""
+    """Why the call never reached the system, where the cause is on the side of the test."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -47,6 +50,16 @@ class Ends(Reading):
 
     def value(self, scope: Scope) -> bool:
         ending = self._ending(scope)
+        holds = self._holds(ending, scope)
+        if ending.unsent and (holds or self.wanted == "late") and not self._asks_why():
+            raise Unseen(f"the call was never sent: {ending.unsent}; {UNSENT_HELP}")
+        return holds
+
+    def _asks_why(self) -> bool:
+        """Return whether the condition inspects the cause of a failure, and so expects one."""
+        return any(_uses(self.has, name) for name in ("error", "errors"))
+
+    def _holds(self, ending: Ending, scope: Scope) -> bool:
         match self.wanted:
             case "ok":
                 return ending.ok
@@ -54,7 +67,7 @@ class Ends(Reading):
                 return not ending.ok and not ending.mistaken
             case "late":
                 return ending.late
-        if ending.assume_absent is not None and _uses_value(self.has):
+        if ending.assume_absent is not None and _uses(self.has, "value"):
             ending.assume_absent()
         return bool(value_of(self.has, self._inside(scope, ending)))
 
@@ -87,10 +100,10 @@ class Ends(Reading):
         return replace(scope, names={**scope.names, **absent, **ending.names})
 
 
-def _uses_value(condition: Any) -> bool:
+def _uses(condition: Any, name: str) -> bool:
     if isinstance(condition, Var):
-        return condition.name == "value"
-    return isinstance(condition, Expr) and any(map(_uses_value, condition.parts()))
+        return condition.name == name
+    return isinstance(condition, Expr) and any(_uses(part, name) for part in condition.parts())
 
 
 def succeeds(call: Action) -> Expr:

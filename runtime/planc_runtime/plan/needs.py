@@ -40,6 +40,12 @@ def needs_of(body: Callable[..., Any]) -> Needs:
     return said if isinstance(said, Needs) else _read_off(body)
 
 
+def names_in(body: Callable[..., Any]) -> set[str]:
+    """Return the functions and attributes that a body and the faults of its plan refer to."""
+    codes = _codes(body.__code__, body.__globals__, set())
+    return {name for code in codes for name in code.co_names}
+
+
 def _read_off(body: Callable[..., Any]) -> Needs:
     words: dict[str, None] = {}
     functions: dict[str, None] = {}

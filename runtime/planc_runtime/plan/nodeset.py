@@ -62,7 +62,7 @@ class NodeSet:
     single: bool = False
     """Said of one node (`n1`, `leader(C)`): its fields are values, not lists."""
     how: str = "all"
-    """`each`: one after the other."""
+    """`each`: one after the other. `cluster`: a whole cluster, which is one service to a call."""
 
     def __iter__(self) -> Iterator[NodeView]:
         return iter(self.nodes)

@@ -39,6 +39,10 @@ class Unlike(Missing):
     """Two values that cannot be compared: whatever was made of it would be true by accident."""
 
 
+class Disagreement(Unlike):
+    """Nodes answered one call differently. `or none` does not hide this."""
+
+
 class View(Protocol):
     """The system as the engine's observer knows it at this moment."""
 

@@ -53,6 +53,8 @@ def states(summary: ScenarioSummary, reached: Iterable[str]) -> dict[str, str]:
         line = statement.line
         done = line in seen or _passed_by(line, statement.text, last, summary)
         found[line] = "passed" if done and line not in missed else NOT_REACHED
+    for omitted in summary.not_executed:
+        found[omitted.line] = "inconclusive"
     for fault in summary.faults:
         if fault.hold is not Hold.INSTALLED and fault.line:
             found[fault.line] = "inconclusive"

@@ -11,6 +11,7 @@ from planc_runtime.faults.ledger import Trouble
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern
 from planc_runtime.history.windows import SETTLE
+from planc_runtime.plan.needs import names_in
 from planc_runtime.protocols.evidence import Hold
 from planc_runtime.protocols.outcome import Outcome
 from planc_runtime.protocols.rows import NO_COLUMN
@@ -29,11 +30,17 @@ CLOCKS = frozenset({"skew", "jump"})
 That it met nothing is the answer then, and no gap in the run."""
 SILENCE = frozenset({"timeout", "connection lost", "connection refused", "no connection"})
 """Errors that say that nobody answered."""
+_EXPECTING = frozenset(
+    {"expect", "eventually", "stays", "always", "never", "explore", "play"}
+    | {"do_expect", "do_eventually", "do_stays"}
+)
+"""The names by which a generated module states an expectation."""
 
 
 def doubts(stage: Stage) -> Iterator[str]:
     """Yield a sentence for everything that takes the worth from a green verdict."""
-    yield from left_undone(stage)
+    yield from _omissions(stage)
+    yield from _nothing_evaluated(stage)
     yield from _missed_faults(stage)
     yield from _unmet_faults(stage)
     yield from _unreached(stage)
@@ -43,12 +50,20 @@ def doubts(stage: Stage) -> Iterator[str]:
     yield from _idle_faults(stage)
 
 
-def left_undone(stage: Stage) -> Iterator[str]:
-    """Yield a sentence for each statement that was due, and that its block did not wait for."""
-    for block in stage.blocks:
-        for spot, words in block.left:
-            lasted = f"{round(block.end - block.start, 2):g} s"
-            yield f"{stage.line(spot)}: its block ended after {lasted}, too soon for `{words}`"
+def _omissions(stage: Stage) -> Iterator[str]:
+    """Yield a sentence for each statement that was not executed, or only in part."""
+    for entry in stage.agenda.omitted():
+        yield f"{stage.line(entry.spot)}: {entry.reason}"
+
+
+def _nothing_evaluated(stage: Stage) -> Iterator[str]:
+    """A scenario that has expectations proves nothing if it branched around all of them."""
+    explained = stage.summary.expectations or stage.agenda.omitted()
+    if not explained and _EXPECTING & names_in(stage.declaration.body):
+        yield (
+            "no expectation was evaluated: each one is in a branch that was not taken; "
+            "make the scenario reach one, or add an expectation outside the branches"
+        )
 
 
 def _missed_faults(stage: Stage) -> Iterator[str]:

@@ -25,6 +25,7 @@ from planc_runtime.history.arrivals import Noted
 from planc_runtime.history.summary import (
     ExpectationSummary,
     NodeSummary,
+    OmissionSummary,
     ScenarioSummary,
     ScenarioVerdict,
     StatementSummary,
@@ -117,9 +118,9 @@ def ended_by(
     where = None if own is None else locate(own, declaration.plan.source)
     match trouble:
         case NotInstalled():
-            summary.verdict, summary.because = ScenarioVerdict.SKIPPED, _refusal(trouble)
+            _skip(summary, trouble, _refusal(trouble))
         case NotSupported():
-            summary.verdict, summary.because = ScenarioVerdict.SKIPPED, trouble.message
+            _skip(summary, trouble, trouble.message)
         case Inconclusive() | StepFailed() | Missing():
             _ended_step(summary, trouble, where or locate_scenario(declaration))
         case CannotRun() | PlancError():
@@ -137,6 +138,11 @@ def ended_by(
             StatementSummary(line=str(line), text=line.text)
             for line in statements_after(spot, declaration.plan.source)
         ]
+
+
+def _skip(summary: ScenarioSummary, cause: NotSupported, because: str) -> None:
+    summary.verdict, summary.because = ScenarioVerdict.SKIPPED, because
+    summary.skip = "declared" if isinstance(cause, Excluded) else "unavailable"
 
 
 def locate_scenario(declaration: ScenarioDeclaration) -> PlanLine:
@@ -183,7 +189,7 @@ def conclude(stage: Stage) -> None:
         return
     if isinstance(world, MayRefuse) and world.refused and not interrupted:
         # What nodes make of a refusal says nothing about them: elsewhere there is none.
-        summary.verdict, summary.because = ScenarioVerdict.SKIPPED, _refusal(world.refused[0])
+        _skip(summary, world.refused[0], _refusal(world.refused[0]))
         return
     stage.observer.notice_deaths()
     judged = summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE)
@@ -255,6 +261,10 @@ def fill_in(stage: Stage) -> None:
     summary.faults = [trouble.record for trouble in stage.ledger.troubles]
     if isinstance(stage.world, Remarks):
         summary.remarks = list(dict.fromkeys((*summary.remarks, *stage.world.remarks)))
+    summary.not_executed = [
+        OmissionSummary(line=str(stage.line(entry.spot)), text=entry.text, reason=entry.reason)
+        for entry in stage.agenda.omitted()
+    ]
     loads = [load for block in stage.blocks for load in block.loads]
     summary.workloads = [_workload(load, stage) for load in loads]
     summary.nodes = [

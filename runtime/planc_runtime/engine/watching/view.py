@@ -27,7 +27,7 @@ class StageView:
         nodes = tuple(self._stage.nodes_of(name))
         if not nodes:
             raise Missing(f"the cluster {name} is not running")
-        return NodeSet(nodes)
+        return NodeSet(nodes, how="cluster")
 
     def with_role(self, cluster: str, role: str) -> NodeSet:
         return NodeSet(tuple(n for n in self._stage.nodes_of(cluster) if n.role == role))

@@ -1,0 +1,35 @@
+"""Recognises calls that never reached the system for a reason on the side of the test.
+
+Such a call did not succeed, but the system did not refuse it either. A refused connection or TLS
+handshake is different: that is the system's response.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from planc_runtime.plan.nouns import Client
+from planc_runtime.protocols.client import Reply
+from planc_runtime.protocols.outcome import Outcome
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+NOT_FOUND = 127
+"""The exit status by which shells and container engines report a missing program."""
+
+
+def why_unsent(client: Client, reply: Reply, stage: Stage) -> str:
+    """Return why a call was never sent, or an empty string if the system saw or refused it."""
+    error = reply.error or ""
+    if client.over == "exec" and (
+        error == "connection refused" or reply.fields.get("exit") == NOT_FOUND
+    ):
+        return "its program could not be started"
+    if error.startswith(("no token:", "no client:")):
+        return error
+    silent = reply.outcome is Outcome.FAIL and error in ("timeout", "no connection")
+    faulty = any(each.record.end is None for each in stage.ledger.troubles)
+    if silent and client.token is not None and not faulty:
+        return "the request for its token got no response"
+    return ""
