@@ -16,7 +16,7 @@ from planc.analysis.expressions import Expressions
 from planc.analysis.modules import Modules
 from planc.analysis.places import Place
 from planc.analysis.project import Project, SourceTree
-from planc.analysis.scenarios import allowed, scenario, seed, severity, stands, written
+from planc.analysis.scenarios import allowed, scenario, seed, severity, simulator, stands, written
 from planc.analysis.schedules import schedule
 from planc.analysis.scope import Local, Scope
 from planc.analysis.services import service
@@ -220,6 +220,7 @@ class Analyzer:
             severity=severity(self.of, body) or "medium",
             about=self.of.plain(about, "`about`") if about else "",
             seed=seed(self.of, body),
+            simulator=simulator(self.of, body),
             allows=allowed(self.of, allows),
             uses=tuple(sorted(each.path for each in file.reach() if each is not file)),
             declarations=self.written_out(symbols, scenarios),

@@ -19,6 +19,7 @@ from planc.analysis.usage import mentioned
 from planc.syntax import nodes as n
 from planc.vocabulary import BACKENDS, LATER_BACKENDS, SEVERITIES
 from planc.vocabulary.backends.brought import brought_backends
+from planc_vocabulary.simulator import CURRENT, FIRST, VERSIONS
 
 _COVERED = re.compile(r"[a-z][a-z0-9]*(-[a-z0-9]+)+")
 _SETTINGS = (n.Setting, n.Ids, n.Cases, n.Allow, n.Cluster)
@@ -74,6 +75,7 @@ class _Scenario:
             severity=severity(self.of, self.body),
             timeout=self.timeout(),
             seed=seed(self.of, self.body),
+            simulator=simulator(self.of, self.body),
             only_on=tuple(name.id for name, _ in self.backends("only on")),
             skip_on=tuple((name.id, reason) for name, reason in self.backends("skip on")),
             mortal=self.body.says("mortal"),
@@ -215,6 +217,22 @@ def seed(of: Expressions, body: Body) -> int | None:
         of.problems.report("bad-seed", node.span, "a seed is a whole number from 0 to 2^63 - 1")
         return None
     return node.value
+
+
+def simulator(of: Expressions, body: Body) -> int | None:
+    """Read `simulator 2`."""
+    node = body.setting("simulator")
+    if node is None:
+        return None
+    if isinstance(node, n.Number) and isinstance(node.value, int) and node.value in VERSIONS:
+        return node.value
+    of.problems.report(
+        "bad-simulator",
+        node.span,
+        f"the version of the simulator is a whole number from {FIRST} to {CURRENT}",
+        help=f"write `simulator {CURRENT}`, or update planc if a newer release wrote this plan",
+    )
+    return None
 
 
 def allowed(of: Expressions, lines: Iterable[n.Allow]) -> tuple[m.Allowed, ...]:

@@ -20,7 +20,7 @@ from planc.diff.identity import Scene, identify
 from planc.diff.reach import Reach
 from planc.diff.removed import Removals
 from planc.diff.scenarios import scenario as compare_scenarios
-from planc.diff.scenarios import severity, tags, text_of_seed
+from planc.diff.scenarios import severity, simulator, tags, text_of_seed
 from planc.diff.settings import compare as compare_settings
 from planc.diff.sides import Side, Snapshot
 from planc.source.span import Span
@@ -139,6 +139,7 @@ class _Comparing:
         if old.seed != new.seed:
             texts = (text_of_seed(old.seed), text_of_seed(new.seed))
             differ.add(DIFFERENT, "seed", "the seed", texts=texts)
+        simulator(differ, old, new, (None, None))
         for word, before, after in (
             ("owner", old.owner, new.owner),
             ("about", old.about, new.about),

@@ -17,6 +17,7 @@ from planc.diff.change import (
 from planc.diff.differ import Differ, Scope
 from planc.diff.tables import tables
 from planc.vocabulary import BACKENDS, LATER_BACKENDS, SEVERITIES
+from planc_vocabulary.simulator import version_for
 
 OUT_OF_CI = frozenset(
     {
@@ -112,6 +113,21 @@ def limits(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
     if old.seed != new.seed:
         texts = (text_of_seed(old.seed), text_of_seed(new.seed))
         differ.add(DIFFERENT, "seed", "the seed", old, new, texts=texts)
+    simulator(differ, old, new, (old, new))
+
+
+def simulator(
+    differ: Differ,
+    old: m.Scenario | m.Plan,
+    new: m.Scenario | m.Plan,
+    items: tuple[m.Item | None, m.Item | None],
+) -> None:
+    """An older simulator models less of Linux, so it finds fewer bugs."""
+    if old.simulator != new.simulator:
+        a, b = (version_for(each.simulator, pinned=each.seed is not None) for each in (old, new))
+        verdict = DIFFERENT if a == b else by_size(a, b, STRONGER)
+        texts = [str(each.simulator or "the default") for each in (old, new)]
+        differ.add(verdict, "seed", "the simulator's version", *items, texts=(texts[0], texts[1]))
 
 
 def mortal(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:

@@ -167,7 +167,7 @@ class _PlanModule(_Module):
         arguments += [keyword("tags", strings(plan.tags))] if plan.tags else []
         arguments += constants({"severity": plan.severity})
         arguments += constants({"about": plan.about or None, "seed": plan.seed})
-        arguments += constants({"version": MODULE})
+        arguments += constants({"simulator": plan.simulator, "version": MODULE})
         comment = self.places.at(plan.path, plan.line)
         return lay_out(Statement(planc("plan", *arguments), "PLAN = ", comment=comment))
 
@@ -199,6 +199,7 @@ class _PlanModule(_Module):
         arguments += constants(
             {"severity": node.severity, "timeout": node.timeout, "seed": node.seed}
         )
+        arguments += constants({"simulator": node.simulator})
         arguments += [keyword("only_on", strings(node.only_on))] if node.only_on else []
         if node.skip_on:
             skipped = {name: entry(name, Constant(reason)) for name, reason in node.skip_on}

@@ -12,7 +12,7 @@ from planc_grammar.tables import kinds
 
 _SETTING_BLOCKS = frozenset({"PLAN", "SERVICE", "CLUSTER", "WORKLOAD", "TEXT"})
 """A text begins the steps that show an anomaly."""
-_SCENARIO_SETTINGS = kinds("COVERS CATCHES TAGS SEVERITY TIMEOUT SEED")
+_SCENARIO_SETTINGS = kinds("COVERS CATCHES TAGS SEVERITY TIMEOUT SEED SIMULATOR")
 
 _TIMELINE = kinds("AT ALWAYS NEVER")
 _WIDE = kinds("AT WEIGHT EVENTUALLY STAYS")

@@ -40,6 +40,7 @@ class Scenario(Item):
     severity: str | None = None
     timeout: float | None = None
     seed: int | None = None
+    simulator: int | None = None
     only_on: tuple[str, ...] = ()
     skip_on: tuple[tuple[str, str], ...] = ()
     """Backend and reason."""
@@ -79,6 +80,7 @@ class Plan(Part):
     severity: str = "medium"
     about: str = ""
     seed: int | None = None
+    simulator: int | None = None
     allows: tuple[Allowed, ...] = ()
     uses: tuple[str, ...] = ()
     """Every file that this plan was made of, itself excepted; sorted."""

@@ -28,6 +28,8 @@ class Options:
     """Whether a debugger stops where an expectation fails."""
     verdict_only: bool = False
     """Whether nobody will read more than summary and events: no power, history or messages."""
+    simulator: int | None = None
+    """The version of the simulator's behaviour; None: see `replay.simulator_version`."""
 
 
 @dataclass(frozen=True, slots=True)

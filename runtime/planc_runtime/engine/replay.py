@@ -4,7 +4,21 @@ from __future__ import annotations
 
 import shlex
 
+from planc_runtime.engine.options import Options
 from planc_runtime.history.summary import ScenarioSummary
+from planc_runtime.plan.scenario import ScenarioDeclaration
+from planc_vocabulary.simulator import version_for
+
+
+def simulator_version(declaration: ScenarioDeclaration, options: Options) -> int | None:
+    """Return the version of the simulator that runs a scenario; None on other backends."""
+    if options.backend != "sim":
+        return None
+    plan = declaration.plan
+    seed = plan.seed if declaration.seed is None else declaration.seed
+    # Another seed on the command line is a new run, not the one that the plan has saved.
+    pinned = seed is not None and options.seed in (None, seed)
+    return version_for(options.simulator or declaration.simulator or plan.simulator, pinned=pinned)
 
 
 def command(summary: ScenarioSummary, stretch: float = 1.0) -> str:

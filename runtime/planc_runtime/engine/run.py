@@ -29,6 +29,7 @@ from planc_runtime.engine.nodes.coverage import measured
 from planc_runtime.engine.nodes.mocks import RunningMock
 from planc_runtime.engine.nodes.texts import number
 from planc_runtime.engine.options import Options, Test
+from planc_runtime.engine.replay import simulator_version
 from planc_runtime.engine.script import Script
 from planc_runtime.engine.stage import Stage
 from planc_runtime.engine.verdicts import outcome
@@ -40,6 +41,7 @@ from planc_runtime.faults.abilities import require, troubles_spoken_of
 from planc_runtime.history.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.plan.scenario import ScenarioDeclaration, bound
 from planc_runtime.protocols.backend import KeepsMessages, RunsErrands, Settings, World
+from planc_vocabulary.simulator import CURRENT
 
 TIMEOUT = 600.0
 """Seconds that a scenario may take, on the controller's clock, whose plan does not say."""
@@ -67,7 +69,8 @@ def run_scenario(
         skip_where_the_plan_says(declaration, options.backend)
         backend = find_backend(options.backend)
         spoken_of = frozenset(troubles_spoken_of(declaration.body))
-        settings = Settings(summary.seed, folder, options.coverage, spoken_of, alias)
+        simulator = simulator_version(declaration, options) or CURRENT
+        settings = Settings(summary.seed, folder, options.coverage, spoken_of, alias, simulator)
         carry = partial(carry_out, declaration, parameters, options, summary, folder)
         with measured(declaration, options, folder), offering_files(folder):
             backend.execute(settings, carry)

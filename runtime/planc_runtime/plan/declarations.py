@@ -53,11 +53,12 @@ def plan(
     severity: str = "medium",
     about: str = "",
     seed: int | None = None,
+    simulator: int | None = None,
     version: int = 1,
 ) -> Plan:
     """Declare the plan that a module was generated from, and in which form it is written."""
     require_known(f"the module of {source}", {"version": version}, MODULE)
-    return Plan(title, source, owner, tuple(tags), severity, about, seed, here(), version)
+    return Plan(title, source, owner, tuple(tags), severity, about, seed, here(), version, simulator)
 
 
 def binary(

@@ -27,6 +27,8 @@ class Plan:
     spot: Spot | None = None
     version: int = 1
     """Of the form that its module is written in."""
+    simulator: int | None = None
+    """The version of the simulator's behaviour that the plan names."""
 
     @property
     def key(self) -> str:

@@ -54,6 +54,7 @@ class ScenarioDeclaration:
     units: Mapping[str, str] = field(default_factory=dict)
     """Of those parameters that are amounts: "s", "ratio", "bytes", "/s", "bit/s"."""
     spot: Spot | None = None
+    simulator: int | None = None
 
     @property
     def function(self) -> str:
@@ -204,6 +205,7 @@ def scenario(
     severity: str | None = None,
     timeout: Any = None,
     seed: int | None = None,
+    simulator: int | None = None,
     only_on: Sequence[str] = (),
     skip_on: Mapping[str, str] | None = None,
     mortal: bool = False,
@@ -232,6 +234,7 @@ def scenario(
             severity=severity,
             timeout=timeout,
             seed=seed,
+            simulator=simulator,
             only_on=tuple(only_on),
             skip_on=skip_on or {},
             mortal=mortal,

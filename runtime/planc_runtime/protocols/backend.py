@@ -19,6 +19,7 @@ from planc_runtime.errors import NotSupported
 from planc_runtime.protocols.evidence import Evidence
 from planc_runtime.protocols.node import Launch, Node, Placement
 from planc_runtime.protocols.rules import ClockRule, DiskRule, LinkRule, Pairs, ResourceRule
+from planc_vocabulary.simulator import CURRENT
 
 T = TypeVar("T")
 
@@ -45,6 +46,8 @@ class Settings:
     slow others down, is prepared for these alone."""
     alias: Path | None = None
     """A short name that the nodes' data may be given, where programs see its path."""
+    simulator: int = CURRENT
+    """The version of the simulator's behaviour. Other backends ignore it."""
 
 
 class Lease(Protocol):

@@ -23,6 +23,7 @@ from planc_runtime.pytest_plugin.running import (
     pytest_runtest_makereport as pytest_runtest_makereport,
 )
 from planc_runtime.pytest_plugin.session import SESSION, Session
+from planc_vocabulary.simulator import VERSIONS
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -30,6 +31,10 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     option = group.addoption
     option("--planc-backend", default="sim", metavar="NAME", help="sim (default), local, ...")
     option("--planc-seed", type=int, default=None, metavar="N", help="seed of every scenario")
+    option(
+        "--planc-simulator", type=int, choices=VERSIONS, default=None, metavar="N",
+        help="version of the simulator's behaviour",
+    )  # fmt: skip
     option("--planc-reports", default="reports", metavar="DIR", help="where reports are written")
     option("--planc-plant", default=None, metavar="BUG", help="switch a planted bug on")
     option(

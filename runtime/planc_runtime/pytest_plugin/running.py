@@ -48,6 +48,7 @@ def _run(item: pytest.Function, declaration: ScenarioDeclaration) -> ScenarioSum
     options = Options(
         backend=get("--planc-backend"),
         seed=get("--planc-seed"),
+        simulator=get("--planc-simulator"),
         reports=Path(get("--planc-reports")),
         plant=get("--planc-plant"),
         coverage=get("--planc-coverage"),

@@ -14,6 +14,7 @@ from planc.cli.errors import UsageError
 from planc.cli.hunting.search import Score
 from planc.cli.hunting.visited import Visited
 from planc.files import write_whole
+from planc_vocabulary.simulator import CURRENT
 
 _VERSION = 1
 
@@ -35,6 +36,7 @@ class Corpus:
         told = {
             "version": _VERSION,
             "seed": seed,
+            "simulator": CURRENT,
             "runs": score.runs,
             "simulated": round(score.simulated, 1),
             "strikes": [[*what, count] for what, count in sorted(score.visited.strikes.items())],

@@ -12,6 +12,7 @@ from planc.cli.hunting.starts import Start
 from planc.cli.hunting.strikes import Strike
 from planc.cli.hunting.visited import events_in
 from planc.cli.hunting.writing import Case
+from planc_vocabulary.simulator import FIRST
 
 _CALL = r"\w+\((?:[^()]|\([^()]*\))*\)"
 _DRAWN = re.compile(rf"\bany \d+ of (?:{_CALL}|[\w.]+)|\b(?!leader\b){_CALL}")
@@ -21,7 +22,8 @@ _DRAWN = re.compile(rf"\bany \d+ of (?:{_CALL}|[\w.]+)|\b(?!leader\b){_CALL}")
 def recorded(start: Start, folder: Path, seed: int, bug: str | None) -> Case | None:
     """Return what happened; None where faults struck before the load, or no load ran."""
     try:
-        faults = json.loads((folder / "summary.json").read_text(encoding="utf-8"))["faults"]
+        summary = json.loads((folder / "summary.json").read_text(encoding="utf-8"))
+        faults = summary["faults"]
     except (OSError, ValueError, KeyError):
         return None
     loads = list(_loads(folder))
@@ -39,6 +41,7 @@ def recorded(start: Start, folder: Path, seed: int, bug: str | None) -> Case | N
         seed=seed,
         promises=start.promises,
         bug=bug,
+        simulator=summary.get("simulator") or FIRST,
     )
 
 

@@ -10,6 +10,7 @@ from itertools import pairwise
 from planc.cli.hunting.starts import Load, Start
 from planc.cli.hunting.strikes import CALLS, Strike, duration
 from planc.format import format_source
+from planc_vocabulary.simulator import CURRENT
 
 FOUND = "Found by a hunt: "
 
@@ -27,6 +28,8 @@ class Case:
     """What must hold at all times beside what the start's own scenario says."""
     bug: str | None = None
     """The planted bug that is switched on."""
+    simulator: int = CURRENT
+    """The version of the simulator that the seed belongs to."""
 
     @property
     def steps(self) -> tuple[Strike, ...]:
@@ -49,6 +52,7 @@ def write(
     head = "\n".join((" {", *start.head, "}")) if start.head else ""
     lines += [f'plan "{FOUND}{title}"{head}', ""]
     body = [covers, f"catches {case.bug}" if case.bug else "", *start.settings, f"seed {case.seed}"]
+    body += [f"simulator {case.simulator}"]
     body += [f'allow {rule} "{reason}"' for rule, reason in allowed]
     body += ["", *case.promises, *_steps(case)]
     body = _in_use(body, ())

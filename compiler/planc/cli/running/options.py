@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 from planc.cli.errors import UsageError
 from planc.cli.parser import Parser, expression, factor, one_of, whole_number
 from planc_vocabulary.severities import SEVERITIES
+from planc_vocabulary.simulator import CURRENT, FIRST
 
 if TYPE_CHECKING:
     import argparse
@@ -32,12 +33,27 @@ def _require_xdist() -> None:
         raise UsageError("`-n` needs pytest-xdist", "python -m pip install pytest-xdist")
 
 
+def _simulator(text: str) -> int:
+    version: int = whole_number(FIRST)(text)
+    if version > CURRENT:
+        raise UsageError(
+            f"there is no simulator {version}", f"use {FIRST} to {CURRENT}, or update planc"
+        )
+    return version
+
+
 def parser_of_run() -> Parser:
     parser = Parser("run", "Compile plans, run their scenarios, report.")
     parser.paths("plan files, folders or single tests (PLAN::TEST); the default is plans/")
     parser.backend()
     parser.add_argument("--profile", metavar="NAME", help="a profile of planc.yaml")
     parser.add_argument("--seed", type=whole_number(0), help="replay the run of this seed")
+    parser.add_argument(
+        "--simulator",
+        type=_simulator,
+        metavar="N",
+        help="on sim, the version of the simulator that the seed was found with",
+    )
     parser.add_argument(
         "-k", type=expression, metavar="EXPR", help="only scenarios whose title or test matches"
     )
@@ -102,6 +118,8 @@ def refuse_contradictions(options: argparse.Namespace) -> None:
         )
     if options.shrink and options.on != "sim":
         raise UsageError(f"on {options.on} no run is the same twice", "`--shrink` is for --on sim")
+    if options.simulator and options.on != "sim":
+        raise UsageError(f"{options.on} has no simulator", "`--simulator` is for --on sim")
     for name in _ONLY_HERE if options.dask else ():
         if getattr(options, name):
             flag = f"--{name.replace('_', '-')}"

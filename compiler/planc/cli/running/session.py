@@ -87,6 +87,7 @@ class Settings:
     """Whether a warm process may run its one scenario without pytest, for the verdict alone."""
     extra: Sequence[str] = ()
     """More arguments for pytest: -k, -m, -x, -n and whatever followed `--`."""
+    simulator: int | None = None
 
     def environment(self) -> dict[str, str]:
         own = {"PYTHONHASHSEED": str(self.hash_seed), "PYTHONUNBUFFERED": "1"}
@@ -117,6 +118,8 @@ class Settings:
             options.append(f"--planc-held={self.held}")
         if self.seed is not None:
             options.append(f"--planc-seed={self.seed}")
+        if self.simulator is not None:
+            options.append(f"--planc-simulator={self.simulator}")
         if self.plant is not None:
             options.append(f"--planc-plant={self.plant}")
         if self.repeat > 1:

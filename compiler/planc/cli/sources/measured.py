@@ -37,6 +37,7 @@ class Manner:
     repeat: int = 1
     stretch: float = 1.0
     plant: str | None = None
+    simulator: int | None = None
 
 
 @dataclass(frozen=True)

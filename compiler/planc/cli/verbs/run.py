@@ -142,7 +142,7 @@ def _remembering(
 def _manner(options: argparse.Namespace) -> Manner:
     from planc.cli.sources.measured import Manner
 
-    return Manner(options.on, options.seed, options.repeat, options.stretch, options.plant)
+    return Manner(options.on, options.seed, options.repeat, options.stretch, options.plant, options.simulator)
 
 
 def _watch(
@@ -256,6 +256,7 @@ def _settings(
         root=project.root,
         only=selection.only,
         seed=options.seed,
+        simulator=options.simulator,
         plant=options.plant,
         repeat=options.repeat,
         stretch=options.stretch,

@@ -1,0 +1,15 @@
+"""Versions of the simulator's behaviour. A seed reproduces a run only under the same version."""
+
+from __future__ import annotations
+
+FIRST = 1
+"""The version for a plan that pins a seed and names no version: such plans predate versions."""
+CURRENT = 2
+VERSIONS = range(FIRST, CURRENT + 1)
+
+
+def version_for(named: int | None, *, pinned: bool) -> int:
+    """Return the version that runs a scenario; `pinned` says that its plan fixes the seed."""
+    if named is not None:
+        return named
+    return FIRST if pinned else CURRENT
