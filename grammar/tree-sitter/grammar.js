@@ -53,6 +53,7 @@ module.exports = grammar({
       $.setting_about,
       $.setting_severity,
       $.setting_seed,
+      $.setting_simulator,
       $.ids_tags,
     ),
 
@@ -63,6 +64,8 @@ module.exports = grammar({
     setting_severity: $ => seq('severity', $.name),
 
     setting_seed: $ => seq('seed', $._expr),
+
+    setting_simulator: $ => seq('simulator', $._expr),
 
     ids_tags: $ => seq('tags', $.ids),
 
@@ -435,6 +438,7 @@ module.exports = grammar({
       $.setting_severity,
       $.setting_timeout,
       $.setting_seed,
+      $.setting_simulator,
       $.ids_only,
       $.ids_skip,
       $.setting_mortal,

@@ -58,7 +58,9 @@ def plan(
 ) -> Plan:
     """Declare the plan that a module was generated from, and in which form it is written."""
     require_known(f"the module of {source}", {"version": version}, MODULE)
-    return Plan(title, source, owner, tuple(tags), severity, about, seed, here(), version, simulator)
+    return Plan(
+        title, source, owner, tuple(tags), severity, about, seed, here(), version, simulator
+    )
 
 
 def binary(

@@ -142,7 +142,9 @@ def _remembering(
 def _manner(options: argparse.Namespace) -> Manner:
     from planc.cli.sources.measured import Manner
 
-    return Manner(options.on, options.seed, options.repeat, options.stretch, options.plant, options.simulator)
+    return Manner(
+        options.on, options.seed, options.repeat, options.stretch, options.plant, options.simulator
+    )
 
 
 def _watch(

@@ -122,7 +122,7 @@ extras = planc.cluster(
     planc.nodes(1, everything.in_python, name="p"),
     planc.nodes(1, everything.by_exec, name="e"),
     planc.nodes(1, everything.by_python, name="q"),
-)  # :295
+)  # :296
 
 shared = planc.workload(
     "shared",
@@ -130,7 +130,7 @@ shared = planc.workload(
     client=everything.kv,
     keys=planc.keys(20, "zipf", 1.1, name="accounts"),
     nodes=planc.group(planc.node(store, "gateway"), planc.any_of(1, store)),
-)  # :337
+)  # :338
 
 outside = planc.mock(
     "outside",
@@ -146,7 +146,7 @@ outside = planc.mock(
         ),
         planc.route("GET", "/list", planc.reply(200, text="a long list", cut=0.5)),
     ],
-)  # :343
+)  # :344
 
 
 @planc.scenario(
@@ -168,6 +168,7 @@ outside = planc.mock(
     severity="high",
     timeout=60.0,
     seed=3,
+    simulator=2,
     only_on=["sim", "local"],
     skip_on={"docker": "not yet"},
     mortal=True,
@@ -188,36 +189,36 @@ async def test_role_on_gets_with(
     path: planc.Expr,
     status: planc.Expr,
 ) -> None:
-    inner = await s.cluster("inner", planc.nodes(size, everything.etcd))  # :90
-    token = await s.call(everything.kv, "read", role, on=planc.leader(inner))  # :93
-    await s.call(everything.kv, "write", "a", 1, on=planc.node(inner, "n1"))  # :94
+    inner = await s.cluster("inner", planc.nodes(size, everything.etcd))  # :91
+    token = await s.call(everything.kv, "read", role, on=planc.leader(inner))  # :94
+    await s.call(everything.kv, "write", "a", 1, on=planc.node(inner, "n1"))  # :95
     reply = await s.http(
         method,
         planc.text(planc.url(planc.node(inner, "n1"), "client"), path),
         headers={"authorization": planc.text("Bearer ", token)},
         timeout=5.0,
-    )  # :95
+    )  # :96
     await s.http(
         "POST",
         planc.text("http://", planc.node(inner, "n1")["ip"], "/"),
         json=planc.record({"a": 1, "b": token}),
-    )  # :96
+    )  # :97
     await s.exec(
         planc.text("ls ", planc.node(inner, "n1")["name"]),
         on=planc.group(planc.node(inner, "n1"), planc.node(inner, "n2")),
-    )  # :97
-    x = await s.exec(planc.text("ls ", zone_name), on=planc.any_of(2, inner))  # :98
+    )  # :98
+    x = await s.exec(planc.text("ls ", zone_name), on=planc.any_of(2, inner))  # :99
     await s.python(
         "steps:do",
         1,
         token,
         planc.items([role, "x"]),
         planc.record({"a": role}),
-    )  # :99
-    y = await s.python("steps:do")  # :100
-    await s.expect(reply["status"] == status)  # :101
-    await s.expect(planc.both(x["exit"] == 0, y["ok"]))  # :102
-    await s.expect(reply["json"]["stock"] == billing["requests"])  # :103
+    )  # :100
+    y = await s.python("steps:do")  # :101
+    await s.expect(reply["status"] == status)  # :102
+    await s.expect(planc.both(x["exit"] == 0, y["ok"]))  # :103
+    await s.expect(reply["json"]["stock"] == billing["requests"])  # :104
 
 
 @planc.scenario(
@@ -235,10 +236,10 @@ async def test_role_on_gets_with(
         "start",
     ],
     python=[everything.custom, everything.bank],
-)  # :106
+)  # :107
 async def test_statements(s: planc.Scenario) -> None:
-    async with s.run(registers, closed, seconds=30.0, rate=50.0) as run:  # :107
-        run.at(5.0, planc.crash(planc.leader(store), seconds=5.0))  # :108
+    async with s.run(registers, closed, seconds=30.0, rate=50.0) as run:  # :108
+        run.at(5.0, planc.crash(planc.leader(store), seconds=5.0))  # :109
         run.at(
             6.0,
             planc.partition(
@@ -246,117 +247,117 @@ async def test_statements(s: planc.Scenario) -> None:
                 planc.node(store, "n3"),
                 planc.others(),
                 seconds=2.0,
-            ),  # :110
-            planc.partition_one_way(planc.leader(store), planc.others()),  # :111
-            planc.do_call(everything.kv, "write", "a", "b"),  # :112
-            planc.do_mark("in the middle"),  # :113
-            planc.do_expect(planc.count(planc.leaders(store)) <= 1),  # :114
-            planc.do_wait(1.0),  # :115
-            planc.do_eventually(planc.node(store, "n1")["running"], within=2.0),  # :116
+            ),  # :111
+            planc.partition_one_way(planc.leader(store), planc.others()),  # :112
+            planc.do_call(everything.kv, "write", "a", "b"),  # :113
+            planc.do_mark("in the middle"),  # :114
+            planc.do_expect(planc.count(planc.leaders(store)) <= 1),  # :115
+            planc.do_wait(1.0),  # :116
+            planc.do_eventually(planc.node(store, "n1")["running"], within=2.0),  # :117
             planc.for_each(
                 "target",
                 planc.items([planc.node(store, "n1"), planc.node(store, "n2")]),
                 lambda target: planc.sequence(
-                    planc.pause(target, seconds=1.0),  # :118
-                    planc.resume(target),  # :119
+                    planc.pause(target, seconds=1.0),  # :119
+                    planc.resume(target),  # :120
                 ),
-            ),  # :117
+            ),  # :118
             planc.when(
                 planc.count(planc.leaders(store)) > 1,
                 [
-                    planc.crash(planc.node(store, "n1")),  # :122
+                    planc.crash(planc.node(store, "n1")),  # :123
                 ],
                 [
-                    planc.heal(planc.node(store, "n1")),  # :124
+                    planc.heal(planc.node(store, "n1")),  # :125
                 ],
-            ),  # :121
-        )  # :109
-        run.at(7.0, rolling_chaos(store, planc.let("pause", 1.0)))  # :127
-        run.always(planc.count(planc.leaders(store), by="term") <= 1)  # :128
-        run.never(planc.status_of(planc.node(store, "n1"))["term"] < 0)  # :129
+            ),  # :122
+        )  # :110
+        run.at(7.0, rolling_chaos(store, planc.let("pause", 1.0)))  # :128
+        run.always(planc.count(planc.leaders(store), by="term") <= 1)  # :129
+        run.never(planc.status_of(planc.node(store, "n1"))["term"] < 0)  # :130
         run.do(
             planc.repeat_every(5.0, planc.restart(planc.each(store), every=2.0)),
-        )  # :130
+        )  # :131
         run.do(
             planc.together(
-                planc.crash(planc.node(store, "n1"), seconds=1.0),  # :132
+                planc.crash(planc.node(store, "n1"), seconds=1.0),  # :133
                 planc.repeat(
                     2,
                     planc.skew(planc.node(store, "n2"), -5.0, seconds=1.0),
-                ),  # :133
+                ),  # :134
             ),
-        )  # :131
-    async with s.run(registers):  # :136
+        )  # :132
+    async with s.run(registers):  # :137
         pass
     async with s.run(
         registers,
         until=planc.status_of(planc.leader(store))["term"] > 1,
         seconds=30.0,
         rate=50.0,
-    ) as run:  # :137
-        run.at(1.0, planc.crash(planc.node(store, "n1")))  # :138
-    async with s.over(10.0) as run:  # :140
-        run.at(1.0, rolling_chaos(store, planc.let("pause", 2.0)))  # :141
-    for _ in s.times(3):  # :143
-        await s.wait(1.0)  # :144
+    ) as run:  # :138
+        run.at(1.0, planc.crash(planc.node(store, "n1")))  # :139
+    async with s.over(10.0) as run:  # :141
+        run.at(1.0, rolling_chaos(store, planc.let("pause", 2.0)))  # :142
+    for _ in s.times(3):  # :144
+        await s.wait(1.0)  # :145
     await s.do(
         planc.pick(
             2,
-            planc.weight(1, planc.crash(planc.node(store, "n1"))),  # :147
-            planc.weight(3, planc.crash(planc.node(store, "n2"))),  # :148
+            planc.weight(1, planc.crash(planc.node(store, "n1"))),  # :148
+            planc.weight(3, planc.crash(planc.node(store, "n2"))),  # :149
         ),
-    )  # :146
-    for n in await s.each(planc.nodes_of(store)):  # :150
+    )  # :147
+    for n in await s.each(planc.nodes_of(store)):  # :151
         if await s.when(
             planc.either(
                 planc.both(n["running"], planc.negate(n["zone"] == "east")),
                 False,
             ),
-        ):  # :151
-            await s.do(planc.pause(n, seconds=1.0))  # :152
+        ):  # :152
+            await s.do(planc.pause(n, seconds=1.0))  # :153
         else:
-            await s.do(planc.resume(n))  # :154
-    for value in await s.each(planc.items([1, size, 3])):  # :157
-        await s.expect(planc.is_in(value, planc.items([1, half, "x"])))  # :158
-    async for trial in s.generated("value", 20, like={"name": "string"}):  # :160
+            await s.do(planc.resume(n))  # :155
+    for value in await s.each(planc.items([1, size, 3])):  # :158
+        await s.expect(planc.is_in(value, planc.items([1, half, "x"])))  # :159
+    async for trial in s.generated("value", 20, like={"name": "string"}):  # :161
         async with trial as value:
-            await s.expect(value["name"] != half)  # :161
-    async for trial in s.generated("value", 3, unlike="integer"):  # :163
+            await s.expect(value["name"] != half)  # :162
+    async for trial in s.generated("value", 3, unlike="integer"):  # :164
         async with trial as value:
-            await s.expect(value != size)  # :164
-    async for trial in s.generated("value", 20, python="steps:names"):  # :166
+            await s.expect(value != size)  # :165
+    async for trial in s.generated("value", 20, python="steps:names"):  # :167
         async with trial as value:
-            await s.expect(value != size)  # :167
-    await s.wait_until(planc.leader(store)["running"], within=10.0)  # :169
-    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :170
-    s.mark(planc.text("before ", patience.limit))  # :171
+            await s.expect(value != size)  # :168
+    await s.wait_until(planc.leader(store)["running"], within=10.0)  # :170
+    await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)  # :171
+    s.mark(planc.text("before ", patience.limit))  # :172
     await s.do(
         planc.together(
-            planc.crash(planc.node(store, "n1")),  # :173
-            planc.skew(planc.node(store, "n2"), -5.0),  # :174
+            planc.crash(planc.node(store, "n1")),  # :174
+            planc.skew(planc.node(store, "n2"), -5.0),  # :175
         ),
-    )  # :172
-    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :176
-    await s.eventually(planc.node(store, "gateway")["running"], within=5.0)  # :177
+    )  # :173
+    await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)  # :177
+    await s.eventually(planc.node(store, "gateway")["running"], within=5.0)  # :178
     await s.stays(
         planc.same(planc.status_of(planc.nodes_of(store))["term"]),
         seconds=2.0,
-    )  # :178
-    s.always(planc.status_of(planc.node(store, "n2"))["term"] >= 0)  # :179
-    s.never(planc.contains(planc.log_of(planc.node(store, "n1")), "panic"))  # :180
-    await s.explore(vm, steps=200)  # :181
-    await s.play(everything.anomalies, everything.bank)  # :182
+    )  # :179
+    s.always(planc.status_of(planc.node(store, "n2"))["term"] >= 0)  # :180
+    s.never(planc.contains(planc.log_of(planc.node(store, "n1")), "panic"))  # :181
+    await s.explore(vm, steps=200)  # :182
+    await s.play(everything.anomalies, everything.bank)  # :183
     await s.play(
         everything.anomalies,
         everything.bank,
         at="serializable",
         showing=["lost update"],
-    )  # :183
-    await s.do(planc.heal())  # :184
+    )  # :184
     await s.do(planc.heal())  # :185
-    await s.do(planc.heal(planc.all_of(store)))  # :186
-    await s.do(planc.heal(planc.node(store, "n1")))  # :187
-    await s.do(planc.start(planc.node(store, "extra1")))  # :188
+    await s.do(planc.heal())  # :186
+    await s.do(planc.heal(planc.all_of(store)))  # :187
+    await s.do(planc.heal(planc.node(store, "n1")))  # :188
+    await s.do(planc.start(planc.node(store, "extra1")))  # :189
 
 
 @planc.scenario(
@@ -396,16 +397,16 @@ async def test_statements(s: planc.Scenario) -> None:
         "stop",
         "throttle_cpu",
     ],
-)  # :191
+)  # :192
 async def test_faults(s: planc.Scenario) -> None:
-    await s.do(planc.stop(planc.node(store, "n1")))  # :192
-    await s.do(planc.restart(planc.all_of(store)))  # :193
+    await s.do(planc.stop(planc.node(store, "n1")))  # :193
+    await s.do(planc.restart(planc.all_of(store)))  # :194
     await s.do(
         planc.start(planc.group(planc.node(store, "n1"), planc.node(store, "n2"))),
-    )  # :194
-    await s.do(planc.inject("signal", planc.node(store, "n1"), "HUP"))  # :195
-    await s.do(planc.bridge(planc.node(store, "n3"), seconds=1.0))  # :196
-    await s.do(planc.isolate(planc.zone("east", store)))  # :197
+    )  # :195
+    await s.do(planc.inject("signal", planc.node(store, "n1"), "HUP"))  # :196
+    await s.do(planc.bridge(planc.node(store, "n3"), seconds=1.0))  # :197
+    await s.do(planc.isolate(planc.zone("east", store)))  # :198
     await s.do(
         planc.slow(
             planc.links_of(planc.any_of(2, store)),
@@ -413,13 +414,13 @@ async def test_faults(s: planc.Scenario) -> None:
             jitter=0.02,
             seconds=3.0,
         ),
-    )  # :198
+    )  # :199
     await s.do(
         planc.slow(
             planc.links_to(planc.node(store, "n1"), planc.node(store, "n2")),
             0.005,
         ),
-    )  # :199
+    )  # :200
     await s.do(
         planc.drop(
             planc.links_between(
@@ -428,38 +429,38 @@ async def test_faults(s: planc.Scenario) -> None:
             ),
             0.1,
         ),
-    )  # :200
-    await s.do(planc.duplicate(planc.links_of(planc.node(store, "n1")), 0.05))  # :201
-    await s.do(planc.reorder(planc.links_of(planc.node(store, "n1")), 0.2))  # :202
-    await s.do(planc.corrupt(planc.links_of(planc.node(store, "n1")), 0.01))  # :203
-    await s.do(planc.limit(planc.links_of(planc.node(store, "n1")), 1000000.0))  # :204
+    )  # :201
+    await s.do(planc.duplicate(planc.links_of(planc.node(store, "n1")), 0.05))  # :202
+    await s.do(planc.reorder(planc.links_of(planc.node(store, "n1")), 0.2))  # :203
+    await s.do(planc.corrupt(planc.links_of(planc.node(store, "n1")), 0.01))  # :204
+    await s.do(planc.limit(planc.links_of(planc.node(store, "n1")), 1000000.0))  # :205
     await s.do(
         planc.flap(planc.links_of(planc.node(store, "n1")), 1.0, seconds=10.0),
-    )  # :205
+    )  # :206
     await s.do(
         planc.refuse(planc.node(store, "n1"), planc.node(store, "n2"), seconds=1.0),
-    )  # :206
-    await s.do(planc.refuse(planc.node(store, "n1")))  # :207
-    await s.do(planc.cut(planc.node(store, "n1")))  # :208
-    await s.do(planc.jump(planc.node(store, "n1"), 3600.0))  # :209
-    await s.do(planc.drift(planc.node(store, "n1"), 0.02))  # :210
-    await s.do(planc.fill_disk(planc.node(store, "n1")))  # :211
-    await s.do(planc.slow_disk(planc.node(store, "n1"), 0.05, jitter=0.005))  # :212
-    await s.do(planc.fail_fsync(planc.node(store, "n1")))  # :213
-    await s.do(planc.lose_unsynced(planc.node(store, "n1")))  # :214
-    await s.do(planc.flip_bits("wal/*", planc.node(store, "n1")))  # :215
+    )  # :207
+    await s.do(planc.refuse(planc.node(store, "n1")))  # :208
+    await s.do(planc.cut(planc.node(store, "n1")))  # :209
+    await s.do(planc.jump(planc.node(store, "n1"), 3600.0))  # :210
+    await s.do(planc.drift(planc.node(store, "n1"), 0.02))  # :211
+    await s.do(planc.fill_disk(planc.node(store, "n1")))  # :212
+    await s.do(planc.slow_disk(planc.node(store, "n1"), 0.05, jitter=0.005))  # :213
+    await s.do(planc.fail_fsync(planc.node(store, "n1")))  # :214
+    await s.do(planc.lose_unsynced(planc.node(store, "n1")))  # :215
+    await s.do(planc.flip_bits("wal/*", planc.node(store, "n1")))  # :216
     await s.do(
         planc.flip_bits(planc.text("wal/", size), planc.node(store, "n1"), count=3),
-    )  # :216
-    await s.do(planc.limit_memory(planc.node(store, "n1"), 67108864))  # :217
-    await s.do(planc.throttle_cpu(planc.node(store, "n1"), 0.2))  # :218
-    await s.do(planc.exhaust_files(planc.node(store, "n1")))  # :219
-    await s.do(planc.fail_names(planc.node(store, "n1")))  # :220
-    await s.do(planc.lie(planc.node(store, "n1")))  # :221
-    await s.do(planc.equivocate(planc.node(store, "n1"), seconds=2.0))  # :222
-    await s.do(planc.replay(planc.node(store, "n1")))  # :223
-    await s.do(planc.silence(planc.node(store, "n1")))  # :224
-    await s.do(planc.corrupt_messages(planc.node(store, "n1")))  # :225
+    )  # :217
+    await s.do(planc.limit_memory(planc.node(store, "n1"), 67108864))  # :218
+    await s.do(planc.throttle_cpu(planc.node(store, "n1"), 0.2))  # :219
+    await s.do(planc.exhaust_files(planc.node(store, "n1")))  # :220
+    await s.do(planc.fail_names(planc.node(store, "n1")))  # :221
+    await s.do(planc.lie(planc.node(store, "n1")))  # :222
+    await s.do(planc.equivocate(planc.node(store, "n1"), seconds=2.0))  # :223
+    await s.do(planc.replay(planc.node(store, "n1")))  # :224
+    await s.do(planc.silence(planc.node(store, "n1")))  # :225
+    await s.do(planc.corrupt_messages(planc.node(store, "n1")))  # :226
 
 
 @planc.scenario(
@@ -469,30 +470,30 @@ async def test_faults(s: planc.Scenario) -> None:
     mocks=[billing],
     needs=["crash", "memory_growth", "of_metric", "open_files_growth", "open_files_of"],
     python=["checks:conserved_total", "checks:fine"],
-)  # :228
+)  # :229
 async def test_expectations(s: planc.Scenario) -> None:
-    async with s.run(registers, seconds=5.0) as run:  # :229
-        run.at(1.0, planc.crash(planc.node(store, "n1"), seconds=1.0))  # :230
-    s.mark("a")  # :232
-    reply = await s.http("GET", "http://example.org/")  # :233
-    s.mark("b")  # :234
-    list_ = s.let("list", planc.items([1, 2, reply]))  # :235
+    async with s.run(registers, seconds=5.0) as run:  # :230
+        run.at(1.0, planc.crash(planc.node(store, "n1"), seconds=1.0))  # :231
+    s.mark("a")  # :233
+    reply = await s.http("GET", "http://example.org/")  # :234
+    s.mark("b")  # :235
+    list_ = s.let("list", planc.items([1, 2, reply]))  # :236
     await s.expect(
         planc.is_in(reply["status"], [1, 2]),
         window=planc.after_heal(),
-    )  # :236
+    )  # :237
     await s.expect(
         planc.contains(reply["text"], "a"),
         window=planc.during_faults(),
-    )  # :237
-    await s.expect(planc.matches(reply["text"], "^a{3}$"))  # :238
-    await s.expect(planc.if_else(reply["json"]["a"], 1, 2) == -1)  # :239
-    await s.expect(planc.len_(list_) > 3)  # :240
-    await s.expect(planc.items([1, reply["status"]]) == list_)  # :241
+    )  # :238
+    await s.expect(planc.matches(reply["text"], "^a{3}$"))  # :239
+    await s.expect(planc.if_else(reply["json"]["a"], 1, 2) == -1)  # :240
+    await s.expect(planc.len_(list_) > 3)  # :241
+    await s.expect(planc.items([1, reply["status"]]) == list_)  # :242
     await s.expect(
         reply["json"]["total"] - reply["json"]["used"] * 2 >= (reply["json"]["a"] + 1) / 2,
-    )  # :242  # fmt: skip
-    await s.expect(-reply["json"]["x"] == -(reply["json"]["y"] + 1))  # :243
+    )  # :243  # fmt: skip
+    await s.expect(-reply["json"]["x"] == -(reply["json"]["y"] + 1))  # :244
     await s.expect(
         planc.both(
             planc.both(
@@ -501,36 +502,36 @@ async def test_expectations(s: planc.Scenario) -> None:
             ),
             planc.memory(planc.node(store, "n1")) < 67108864,
         ),
-    )  # :244
-    await s.expect(planc.file(planc.node(store, "n1"), "data/x") != None)  # :245
-    await s.expect(planc.files(planc.node(store, "n1"), "wal/*") == [])  # :246
+    )  # :245
+    await s.expect(planc.file(planc.node(store, "n1"), "data/x") != None)  # :246
+    await s.expect(planc.files(planc.node(store, "n1"), "wal/*") == [])  # :247
     await s.expect(
         planc.either(
             planc.role(planc.node(store, "n1")) == "leader",
             planc.role(planc.node(store, "n2")) == "leader",
         ),
-    )  # :247
+    )  # :248
     await s.expect(
         planc.endpoint(
             planc.node(store, "n1"),
             "client",
         )
         != planc.url(planc.node(store, "n2"), "peer"),
-    )  # :248
+    )  # :249
     await s.expect(
         planc.distinct(
             planc.sorted_(planc.nodes_of(store)["name"]),
         )
         == planc.nodes_of(store)["name"],
-    )  # :249
-    await s.expect(planc.history().is_("linearizable"))  # :250
+    )  # :250
+    await s.expect(planc.history().is_("linearizable"))  # :251
     await s.expect(
         planc.history(registers).is_not("linearizable", model="register"),
-    )  # :251
-    await s.expect(planc.history().is_("read-your-writes"))  # :252
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :253
-    await s.expect(planc.some_acknowledged_write_is_lost())  # :254
-    await s.expect(planc.latency("p99", window=planc.outside_faults()) < 0.1)  # :255
+    )  # :252
+    await s.expect(planc.history().is_("read-your-writes"))  # :253
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :254
+    await s.expect(planc.some_acknowledged_write_is_lost())  # :255
+    await s.expect(planc.latency("p99", window=planc.outside_faults()) < 0.1)  # :256
     await s.expect(
         planc.latency(
             "p99.9",
@@ -539,20 +540,20 @@ async def test_expectations(s: planc.Scenario) -> None:
             window=planc.between_marks("a", "b"),
         )
         <= 1.0,
-    )  # :256
-    await s.expect(planc.latency("mean") < 0.005)  # :257
-    await s.expect(planc.latency("max") < 0.005)  # :258
-    await s.expect(planc.max_(reply["latency"], 0.003) < 0.005)  # :259
-    await s.expect(planc.throughput() >= 90.0)  # :260
+    )  # :257
+    await s.expect(planc.latency("mean") < 0.005)  # :258
+    await s.expect(planc.latency("max") < 0.005)  # :259
+    await s.expect(planc.max_(reply["latency"], 0.003) < 0.005)  # :260
+    await s.expect(planc.throughput() >= 90.0)  # :261
     await s.expect(
         planc.near(planc.goodput(window=planc.before_faults()), 100.0, 0.05),
-    )  # :261
-    await s.expect(planc.error_rate() < 0.01)  # :262
-    await s.expect(planc.availability() >= 0.95)  # :263
+    )  # :262
+    await s.expect(planc.error_rate() < 0.01)  # :263
+    await s.expect(planc.availability() >= 0.95)  # :264
     await s.expect(
         planc.availability_over_time(of="write", on=registers) >= 0.95,
-    )  # :264
-    await s.expect(planc.no_log_line_matches("panic|DATA RACE"))  # :265
+    )  # :265
+    await s.expect(planc.no_log_line_matches("panic|DATA RACE"))  # :266
     await s.expect(
         planc.no_log_line_matches(
             "lost \\w+",
@@ -561,22 +562,22 @@ async def test_expectations(s: planc.Scenario) -> None:
             window=planc.outside_faults(),
             excepting=[planc.between_marks("a", "b"), planc.after_heal()],
         ),
-    )  # :266
-    await s.expect(planc.reached("two leaders"))  # :267
+    )  # :267
+    await s.expect(planc.reached("two leaders"))  # :268
     await s.expect(
         planc.reached(
             "log truncated",
             of=planc.items([planc.node(store, "n1"), planc.node(store, "n2")]),
             window=planc.during_faults(),
         ),
-    )  # :268
-    await s.expect(planc.downtime() < 1.0)  # :269
-    await s.expect(planc.recovery() < 3.0)  # :270
-    await s.expect(planc.send_lag() < 0.001)  # :271
-    await s.expect(planc.near(planc.share_of_requests(), 0.2, 0.1))  # :272
-    await s.expect(planc.memory_growth(planc.leader(store)) < 10485760)  # :273
-    await s.expect(planc.open_files_of(planc.node(store, "n1")) < 100)  # :274
-    await s.expect(planc.open_files_growth(planc.each(store)) < 10)  # :275
+    )  # :269
+    await s.expect(planc.downtime() < 1.0)  # :270
+    await s.expect(planc.recovery() < 3.0)  # :271
+    await s.expect(planc.send_lag() < 0.001)  # :272
+    await s.expect(planc.near(planc.share_of_requests(), 0.2, 0.1))  # :273
+    await s.expect(planc.memory_growth(planc.leader(store)) < 10485760)  # :274
+    await s.expect(planc.open_files_of(planc.node(store, "n1")) < 100)  # :275
+    await s.expect(planc.open_files_growth(planc.each(store)) < 10)  # :276
     await s.expect(
         planc.of_metric(
             "increase",
@@ -585,7 +586,7 @@ async def test_expectations(s: planc.Scenario) -> None:
             window=planc.during_faults(),
         )
         <= 3,
-    )  # :276
+    )  # :277
     await s.expect(
         planc.of_metric(
             "rate",
@@ -594,15 +595,15 @@ async def test_expectations(s: planc.Scenario) -> None:
             labels=planc.record({"code": "500", "any key": "a"}),
         )
         < 1.0,
-    )  # :277
+    )  # :278
     await s.expect(
         planc.near(
             planc.of_metric("max", "process_open_fds", planc.each(store)),
             100,
             0.05,
         ),
-    )  # :278
-    await s.expect(planc.of_metric("min", "heap_bytes", store) > 1048576)  # :279
+    )  # :279
+    await s.expect(planc.of_metric("min", "heap_bytes", store) > 1048576)  # :280
     await s.expect(
         planc.not_slower_than_baseline(
             planc.of_metric(
@@ -612,24 +613,24 @@ async def test_expectations(s: planc.Scenario) -> None:
             ),
             by=0.1,
         ),
-    )  # :280
-    increase = s.let("increase", 3)  # :281
-    rate = s.let("rate", 4)  # :282
-    min_ = s.let("min", 5)  # :283
-    max_ = s.let("max", 6)  # :284
-    await s.expect(increase + rate + min_ < max_)  # :285
-    await s.expect(planc.not_slower_than_baseline(planc.latency("p50"), by=0.1))  # :286
-    await s.expect(planc.every_illegal_transition_is_refused())  # :287
+    )  # :281
+    increase = s.let("increase", 3)  # :282
+    rate = s.let("rate", 4)  # :283
+    min_ = s.let("min", 5)  # :284
+    max_ = s.let("max", 6)  # :285
+    await s.expect(increase + rate + min_ < max_)  # :286
+    await s.expect(planc.not_slower_than_baseline(planc.latency("p50"), by=0.1))  # :287
+    await s.expect(planc.every_illegal_transition_is_refused())  # :288
     await s.expect(
         planc.matches_schema(
             reply["json"],
             {"type": "object", "properties": {"a": {"type": "string"}}},
         ),
-    )  # :288
-    await s.expect(planc.python("checks:conserved_total", planc.history()))  # :289
-    await s.expect(planc.python("checks:fine"))  # :290
-    await s.expect(planc.any_(planc.nodes_of(store)["running"]))  # :291
-    await s.expect(billing["url"] != None)  # :292
+    )  # :289
+    await s.expect(planc.python("checks:conserved_total", planc.history()))  # :290
+    await s.expect(planc.python("checks:fine"))  # :291
+    await s.expect(planc.any_(planc.nodes_of(store)["running"]))  # :292
+    await s.expect(billing["url"] != None)  # :293
 
 
 @planc.scenario(
@@ -638,59 +639,59 @@ async def test_expectations(s: planc.Scenario) -> None:
     clusters=[extras],
     needs=["flip_bits", "slow"],
     python=[everything.custom, "steps:do"],
-)  # :301
+)  # :302
 async def test_every_kind_of_service_and_client(s: planc.Scenario) -> None:
     value = await s.call(
         everything.cache,
         "read",
         "k",
         on=planc.node(extras, "p"),
-    )  # :302
+    )  # :303
     await s.call(
         everything.lines,
         "ping",
         planc.text(value),
         on=planc.node(extras, "p"),
-    )  # :303
+    )  # :304
     await s.call(
         everything.custom,
         "write",
         "k",
         value,
         on=planc.node(extras, "p"),
-    )  # :304
+    )  # :305
     await s.expect(
         planc.either(value == None, planc.node(extras, "p")["running"]),
-    )  # :305
-    async with s.over(5.0) as run:  # :306
+    )  # :306
+    async with s.over(5.0) as run:  # :307
         run.at(
             1.0,
-            planc.do_exec("true", on=planc.node(extras, "e")),  # :308
-            planc.do_python("steps:do", 1),  # :309
+            planc.do_exec("true", on=planc.node(extras, "e")),  # :309
+            planc.do_python("steps:do", 1),  # :310
             planc.do_http(
                 "GET",
                 planc.text(planc.url(planc.node(extras, "p"), "client"), "/"),
-            ),  # :310
-            planc.do_stays(planc.node(extras, "p")["running"], seconds=1.0),  # :311
-            planc.do_wait_until(planc.node(extras, "p")["running"], within=1.0),  # :312
-            planc.flip_bits("data", planc.node(extras, "p"), count=2),  # :313
+            ),  # :311
+            planc.do_stays(planc.node(extras, "p")["running"], seconds=1.0),  # :312
+            planc.do_wait_until(planc.node(extras, "p")["running"], within=1.0),  # :313
+            planc.flip_bits("data", planc.node(extras, "p"), count=2),  # :314
             planc.slow(
                 planc.links_of(planc.node(extras, "p")),
                 value["delay"],
                 seconds=1.0,
-            ),  # :314
-        )  # :307
-    await s.wait(planc.between(0.5, 1.5))  # :317
-    await s.wait(planc.between(1.0, 2.0))  # :318
-    await s.expect(planc.is_in(value["a"], [1, 2]) == planc.or_none(value["b"]))  # :319
-    await s.expect(planc.max_(1, 2) == planc.max_(value["c"], 3))  # :320
-    await s.expect(planc.contains(planc.url(extras), "http"))  # :321
+            ),  # :315
+        )  # :308
+    await s.wait(planc.between(0.5, 1.5))  # :318
+    await s.wait(planc.between(1.0, 2.0))  # :319
+    await s.expect(planc.is_in(value["a"], [1, 2]) == planc.or_none(value["b"]))  # :320
+    await s.expect(planc.max_(1, 2) == planc.max_(value["c"], 3))  # :321
+    await s.expect(planc.contains(planc.url(extras), "http"))  # :322
     await s.expect(
         planc.both(
             planc.first(planc.nodes_of(extras))["name"] == "p",
             planc.status_of(planc.last(planc.nodes_of(extras)))["ok"],
         ),
-    )  # :322
+    )  # :323
 
 
 @planc.scenario(
@@ -698,7 +699,7 @@ async def test_every_kind_of_service_and_client(s: planc.Scenario) -> None:
     "how calls end",
     clusters=[extras],
     python=["steps:is_done"],
-)  # :325
+)  # :326
 async def test_how_calls_end(s: planc.Scenario) -> None:
     await s.eventually(
         planc.answers(
@@ -706,7 +707,7 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
             planc.both(planc.var("value") == 1, planc.var("error") == None),
         ),
         within=5.0,
-    )  # :326
+    )  # :327
     await s.wait_until(
         planc.succeeds(
             planc.do_http(
@@ -716,9 +717,9 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
             ),
         ),
         within=5.0,
-    )  # :327
-    await s.eventually(planc.python("steps:is_done", extras, 1), within=5.0)  # :328
-    await s.expect(planc.fails(planc.do_call(everything.cache, "read", "k")))  # :329
+    )  # :328
+    await s.eventually(planc.python("steps:is_done", extras, 1), within=5.0)  # :329
+    await s.expect(planc.fails(planc.do_call(everything.cache, "read", "k")))  # :330
     await s.expect(
         planc.answers(
             planc.do_http(
@@ -727,11 +728,11 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
             ),
             planc.var("status") == 404,
         ),
-    )  # :330
+    )  # :331
     await s.expect(
         planc.fails(planc.do_exec("test -e x", on=planc.node(extras, "e"))),
-    )  # :331
-    async with s.over(5.0) as run:  # :332
+    )  # :332
+    async with s.over(5.0) as run:  # :333
         run.at(
             1.0,
             planc.do_expect(
@@ -744,7 +745,7 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
                     ),
                 ),
             ),
-        )  # :333
+        )  # :334
 
 
 @planc.scenario(
@@ -753,19 +754,19 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
     clusters=[store],
     mocks=[outside],
     needs=["isolate", "slow"],
-)  # :348
+)  # :349
 async def test_an_outside_service_is_slow(s: planc.Scenario) -> None:
-    async with s.over(5.0) as run:  # :349
+    async with s.over(5.0) as run:  # :350
         run.at(
             1.0,
             planc.slow(planc.links_between(store, outside), 0.2, seconds=2.0),
-        )  # :350
-        run.at(2.0, planc.isolate(outside, seconds=planc.for_good()))  # :351
+        )  # :351
+        run.at(2.0, planc.isolate(outside, seconds=planc.for_good()))  # :352
 
 
-@planc.scenario(PLAN, "reads are fresh", clusters=[store])  # :355
+@planc.scenario(PLAN, "reads are fresh", clusters=[store])  # :356
 async def test_reads_are_fresh(s: planc.Scenario) -> None:
-    async with s.run(registers, seconds=5.0):  # :356
+    async with s.run(registers, seconds=5.0):  # :357
         pass
     await s.expect(
         planc.staleness(
@@ -775,9 +776,9 @@ async def test_reads_are_fresh(s: planc.Scenario) -> None:
             window=planc.outside_faults(),
         )
         < 1.0,
-    )  # :357
-    await s.expect(planc.staleness("p99") < 0.5)  # :358
-    await s.expect(planc.staleness("mean") < 0.1)  # :359
+    )  # :358
+    await s.expect(planc.staleness("p99") < 0.5)  # :359
+    await s.expect(planc.staleness("mean") < 0.1)  # :360
     await s.expect(
         planc.throughput_in_bytes(
             of="read",
@@ -785,4 +786,4 @@ async def test_reads_are_fresh(s: planc.Scenario) -> None:
             window=planc.outside_faults(),
         )
         >= 1000000,
-    )  # :360
+    )  # :361
