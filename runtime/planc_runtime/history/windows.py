@@ -11,6 +11,9 @@ marks of the scenario. An operation lasts from its *intended* start to its compl
   nothing was healed, and the window covers nothing;
 - it is *between* two marks if it was due at or after the first and before the second.
 
+An operation that only crosses the edge of a window belongs to it, but is no evidence for it: a
+windowed expectation passes only if some request was both sent and served inside the window.
+
 Between "during" and "outside" lies a gap on purpose: what happened while a cluster settled is held
 neither against its behaviour under faults nor against its normal behaviour.
 """
@@ -27,6 +30,7 @@ from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import FaultWindow
 
+NO_RESPONSE = "no request was both sent and served {}; lengthen that window, or raise the rate"
 SETTLE = 1.0
 """Seconds after a fault's end that do not yet count as undisturbed."""
 
@@ -97,6 +101,12 @@ class Intervals:
         position = bisect_right(self.spans, moment, key=lambda span: span[0])
         return position > 0 and moment <= self.spans[position - 1][1]
 
+    def covers(self, operation: Operation) -> bool:
+        """Say whether an operation was both sent and completed inside one interval."""
+        position = bisect_right(self.spans, operation.invoked, key=lambda span: span[0])
+        done = inf if operation.completed is None else operation.completed
+        return position > 0 and done <= self.spans[position - 1][1]
+
     @property
     def duration(self) -> float:
         return sum(end - start for start, end in self.spans)
@@ -158,6 +168,22 @@ class Timeline:
             case WindowKind.BETWEEN:
                 first, last = self.marks[window.first], self.marks[window.last]
                 return history.where(lambda o: first <= o.intended < last)
+
+    def lacks_responses(self, operations: Iterable[Operation], window: Window) -> bool:
+        """Say whether no request was both sent and served inside a window that the plan names."""
+        spans = self.intervals(window)
+        named = window.kind is not WindowKind.ALL
+        return named and not any(o.served and spans.covers(o) for o in operations)
+
+    @property
+    def load_spans(self) -> Sequence[tuple[float, float]]:
+        """When the measured load ran."""
+        return ((self.start, self.end),) if self.loads is None else self.loads.spans
+
+    @property
+    def disturbed(self) -> Intervals:
+        """When a fault was active, or the system was settling after one."""
+        return self._troubled(self.settle)
 
     @property
     def healed(self) -> float:

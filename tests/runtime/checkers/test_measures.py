@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from math import inf
 from random import Random
 from statistics import mean
 from typing import Any
@@ -62,9 +63,10 @@ def test_an_operation_given_up_is_as_slow_as_the_wait_for_it() -> None:
     assert measured("latency", operations, stat="max").value == 5
 
 
-def test_failures_have_no_latency() -> None:
-    operations = [*steady(0, 10), failed(1, "read", "x", at=(3, 9), error="503")]
-    assert measured("latency", operations, stat="max").value == pytest.approx(0.01)
+def test_an_error_response_is_a_lower_bound_on_latency() -> None:
+    operations = [*steady(0, 10), failed(1, "read", "x", at=(3, 3.001), error="503")]
+    assert measured("latency", operations, stat="max").interval == (pytest.approx(0.01), inf)
+    assert measured("latency", operations, stat="p99").interval.high == pytest.approx(0.01)
 
 
 @pytest.mark.parametrize(("stat", "needed"), [("p50", 2), ("p99", 100), ("p99.9", 1000)])

@@ -46,7 +46,7 @@ A, B = op("write", 1, 2, "a"), op("write", 3, 4, "b")
         (op("read", 9, 10, "a"), 5.0),
         (op("read", 3.5, 10, "a"), 0.0),
         (op("read", 9, 10, None), 7.0),
-        (op("read", 9, 10, "from nowhere"), None),
+        (op("read", 9, 10, "from nowhere"), 0.0),
         (op("read", 9, 10, "a", outcome=Outcome.FAIL), None),
     ],
 )

@@ -7,6 +7,7 @@ from math import inf
 import pytest
 
 from planc_runtime.checkers.measures import Measurement
+from planc_runtime.checkers.measures.bounds import Bounds, decide
 from planc_runtime.engine.verdicts.measures import _verdict
 from planc_runtime.plan.expectations import Measure
 
@@ -18,10 +19,11 @@ BOUNDS = {"n1": (1.0, 3.0), "n2": (5.0, 9.0), "n3": (-inf, inf)}
     ("each", "limit", "result", "told"),
     [
         ({"n1": 2.0}, 4, "passed", "memory growth was 2 B on n1"),
-        ({"n1": 2.0, "n2": 7.0}, 8, "passed", "memory growth was 7 B on n2"),
+        ({"n1": 2.0, "n2": 7.0}, 10, "passed", "memory growth was 7 B on n2"),
+        ({"n1": 2.0, "n2": 7.0}, 8, "inconclusive", "may be anything from 5 B to 9 B"),
         ({"n1": 2.0, "n2": 7.0}, 4, "failed", "memory growth was 7 B on n2"),
         ({"n1": 2.0}, 1.5, "inconclusive", "and may be anything from 1 B to 3 B"),
-        ({"n3": 20.0, "n1": 2.0}, 4, "inconclusive", "and may be anything: it rose in steps"),
+        ({"n3": 20.0, "n1": 2.0}, 4, "inconclusive", "memory growth was 20 B on n3"),
         ({"n3": 20.0, "n2": 7.0}, 4, "failed", "memory growth was 7 B on n2"),
         ({"exact": 7.0}, 4, "failed", "memory growth was 7 B on exact"),
     ],
@@ -31,6 +33,6 @@ def test_a_limit_is_broken_where_a_whole_interval_is_beyond_it(
 ) -> None:
     bounds = {node: BOUNDS[node] for node in each if node in BOUNDS}
     found = Measurement(max(each.values()), "bytes", 20, each=each, bounds=bounds)
-    verdict = _verdict(WANTED, found, f"< {limit}", lambda value: value < limit)
+    verdict = _verdict(WANTED, found, f"< {limit}", lambda of: decide(of, "<", Bounds(limit, limit)))
     assert verdict.result.value == result
     assert told in verdict.measured

@@ -3,25 +3,30 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
+from math import inf
 
-from planc_runtime.checkers.measures.blocks import Part
+from planc_runtime.checkers.measures.blocks import Part, measure_part
+from planc_runtime.checkers.measures.bounds import Bounds
 from planc_runtime.checkers.measures.growth import Reading, growth, highest
-from planc_runtime.checkers.measures.latency import latency, send_lag
 from planc_runtime.checkers.measures.measurement import Measurement, nothing
 from planc_runtime.checkers.measures.outages import availability_over_time, downtime, recovery
-from planc_runtime.checkers.measures.rates import (
-    availability,
-    error_rate,
-    goodput,
-    share_of_requests,
-    throughput,
-    throughput_in_bytes,
+from planc_runtime.checkers.measures.rates import share_of_requests
+from planc_runtime.checkers.measures.samples import (
+    DOUBTFUL_REFUSALS,
+    as_seen_inside,
+    patience,
+    without_doubtful_refusals,
+    without_recent,
+    without_refused_connections,
 )
 from planc_runtime.checkers.measures.series import Scraped, of_metric
 from planc_runtime.checkers.measures.staleness import staleness
-from planc_runtime.history import History, Intervals, Operation, Timeline, Window
+from planc_runtime.checkers.words import plural
+from planc_runtime.history import History, Operation, Timeline, Window, WindowKind
 from planc_runtime.history.absent import with_absences
 from planc_runtime.history.judged import judged_form
+from planc_runtime.history.windows import NO_RESPONSE
 from planc_runtime.protocols.amounts import show
 
 __all__ = [
@@ -34,6 +39,7 @@ __all__ = [
     "measure",
     "measure_part",
     "of_metric",
+    "sampled",
     "show",
 ]
 
@@ -56,6 +62,18 @@ MEASURES = (
 )
 
 _NOTHING_DUE = "no operation was due"
+_WORST = {
+    "latency": inf,
+    "staleness": inf,
+    "downtime": inf,
+    "error rate": 1.0,
+    "availability": 0.0,
+    "availability over time": 0.0,
+    "throughput": 0.0,
+    "throughput in bytes": 0.0,
+    "goodput": 0.0,
+}
+"""The worst value of each measure that needs responses from inside its window."""
 
 
 def measure(
@@ -78,42 +96,36 @@ def measure(
     engine's own final reads never count. Raises ValueError for an unknown name or stat, KeyError
     for a mark that was never set.
     """
+    name = name.removesuffix(" after each fault")
+    if name not in MEASURES:
+        raise ValueError(f"there is no measure {name!r}; there are {', '.join(MEASURES)}")
     window = window or Window()
     spans = timeline.intervals(window)
     if not spans.spans:
         return nothing(_unit(name), f"the run has no part that is {window}")
-    history = History(with_absences(history.operations))
-    operations = [o for o in timeline.select(history, window) if _counts(o, name, of)]
     match name:
-        case "recovery" | "recovery after each fault":
-            whole = [operation for operation in history if _counts(operation, name, of)]
-            return recovery(whole, timeline)
-        case "downtime":
-            whole = [operation for operation in history if _counts(operation, name, of)]
-            return downtime(whole, spans) if operations else nothing("s", _NOTHING_DUE)
-        case "availability over time":
-            whole = [operation for operation in history if _counts(operation, name, of)]
-            if not operations:
-                return nothing("ratio", _NOTHING_DUE)
-            return availability_over_time(whole, spans)
-        case "staleness":
-            chosen = {operation.index for operation in operations}
-            if shared is not None:
-                history = History(with_absences(shared.operations))
-            return staleness(judged_form(history).operations, chosen, stat or "max")
-        case "memory growth":
-            return growth(readings or {}, spans)
-        case "open files growth":
-            return growth(readings or {}, spans, "files")
+        case "memory growth" | "open files growth":
+            return growth(readings or {}, spans, _unit(name))
         case "open files":
             return highest(readings or {}, spans, "files")
-        case _:
-            return _of_operations(name, operations, spans, of, stat)
-
-
-def measure_part(name: str, part: Part, *, of: str | None, stat: str | None) -> Measurement:
-    """Measure one of IN_BLOCKS over some operations and the time that they cover."""
-    return _of_operations(name, part.operations, part.spans, of, stat)
+    operations = counted(name, with_absences(history.operations), of)
+    if name == "staleness":
+        chosen = {o.index for o in timeline.select(History(operations), window)}
+        found = staleness(
+            judged_form(history if shared is None else shared).operations, chosen, stat or "max"
+        )
+    else:
+        found = _of_operations(name, operations, timeline, window, of, stat)
+        if (worst := without_doubtful_refusals(operations, timeline)) is not None:
+            other = _of_operations(name, worst, timeline, window, of, stat)
+            if other.value is not None and found.value is not None:
+                found = replace(
+                    found, reason=found.reason if found.interval == other.interval else ""
+                )
+                found = found.widened(other.interval, DOUBTFUL_REFUSALS)
+    if name in _WORST and timeline.lacks_responses(operations, window):
+        return found.widened(Bounds.exactly(_WORST[name]), NO_RESPONSE.format(window))
+    return found
 
 
 def counted(name: str, operations: Iterable[Operation], of: str | None) -> list[Operation]:
@@ -121,32 +133,47 @@ def counted(name: str, operations: Iterable[Operation], of: str | None) -> list[
     return [operation for operation in operations if _counts(operation, name, of)]
 
 
+def sampled(
+    name: str, operations: list[Operation], timeline: Timeline, window: Window
+) -> tuple[Sequence[Operation], str]:
+    """Return the samples of a measure in a window, and a note on what was left out."""
+    chosen = without_recent(timeline.select(History(operations), window).operations, timeline.end)
+    if name == "latency":
+        reached = without_refused_connections(chosen, operations, timeline)
+        refused = plural(len(chosen) - len(reached), "connection")
+        return reached, f"not counting {refused} refused during faults" * (
+            len(reached) < len(chosen)
+        )
+    has_edges = window.kind in (WindowKind.DURING_FAULTS, WindowKind.BETWEEN)
+    if name in ("availability", "error rate") and has_edges:
+        return list(as_seen_inside(chosen, timeline.intervals(window), patience(operations))), ""
+    return chosen, ""
+
+
 def _of_operations(
     name: str,
-    operations: Sequence[Operation],
-    spans: Intervals,
+    operations: list[Operation],
+    timeline: Timeline,
+    window: Window,
     of: str | None,
     stat: str | None,
 ) -> Measurement:
-    match name:
-        case "latency":
-            return latency(operations, stat or "mean")
-        case "send lag":
-            return send_lag(operations, stat or "p99")
-        case "availability":
-            return availability(operations)
-        case "error rate":
-            return error_rate(operations)
-        case "throughput":
-            return throughput(operations, spans)
-        case "throughput in bytes":
-            return throughput_in_bytes(operations, spans)
-        case "goodput":
-            return goodput(operations, spans)
-        case "share of requests":
-            return share_of_requests(operations, of)
-        case _:
-            raise ValueError(f"there is no measure {name!r}; there are {', '.join(MEASURES)}")
+    spans = timeline.intervals(window)
+    if name == "recovery":
+        marked = window.kind is WindowKind.BETWEEN
+        faults = [fault for fault in timeline.faults if not marked or spans.contains(fault.start)]
+        return recovery(operations, timeline, faults)
+    if name in ("downtime", "availability over time"):
+        if not len(timeline.select(History(operations), window)):
+            return nothing(_unit(name), _NOTHING_DUE)
+        of_time = downtime if name == "downtime" else availability_over_time
+        return of_time(operations, spans, timeline)
+    chosen, note = sampled(name, operations, timeline, window)
+    if name == "share of requests":
+        return share_of_requests(chosen, of)
+    if not chosen and operations and timeline.lacks_responses(operations, window):
+        return nothing(_unit(name), NO_RESPONSE.format(window))
+    return replace(measure_part(name, Part(chosen, spans), stat), note=note)
 
 
 def _counts(operation: Operation, name: str, of: str | None) -> bool:

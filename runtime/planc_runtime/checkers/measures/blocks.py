@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
+from planc_runtime.checkers.measures.bounds import Bounds
 from planc_runtime.checkers.measures.latency import latency, least_samples, send_lag
+from planc_runtime.checkers.measures.measurement import Measurement
 from planc_runtime.checkers.measures.rates import (
     availability,
     error_rate,
@@ -23,6 +25,7 @@ IN_BLOCKS = frozenset(
 )  # fmt: skip
 """Measures that a part of a run has as well as the whole."""
 HIGHER_IS_BETTER = frozenset({"throughput", "throughput in bytes", "goodput", "availability"})
+_RATES = frozenset({"throughput", "throughput in bytes", "goodput"})
 _EXACT = 1e-9
 
 
@@ -53,37 +56,47 @@ def least_operations(name: str, stat: str | None) -> int:
 
 
 def values(name: str, stat: str | None, part: Part, length: float) -> list[float]:
+    """Return the recorded value of each whole block."""
+    return [each.value or 0.0 for each in _blocks(name, stat, part, length)]
+
+
+def intervals(name: str, stat: str | None, part: Part, length: float) -> list[Bounds]:
+    """Return the interval of each whole block."""
+    return [each.interval for each in _blocks(name, stat, part, length)]
+
+
+def _blocks(name: str, stat: str | None, part: Part, length: float) -> Iterator[Measurement]:
     """Measure each whole block; blocks lie within the spans, and what is left over is left out.
 
     An operation belongs to the block that it was due in; a rate counts those that completed in it.
     """
-    found = []
     for start, end in part.spans.spans:
         for number in range(int((end - start) / length + _EXACT)):
             first, last = start + number * length, start + (number + 1) * length
-            block = [o for o in part.operations if first <= o.intended < last]
-            value = _value(name, stat, part, block, Intervals(((first, last),)))
-            if value is not None:
-                found.append(value)
-    return found
+            block = part.operations
+            if name not in _RATES:
+                block = [o for o in block if first <= o.intended < last]
+            found = measure_part(name, Part(block, Intervals(((first, last),))), stat)
+            if found.value is not None:
+                yield found
 
 
-def _value(
-    name: str, stat: str | None, part: Part, block: Sequence[Operation], span: Intervals
-) -> float | None:
+def measure_part(name: str, part: Part, stat: str | None) -> Measurement:
+    """Measure one of IN_BLOCKS over some operations and the time that they cover."""
+    operations, spans = part.operations, part.spans
     match name:
         case "latency":
-            return latency(block, stat or "mean").value
+            return latency(operations, stat or "mean", spans.spans[-1][1] if spans.spans else 0.0)
         case "send lag":
-            return send_lag(block, stat or "p99").value
+            return send_lag(operations, stat or "p99")
         case "availability":
-            return availability(block).value
+            return availability(operations)
         case "error rate":
-            return error_rate(block).value
+            return error_rate(operations)
         case "throughput":
-            return throughput(part.operations, span).value
+            return throughput(operations, spans)
         case "throughput in bytes":
-            return throughput_in_bytes(part.operations, span).value
+            return throughput_in_bytes(operations, spans)
         case "goodput":
-            return goodput(part.operations, span).value
+            return goodput(operations, spans)
     raise ValueError(f"{name!r} has no value for a part of a run")

@@ -17,6 +17,9 @@ from enum import StrEnum
 from functools import lru_cache
 from math import comb, inf, isinf, nan
 
+from planc_runtime.checkers.measures.bounds import Bounds, decide
+from planc_runtime.history.verdict import Result
+
 CONFIDENCE = 0.95
 MOST_BLOCKS = 20
 LEAST_BLOCKS = 4
@@ -32,6 +35,13 @@ class Answer(StrEnum):
     UNKNOWN = "can't tell"
 
 
+_ANSWERS = {
+    Result.PASSED: Answer.NO_WORSE,
+    Result.FAILED: Answer.WORSE,
+    Result.INCONCLUSIVE: Answer.UNKNOWN,
+}
+
+
 @dataclass(frozen=True, slots=True)
 class Ratio:
     """How many times as large the present values are as those of the baseline."""
@@ -42,11 +52,8 @@ class Ratio:
 
     def answer(self, allowed: float, *, higher_is_better: bool = False) -> Answer:
         """Say whether it is worse by more than a share; `allowed` is 0.1 for ten percent."""
-        if higher_is_better:
-            bound = 1 - allowed
-            return _decide(self.low >= bound, self.high < bound)
-        bound = 1 + allowed
-        return _decide(self.high <= bound, self.low > bound)
+        symbol, bound = (">=", 1 - allowed) if higher_is_better else ("<=", 1 + allowed)
+        return _ANSWERS[decide(Bounds(self.low, self.high), symbol, Bounds.exactly(bound))]
 
     @property
     def text(self) -> str:
@@ -56,12 +63,6 @@ class Ratio:
 
 def times(ratio: float) -> str:
     return "without bound" if isinf(ratio) else f"{ratio:.3g} times"
-
-
-def _decide(no_worse: bool, worse: bool) -> Answer:
-    if no_worse:
-        return Answer.NO_WORSE
-    return Answer.WORSE if worse else Answer.UNKNOWN
 
 
 def compare(baseline: Sequence[float], present: Sequence[float]) -> Ratio:
@@ -78,6 +79,13 @@ def compare(baseline: Sequence[float], present: Sequence[float]) -> Ratio:
     if cut == 0:
         return Ratio(middle, 0.0, inf)
     return Ratio(middle, ratios[cut - 1], ratios[count - cut])
+
+
+def widened(ratio: Ratio, baseline: Sequence[Bounds], present: Sequence[Bounds]) -> Ratio:
+    """Widen the interval of a ratio for blocks whose own values are intervals."""
+    least = compare([each.high for each in baseline], [each.low for each in present])
+    most = compare([each.low for each in baseline], [each.high for each in present])
+    return Ratio(ratio.value, min(ratio.low, least.low), max(ratio.high, most.high))
 
 
 def _ratio(now: float, then: float) -> float:

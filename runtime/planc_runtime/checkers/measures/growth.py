@@ -7,8 +7,9 @@ of 95 % by Student's t. Neighbouring readings resemble each other, which makes t
 as many independent ones: they are counted as n(1 - r)/(1 + r) of them, r being the correlation of
 neighbouring residuals (Bartlett 1935).
 
-A process that warms up rises too, in steps: its line fits badly and its interval is wide. So a
-limit is only broken for certain where the whole interval lies beyond it.
+A process that warms up rises too, in steps: its line fits badly and its interval is wide. But it
+cannot have grown by more than the difference between its highest and its lowest reading, which
+limits the interval on both sides.
 """
 
 from __future__ import annotations
@@ -45,17 +46,18 @@ def growth(
     A node with fewer than five readings in the window leaves the measurement open.
     """
     slopes: dict[str, Slope] = {}
-    count = 0
+    bounds: dict[str, tuple[float, float]] = {}
+    count, length = 0, spans.duration
     for node, series in readings.items():
         inside = [(moment, value) for moment, value in series if spans.contains(moment)]
         if len(inside) < _LEAST_READINGS:
             reason = f"{node} was read {len(inside)} times, too few of {_LEAST_READINGS}"
             return nothing(unit, reason, len(inside))
         slopes[node] = slope_between(inside)
+        bounds[node] = _rise(slopes[node], inside, length)
         count += len(inside)
     if not slopes:
         return nothing(unit, "no node was read")
-    length = spans.duration
     evidence = [_line(node, found, unit) for node, found in sorted(slopes.items())]
     steepest = max(slopes.values(), key=lambda found: found.value)
     data = {
@@ -63,10 +65,17 @@ def growth(
         "intervals": {node: [found.low, found.high] for node, found in slopes.items()},
     }
     each = {node: found.value * length for node, found in slopes.items()}
-    bounds = {node: (found.low * length, found.high * length) for node, found in slopes.items()}
-    return Measurement(
-        steepest.value * length, unit, count, evidence, data=data, each=each, bounds=bounds
-    )
+    reason = "the readings do not follow a line; measure for longer, or after a warm-up"
+    return Measurement(steepest.value * length, unit, count, evidence, reason, data, each, bounds)
+
+
+def _rise(found: Slope, readings: Sequence[Reading], length: float) -> tuple[float, float]:
+    """Return the interval of the rise over a window of some length."""
+    values = [value for _, value in readings]
+    covered = readings[-1][0] - readings[0][0]
+    spread = (max(values) - min(values)) / covered if covered > 0 else inf
+    most = max(spread, abs(found.value))
+    return max(found.low, -most) * length, min(found.high, most) * length
 
 
 def _line(node: str, found: Slope, unit: str) -> str:

@@ -1,8 +1,8 @@
 """Latency from the intended start, so that a slow answer also counts for those who had to queue.
 
-Operations that were answered ok count, and those of unknown outcome with the time until the client
-gave up, which is the least that they took: leaving time-outs out would make a hanging system look
-fast. Operations that failed have no answer to be timed.
+The latency of an operation is the time until it is served. An operation that was not served (a
+timeout, a lost connection, an error response) only gives a lower bound: the time until it ended.
+Every statistic is monotonic in each latency, so its bounds are the statistic of the bounds.
 
 Percentiles are exact, read off the sorted raw values by the nearest rank: p99 is the least latency
 that at least 99 % of the operations did not exceed, and some operation really took that long.
@@ -11,10 +11,13 @@ Nothing is put into buckets and nothing is interpolated.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
-from math import ceil
+from heapq import nlargest
+from math import ceil, inf
 
+from planc_runtime.checkers.measures.bounds import Bounds
 from planc_runtime.checkers.measures.measurement import Measurement, nothing
 from planc_runtime.checkers.words import describe, plural
 from planc_runtime.history import Operation, Outcome
@@ -23,20 +26,41 @@ from planc_runtime.protocols.amounts import show
 _WORST = 5
 
 
-def latency(operations: Sequence[Operation], stat: str) -> Measurement:
+def latency(operations: Sequence[Operation], stat: str, now: float = -inf) -> Measurement:
     """Measure `stat`: "mean", "max", "min", or a percentile as "p50", "p99", "p99.9".
 
-    A percentile needs as many operations as make one of them rarer than it: 100 for p99.
+    A percentile needs as many operations as make one of them rarer than it: 100 for p99. An
+    operation that is still in flight has waited until `now`.
     """
-    timed = [o for o in operations if o.outcome is not Outcome.FAIL and o.latency is not None]
     needed = least_samples(stat)
-    if len(timed) < needed:
-        reason = f"{plural(len(timed), 'operation')} are too few for {stat} latency"
-        return nothing("s", f"{reason}, which needs {needed:,}", len(timed))
-    value = statistic([o.latency or 0.0 for o in timed], stat)
-    worst = sorted(timed, key=lambda o: -(o.latency or 0.0))[:_WORST]
-    evidence = [f"{show(o.latency or 0.0, 's')}: {describe(o)}" for o in worst]
-    return Measurement(value, "s", len(timed), evidence)
+    if len(operations) < needed:
+        reason = f"{plural(len(operations), 'operation')} are too few for {stat} latency"
+        return nothing("s", f"{reason}, which needs {needed:,}", len(operations))
+    waits = [
+        (max(now, o.intended) if o.completed is None else o.completed) - o.intended
+        for o in operations
+    ]
+    low = statistic(waits, stat)
+    worst = nlargest(_WORST, range(len(waits)), key=waits.__getitem__)
+    evidence = [f"{show(waits[at], 's')}: {describe(operations[at])}" for at in worst]
+    found = Measurement(low, "s", len(operations), evidence)
+    if not (unserved := [o for o in operations if not o.served]):
+        return found
+    most = [wait if o.served else inf for wait, o in zip(waits, operations, strict=True)]
+    return found.widened(Bounds(low, statistic(most, stat)), _why_open(unserved, len(operations)))
+
+
+def _why_open(unserved: Sequence[Operation], total: int) -> str:
+    [(error, _)] = Counter(o.error or "no response" for o in unserved).most_common(1)
+    count = f"{len(unserved):,} of {plural(total, 'operation')} were not served"
+    count = "nothing was served" if len(unserved) == total else count
+    if error.startswith("never sent"):
+        advice = "raise `clients`, or the client's `timeout`"
+    elif error.startswith("timeout"):
+        advice = "raise the client's `timeout` above the limit, or measure `outside faults`"
+    else:
+        advice = "measure `outside faults`, or declare an expected refusal with `fails when`"
+    return f"{count} (most often: {error}), so their latency is only a lower bound; {advice}"
 
 
 def send_lag(operations: Sequence[Operation], stat: str = "p99") -> Measurement:

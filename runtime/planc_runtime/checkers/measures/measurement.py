@@ -1,34 +1,69 @@
-"""A number read off a history, with what it rests on."""
+"""A number read off a history, with the interval in which the true value lies."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from math import isinf
 from typing import Any
 
+from planc_runtime.checkers.measures.bounds import Bounds
 from planc_runtime.protocols.amounts import show
 
 
 @dataclass(frozen=True, slots=True)
 class Measurement:
     value: float | None
-    """None when there was too little to measure; then `reason` says so. Never compared as zero."""
+    """The value as recorded, for tables and trends. Verdicts use `interval` instead.
+
+    None when there was too little to measure; then `reason` says so. Never compared as zero."""
     unit: str
     """"s", "/s", "ratio" (0..1), "bytes", "bytes/s", "files", or "" for a bare number."""
     samples: int
     """Operations, gaps or readings that the number was made from."""
     evidence: Sequence[str] = ()
     reason: str = ""
+    """Why there is no value, or why it is not exact, and what to change."""
     data: Mapping[str, Any] = field(default_factory=dict)
     each: Mapping[str, float] = field(default_factory=dict)
     """The values of single nodes, where every one of them has to hold."""
     bounds: Mapping[str, tuple[float, float]] = field(default_factory=dict)
-    """Within which each of these is known to 95 %, where it is not known exactly."""
+    """The interval of each of those values that is not exact."""
+    within: Bounds | None = None
+    """The interval of `value`, if it is not exact."""
+    note: str = ""
+    """What was left out of the measurement. Every verdict reports it."""
+
+    @property
+    def interval(self) -> Bounds:
+        """The values that are consistent with the run; raises ValueError without a value."""
+        if self.value is None:
+            raise ValueError(self.reason)
+        if self.within is None and self.each:
+            nodes = [self.of_node(node).interval for node in self.each]
+            return Bounds(max(low for low, _ in nodes), max(high for _, high in nodes))
+        return self.within or Bounds.exactly(self.value)
 
     @property
     def text(self) -> str:
         """The value with its unit, for people."""
-        return self.reason if self.value is None else show(self.value, self.unit)
+        if self.value is None:
+            return self.reason
+        if self.within is not None and isinf(self.within.high) and not isinf(self.within.low):
+            return f"at least {show(self.within.low, self.unit)}"
+        return show(self.value, self.unit)
+
+    def of_node(self, node: str) -> Measurement:
+        """Return the measurement of one node in `each`."""
+        within = Bounds(*self.bounds[node]) if node in self.bounds else None
+        return replace(self, value=self.each[node], within=within, each={}, bounds={})
+
+    def widened(self, other: Bounds, reason: str) -> Measurement:
+        """Return the measurement with an interval that also contains `other`, and why."""
+        if self.value is None or (wider := self.interval.hull(other)) == self.interval:
+            return self
+        reasons = dict.fromkeys(filter(None, (self.reason, reason)))
+        return replace(self, within=wider, reason="; ".join(reasons))
 
 
 def nothing(unit: str, reason: str, samples: int = 0) -> Measurement:

@@ -1,143 +1,179 @@
 """Time without service: recovery after each fault, downtime, availability over time.
 
-The only thing observed is when operations were served, so an outage is a gap between two such
-moments, counted from when the first operation in it was waiting for an answer: a system that nobody
-asks is not down. A fault during which nothing was due leaves the measurement open.
+An outage counts from when the first client waited in it: a system that receives no requests is not
+down. It lasts until every kind of operation that worked before is served again. An outage that
+lasts until the load ends is a lower bound.
 """
 
 from __future__ import annotations
 
-from bisect import bisect_left, bisect_right
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
-from itertools import pairwise
-from math import inf
+from math import inf, isinf
 
+from planc_runtime.checkers.measures.bounds import Bounds
+from planc_runtime.checkers.measures.gaps import KindService, Outage, Service, Span, services
 from planc_runtime.checkers.measures.measurement import Measurement, nothing
+from planc_runtime.checkers.measures.samples import GRACE
 from planc_runtime.checkers.words import plural, seconds
 from planc_runtime.history import FaultWindow, Intervals, Operation, Timeline
 from planc_runtime.protocols.amounts import show
 
-GRACE = 0.5
-"""Seconds without service that do not yet count as downtime."""
+_RUN_LONGER = "let the load run longer after the last fault"
+_TOO_SPARSE = "too few requests were sent to tell when the outage began and ended; raise the rate"
 
 
 @dataclass(frozen=True, slots=True)
-class Gap:
-    start: float
-    end: float
-    ended: bool = True
-    """False: nothing was served until the end of the load."""
+class _Recovery:
+    """The recovery from one fault."""
+
+    fault: FaultWindow
+    worst: Outage | None
+    bounds: Bounds
+    reason: str
 
     @property
-    def length(self) -> float:
-        return self.end - self.start
+    def value(self) -> float:
+        return 0.0 if self.worst is None else self.worst.length
 
 
-class _Service:
-    """When operations were waiting and when they were served."""
+def recovery(
+    operations: Sequence[Operation], timeline: Timeline, faults: Sequence[FaultWindow]
+) -> Measurement:
+    """Measure the longest outage that began during each of `faults` or just after it.
 
-    def __init__(self, operations: Sequence[Operation], end: float) -> None:
-        self._waits = [
-            (o.intended, inf if o.completed is None else o.completed) for o in operations
-        ]
-        self._served = sorted(o.completed for o in operations if o.served and o.completed)
-        self._end = end
-
-    def gaps(self, start: float, end: float) -> list[Gap]:
-        """Return the spans between served operations that begin in [start, end], longest first."""
-        first, last = bisect_left(self._served, start), bisect_right(self._served, end)
-        moments = [start, *self._served[first:last]]
-        gaps = [Gap(a, b) for a, b in pairwise(moments)]
-        if last < len(self._served):
-            gaps.append(Gap(moments[-1], self._served[last]))
-        else:
-            gaps.append(Gap(moments[-1], max(moments[-1], self._end), ended=False))
-        return sorted(gaps, key=lambda gap: -gap.length)
-
-    def unserved(self, gap: Gap) -> Gap | None:
-        """Return the part of a gap in which somebody waited for an answer, if anybody did."""
-        waiting = [a for a, b in self._waits if a < gap.end and b > gap.start]
-        return replace(gap, start=max(gap.start, min(waiting))) if waiting else None
-
-    def asked(self, start: float, end: float) -> bool:
-        """Say whether anything waited for an answer in [start, end]."""
-        return any(a <= end and b >= start for a, b in self._waits)
-
-
-def recovery(operations: Sequence[Operation], timeline: Timeline) -> Measurement:
-    """Measure the longest time without service that each fault caused; the value is the worst.
-
-    For a fault in force from `start` to `end` these are the gaps that begin in that span: at the
-    moment of the fault, or at any served operation up to its healing. So a leader's crash counts
-    from the crash to the first operation served after it, and a paused follower counts next to
-    nothing.
+    The value is that of the worst fault. A leader's crash counts from the crash to the first
+    operation served after it, and a paused follower counts next to nothing.
     """
-    faults = timeline.faults
     if not faults:
         return nothing("s", "no fault was in force")
-    service = _Service(operations, timeline.end)
-    outages: list[tuple[FaultWindow, Gap]] = []
-    for fault in faults:
-        end = timeline.end if fault.end is None else fault.end
-        if not service.asked(fault.start, service.gaps(fault.start, end)[0].end):
-            reason = f"no operation was due during {fault.name} at {seconds(fault.start)} s"
-            return nothing("s", reason, len(faults))
-        outages.append((fault, _longest(service, fault.start, end)))
-    outages.sort(key=lambda outage: -outage[1].length)
-    lines = [_recovery_line(fault, gap) for fault, gap in outages]
-    return Measurement(outages[0][1].length, "s", len(faults), lines, data={"faults": len(faults)})
+    whole, kinds = services(operations, timeline)
+    found = sorted((_recovery(f, whole, kinds, timeline) for f in faults), key=lambda r: -r.value)
+    if not any(whole.was_due(fault.start, inf) for fault in faults) and not found[0].value:
+        return nothing("s", found[0].reason, len(faults))
+    widest = max(found, key=lambda each: each.bounds.high)
+    bounds = Bounds(max(each.bounds.low for each in found), widest.bounds.high)
+    lines = [_recovery_line(each) for each in found]
+    data = {"faults": len(faults)}
+    return Measurement(found[0].value, "s", len(faults), lines, widest.reason, data, within=bounds)
 
 
-def _longest(service: _Service, start: float, end: float) -> Gap:
-    longest = Gap(start, start)
-    for gap in service.gaps(start, end):
-        if gap.length <= longest.length:
-            break
-        outage = service.unserved(gap)
-        longest = max(longest, outage or longest, key=lambda candidate: candidate.length)
-    return longest
+def _recovery(
+    fault: FaultWindow, whole: Service, kinds: Sequence[KindService], timeline: Timeline
+) -> _Recovery:
+    name = f"{fault.name} at {seconds(fault.start)} s"
+    end = min(timeline.end, inf if fault.end is None else fault.end + timeline.settle)
+    load = next((start for start, last in timeline.load_spans if fault.start < last), inf)
+    # Shorter gaps between served operations cannot be the longest outage by much.
+    outages = list(whole.outages(fault.start, end, whole.longest_gap(fault.start, end) / 2))
+    possible = list(outages)
+    expected = [kind for kind in kinds if _is_expected(kind, fault, load)]
+    for kind in expected:
+        found = list(kind.outages(fault.start, end, 0.0))
+        possible += found
+        if kind.was_served(-inf, fault.start):
+            outages += [outage for outage in found if outage.certain]
+    worst = max(outages, key=lambda outage: outage.length, default=None)
+    first = whole.first_served_since(fault.start) - fault.start
+    low = max((outage.least for outage in outages), default=0.0)
+    high = max([first, *(outage.end - outage.earliest for outage in possible)])
+    if all(other.start <= fault.start for other in timeline.faults):
+        # A service that came back for a moment and then stayed down has not recovered.
+        possible += filter(None, (each.final_outage() for each in (whole, *expected)))
+    untested = [kind.kind for kind in expected if isinf(kind.first_served_since(fault.start))]
+    if lasting := next((outage for outage in possible if outage.is_open), None):
+        reason = f"after {name}, {_not_recovered(lasting)}"
+    elif isinf(first):
+        reason = f"no operation was due during {name} or after it; {_RUN_LONGER}"
+    elif untested:
+        reason = f"no {untested[0]} was served after {name}; {_RUN_LONGER}, or raise its share"
+    elif fault.start < load:
+        reason = f"no load was running when {name} began; inject it inside the `run` block"
+        return _Recovery(fault, worst, Bounds(low, high), reason)
+    else:
+        return _Recovery(fault, worst, Bounds(low, high), f"after {name}, {_TOO_SPARSE}")
+    return _Recovery(fault, worst, Bounds(low, inf), reason)
 
 
-def _recovery_line(fault: FaultWindow, gap: Gap) -> str:
-    until = "until" if gap.ended else "and never again until the load ended at"
-    span = f"from {seconds(gap.start)} s {until} {seconds(gap.end)} s"
-    return f"{fault.name} at {seconds(fault.start)} s: {show(gap.length, 's')} unserved, {span}"
+def _is_expected(kind: KindService, fault: FaultWindow, load: float) -> bool:
+    """Say whether a kind of operation is part of the load, and was not broken before the fault."""
+    worked = kind.was_served(-inf, fault.start) or not kind.was_due(-inf, fault.start - GRACE)
+    return worked and kind.was_due(load, inf)
 
 
-def downtime(
-    operations: Sequence[Operation], spans: Intervals, grace: float = GRACE
+def _not_recovered(outage: Outage) -> str:
+    what = f"{outage.kind} " if outage.kind else "the service "
+    after = show(outage.length, "s")
+    return f"{what}had not recovered after {after}, when the load ended; {_RUN_LONGER}"
+
+
+def _recovery_line(found: _Recovery) -> str:
+    fault, outage = found.fault, found.worst
+    if outage is None:
+        return f"{fault.name} at {seconds(fault.start)} s: no request waited"
+    until = "and never again until the load ended at" if outage.is_open else "until"
+    span = f"from {seconds(outage.start)} s {until} {seconds(outage.end)} s"
+    what = " ".join(filter(None, (outage.kind, "unserved")))
+    return f"{fault.name} at {seconds(fault.start)} s: {show(outage.length, 's')} {what}, {span}"
+
+
+def downtime(operations: Sequence[Operation], spans: Intervals, timeline: Timeline) -> Measurement:
+    """Measure the total length of the outages longer than GRACE, inside the given spans."""
+    whole, kinds = services(operations, timeline)
+    observed: list[Outage] = []
+    possible: list[Outage] = []
+    for service in (whole, *kinds):
+        for start, end in spans.spans:
+            for outage in service.outages(start, end, GRACE):
+                inside = _clipped(outage, end, timeline)
+                possible.append(inside)
+                if not outage.kind or (inside.certain and service.was_served(-inf, outage.start)):
+                    observed.append(inside)
+    total = _total((outage.start, outage.end) for outage in observed)
+    low = _total(span for outage in observed for span in outage.certain)
+    high = _total((outage.start, outage.end) for outage in possible)
+    lasting = next((outage for outage in possible if outage.is_open), None)
+    lines = [
+        f"{f'no {o.kind}' if o.kind else 'nothing'} was served"
+        f" from {seconds(o.start)} to {seconds(o.end)} s"
+        for o in sorted(observed, key=lambda outage: -outage.length)
+        if o.length > GRACE
+    ]
+    quiet = f"no gap above {show(GRACE, 's')} over {plural(len(operations), 'operation')}"
+    found = Measurement(total, "s", len(operations), lines or [quiet])
+    if lasting is not None:
+        return found.widened(Bounds(low, inf), _not_recovered(lasting))
+    return found.widened(Bounds(low, high), _TOO_SPARSE)
+
+
+def _clipped(outage: Outage, end: float, timeline: Timeline) -> Outage:
+    """Cut an outage at the end of a window. It stays open only if the load ends there too."""
+    certain = [(a, min(b, end)) for a, b in outage.certain if a < end]
+    is_open = outage.is_open and end >= timeline.end
+    return replace(outage, end=min(outage.end, end), certain=certain, is_open=is_open)
+
+
+def _total(spans: Iterable[Span]) -> float:
+    return Intervals.union((a, b) for a, b in spans if b - a > GRACE).duration
+
+
+def availability_over_time(
+    operations: Sequence[Operation], spans: Intervals, timeline: Timeline
 ) -> Measurement:
-    """Measure the seconds of all gaps in service longer than `grace`, inside the given spans."""
-    if not operations:
-        return nothing("s", "no operation was due")
-    outages: list[Gap] = []
-    for start, end in spans.spans:
-        service = _Service(operations, end)
-        cut = (replace(gap, end=min(gap.end, end)) for gap in service.gaps(start, end))
-        found = (service.unserved(gap) for gap in cut if gap.length > grace)
-        outages += [gap for gap in found if gap is not None and gap.length > grace]
-    outages.sort(key=lambda gap: -gap.length)
-    lines = [f"nothing was served from {seconds(g.start)} to {seconds(g.end)} s" for g in outages]
-    quiet = f"no gap above {show(grace, 's')} over {plural(len(operations), 'operation')}"
-    total = sum(gap.length for gap in outages)
-    return Measurement(total, "s", len(operations), lines or [quiet])
-
-
-def availability_over_time(operations: Sequence[Operation], spans: Intervals) -> Measurement:
     """Measure the share of the spans' time that is no downtime.
 
     Operations are not counted, so that a thousand refused in a second weigh as much as ten that
-    wait for it: what is told is for how long somebody could be served.
+    wait for it.
     """
-    down = downtime(operations, spans)
-    if down.value is None:
-        return replace(down, unit="ratio")
     if spans.duration <= 0:
         return nothing("ratio", "the window has no length", len(operations))
+    down = downtime(operations, spans, timeline)
+    assert down.value is not None
+    most, least = (max(0.0, 1 - each / spans.duration) for each in down.interval)
     return replace(
         down,
-        value=1 - down.value / spans.duration,
+        value=max(0.0, 1 - down.value / spans.duration),
         unit="ratio",
         data={"downtime": down.value, "seconds": spans.duration},
+        within=Bounds(least, most),
     )

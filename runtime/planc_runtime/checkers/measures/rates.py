@@ -9,12 +9,14 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
+from dataclasses import replace
 from statistics import median
 
+from planc_runtime.checkers.measures.bounds import Bounds
 from planc_runtime.checkers.measures.measurement import Measurement, nothing
 from planc_runtime.checkers.measures.payload import payload
 from planc_runtime.checkers.words import describe, plural
-from planc_runtime.history import Intervals, Operation, Outcome
+from planc_runtime.history import Intervals, Operation
 from planc_runtime.protocols.amounts import show
 
 _NO_OPERATIONS = "no operation was attempted"
@@ -22,12 +24,12 @@ _EXAMPLES = 5
 
 
 def availability(operations: Sequence[Operation]) -> Measurement:
-    """Measure the share of operations that were served."""
-    if not operations:
-        return nothing("ratio", _NO_OPERATIONS)
-    unserved = [o for o in operations if not o.served]
-    value = 1 - len(unserved) / len(operations)
-    return Measurement(value, "ratio", len(operations), _failures(unserved))
+    """Measure the share of operations that were served; one in flight may still be served."""
+    errors = error_rate(operations)
+    if errors.value is None:
+        return errors
+    low, high = errors.interval
+    return replace(errors, value=1 - errors.value, within=Bounds(1 - high, 1 - low))
 
 
 def error_rate(operations: Sequence[Operation]) -> Measurement:
@@ -35,7 +37,10 @@ def error_rate(operations: Sequence[Operation]) -> Measurement:
     if not operations:
         return nothing("ratio", _NO_OPERATIONS)
     errors = [o for o in operations if not o.served]
-    return Measurement(len(errors) / len(operations), "ratio", len(operations), _failures(errors))
+    found = Measurement(len(errors) / len(operations), "ratio", len(operations), _failures(errors))
+    ended = sum(o.completed is not None for o in errors)
+    reason = f"{plural(len(errors) - ended, 'request')} had not ended; expect this after the load"
+    return found.widened(Bounds.exactly(ended / len(operations)), reason)
 
 
 def throughput(operations: Sequence[Operation], intervals: Intervals) -> Measurement:
@@ -45,7 +50,7 @@ def throughput(operations: Sequence[Operation], intervals: Intervals) -> Measure
 
 def goodput(operations: Sequence[Operation], intervals: Intervals) -> Measurement:
     """Measure operations per second that ended ok: work done, without refusals."""
-    return _rate([o for o in operations if o.outcome is Outcome.OK], operations, intervals)
+    return _rate([o for o in operations if o.succeeded], operations, intervals)
 
 
 def throughput_in_bytes(operations: Sequence[Operation], intervals: Intervals) -> Measurement:
@@ -54,7 +59,7 @@ def throughput_in_bytes(operations: Sequence[Operation], intervals: Intervals) -
         return nothing("bytes/s", _NO_OPERATIONS)
     if intervals.duration <= 0:
         return nothing("bytes/s", "the window has no length", len(operations))
-    done = [o for o in operations if o.outcome is Outcome.OK]
+    done = [o for o in operations if o.succeeded]
     if done and not any(map(payload, done)):
         return nothing("bytes/s", "no operation wrote or returned a value", len(done))
     inside = _answered_in(intervals, done)

@@ -9,18 +9,20 @@ such part, runs that this machine has kept stand in for it.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from math import inf
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
-from planc_runtime.checkers.measures import Measurement, counted, measure_part, show
+from planc_runtime.checkers.measures import Measurement, counted, measure_part, sampled, show
 from planc_runtime.checkers.measures.blocks import (
     HIGHER_IS_BETTER,
     IN_BLOCKS,
     Part,
+    intervals,
     least_operations,
     values,
 )
+from planc_runtime.checkers.measures.bounds import Bounds
 from planc_runtime.checkers.measures.compare import (
     Answer,
     Ratio,
@@ -28,13 +30,16 @@ from planc_runtime.checkers.measures.compare import (
     compare,
     fits,
     times,
+    widened,
 )
+from planc_runtime.checkers.measures.samples import DOUBTFUL_REFUSALS, without_doubtful_refusals
 from planc_runtime.engine.verdicts.kept_runs import KeptRuns, Runs
-from planc_runtime.engine.verdicts.periods import timeline_of
+from planc_runtime.engine.verdicts.periods import no_mark, timeline_of
 from planc_runtime.engine.verdicts.relief import Lens
+from planc_runtime.history.absent import with_absences
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
-from planc_runtime.history.windows import Intervals, Timeline, Window, WindowKind
+from planc_runtime.history.windows import NO_RESPONSE, Intervals, Timeline, Window, WindowKind
 from planc_runtime.plan.expectations import Measure, NotSlower
 from planc_runtime.plan.expr import value_of
 
@@ -68,8 +73,11 @@ class Question:
     def blocks(self, part: Part, length: float) -> list[float]:
         return values(self.measure.name, self.measure.stat, part, length)
 
+    def intervals(self, part: Part, length: float) -> list[Bounds]:
+        return intervals(self.measure.name, self.measure.stat, part, length)
+
     def whole(self, part: Part) -> Measurement:
-        return measure_part(self.measure.name, part, of=self.of, stat=self.measure.stat)
+        return measure_part(self.measure.name, part, self.measure.stat)
 
     @property
     def least(self) -> int:
@@ -88,25 +96,46 @@ def not_slower(wanted: NotSlower, window: Window | None, stage: Stage, lens: Len
     history = stage.measured_history
     history = history if measure.on is None else history.of_workload(measure.on.name)
     timeline = lens.timeline(timeline_of(None if measure.on is None else measure.on.name, stage))
+    operations = counted(measure.name, with_absences(lens.history(history).operations), of)
+    window = measure.window or window or Window()
     try:
-        before, after = parts(question, lens.history(history), timeline, measure.window or window)
+        before, after = parts(question, operations, timeline, window)
     except KeyError as missing:
-        reason = f"the mark {missing.args[0]!r} was never set"
-        return Verdict(Result.INCONCLUSIVE, reason, question.wanted)
+        return Verdict(Result.INCONCLUSIVE, no_mark(missing), question.wanted)
+    doubt = _doubt(before, after, operations, timeline, window)
     if before is None:
-        return _against_kept_runs(question, after, stage, wanted.describe())
-    return within_one_run(question, before, after)
+        verdict = _against_kept_runs(question, after, stage, wanted.describe(), doubt)
+    else:
+        verdict = within_one_run(question, before, after)
+    if doubt and verdict.result is Result.PASSED:
+        text = f"can't tell: {verdict.measured}, but {doubt}"
+        return replace(verdict, result=Result.INCONCLUSIVE, measured=text)
+    return verdict
+
+
+def _doubt(
+    before: Part | None,
+    after: Part,
+    operations: Sequence[Operation],
+    timeline: Timeline,
+    window: Window,
+) -> str:
+    """Say why two parts may look alike although the service did no work in them."""
+    if any(not any(o.served for o in part.operations) for part in (before or after, after)):
+        return "nothing was served in one of the two parts; check the client and the service"
+    if timeline.lacks_responses(operations, window):
+        return NO_RESPONSE.format(window)
+    return "" if without_doubtful_refusals(operations, timeline) is None else DOUBTFUL_REFUSALS
 
 
 def parts(
-    question: Question, history: Any, timeline: Timeline, window: Window | None
+    question: Question, operations: list[Operation], timeline: Timeline, window: Window
 ) -> tuple[Part | None, Part]:
     """Return the baseline, None where the run has none, and what is to be compared with it.
 
     The two never share an operation. Raises KeyError for a mark that was never set.
     """
-    window = window or Window()
-    chosen = counted(question.measure.name, timeline.select(history, window), question.of)
+    chosen, _ = sampled(question.measure.name, operations, timeline, window)
     spans = timeline.intervals(window)
     begins = min((fault.start for fault in timeline.faults), default=inf)
     if not timeline.faults and window.kind is WindowKind.BETWEEN:
@@ -114,8 +143,7 @@ def parts(
     rest = spans.within(begins, inf) if begins < inf else Intervals()
     if window.kind is WindowKind.BEFORE_FAULTS or rest.duration <= 0:
         return None, Part(chosen, spans)
-    known = counted(question.measure.name, history, question.of)
-    before = [o for o in known if _ended(o, timeline) < begins]
+    before = [o for o in operations if _ended(o, timeline) < begins]
     after = [o for o in chosen if _ended(o, timeline) >= begins]
     return Part(before, Intervals(((timeline.start, begins),))), Part(after, rest)
 
@@ -133,7 +161,9 @@ def within_one_run(question: Question, before: Part, after: Part) -> Verdict:
         reason = "can't tell: no block of one of the two parts could be measured"
         return Verdict(Result.INCONCLUSIVE, reason, question.wanted)
     baseline = f"the {question.whole(before).text} before"
-    return _verdict(question, after, compare(then, now), baseline, (then, now), cut.length)
+    bounds = (question.intervals(part, cut.length) for part in (before, after))
+    ratio = widened(compare(then, now), *bounds)
+    return _verdict(question, after, ratio, baseline, (then, now), cut.length)
 
 
 def _verdict(
@@ -150,7 +180,7 @@ def _verdict(
     counts = f"{len(now)} and {len(then)} blocks of {length:.3g} s"
     text = f"{question.measure.describe()} was {whole.text}, {ratio.text} {baseline}, by {counts}"
     if answer is Answer.UNKNOWN:
-        text = f"can't tell: {text}"
+        text = "; ".join(filter(None, (f"can't tell: {text}", whole.reason)))
     unit = whole.unit
     evidence = [f"{name}: {' '.join(show(value, unit) for value in sorted(series))}"
                 for name, series in (("baseline", then), ("now", now))]  # fmt: skip
@@ -170,7 +200,9 @@ def _verdict(
 # --- against runs that were kept ---------------------------------------------------------------
 
 
-def _against_kept_runs(question: Question, after: Part, stage: Stage, text: str) -> Verdict:
+def _against_kept_runs(
+    question: Question, after: Part, stage: Stage, text: str, doubt: str
+) -> Verdict:
     kept = KeptRuns.of(stage, text)
     runs = kept.read()
     cut = block_length([after.size], question.least)
@@ -179,9 +211,20 @@ def _against_kept_runs(question: Question, after: Part, stage: Stage, text: str)
         reason = cut.reason or "the baseline's blocks hold too few operations for this measure"
         return Verdict(Result.INCONCLUSIVE, f"can't tell: {reason}", question.wanted)
     now = question.blocks(after, length)
+    bounds = question.intervals(after, length)
+    if not now:
+        return Verdict(
+            Result.INCONCLUSIVE, "can't tell: no block could be measured", question.wanted
+        )
     if not runs.enough:
+        if doubt or not all(each.is_exact for each in bounds):
+            why = doubt or question.whole(after).reason or "some requests were not served"
+            reason = f"can't tell: this run is not kept as a baseline, because {why}"
+            return Verdict(Result.INCONCLUSIVE, reason, question.wanted)
         return _collect(question, after, kept, Runs(length, (*runs.values, tuple(now))))
-    ratios = [compare(then, now) for then in runs.values]
+    ratios = [
+        widened(compare(then, now), [*map(Bounds.exactly, then)], bounds) for then in runs.values
+    ]
     answers = {
         each.answer(question.by, higher_is_better=question.higher_is_better) for each in ratios
     }

@@ -3,14 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from functools import partial
 from math import isinf
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.checkers.measures import Measurement, measure, of_metric, show
 from planc_runtime.checkers.measures.blocks import better_when
+from planc_runtime.checkers.measures.bounds import Bounds, decide, decide_within
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.verdicts.periods import no_mark, shared_history, timeline_of
+from planc_runtime.engine.verdicts.periods import (
+    no_mark,
+    shared_history,
+    timeline_of,
+)
 from planc_runtime.engine.verdicts.relief import AS_RECORDED, Lens, judged_twice
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Result, Verdict
@@ -19,12 +25,15 @@ from planc_runtime.plan.expectations import (
     Measure,
     Near,
 )
-from planc_runtime.plan.expr import BINARY, Binary, describe, value_of
+from planc_runtime.plan.expr import Binary, describe, value_of
 from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.targets import nodes_in
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
+
+_OF_OUTAGES = ("recovery", "downtime", "availability over time")
+_WORST_FIRST = (Result.FAILED, Result.INCONCLUSIVE, Result.PASSED)
 
 
 def measured(
@@ -36,7 +45,8 @@ def measured(
     scope = stage.scope()
     of = None if wanted.of is None else str(value_of(wanted.of, scope))
     # What nodes hold is measured at all times, what a load got while it was at work.
-    served = timeline_of(None if wanted.on is None else wanted.on.name, stage)
+    workload = None if wanted.on is None else wanted.on.name
+    served = timeline_of(workload, stage, until_heal=wanted.name in _OF_OUTAGES)
     stale = wanted.name == "staleness"
     return measure(
         wanted.name,
@@ -88,11 +98,12 @@ async def compared(wanted: Binary, window: Window | None, stage: Stage) -> Verdi
         return await compared(
             Binary(mirrored.get(wanted.symbol, wanted.symbol), left, right), window, stage
         )
-    if not isinstance(left, Measure):
+    if not isinstance(left, Measure) or wanted.symbol not in ("<", "<=", ">", ">=", "==", "!="):
         words = f"`{wanted.describe()}` cannot be judged: a measure stands deep inside it"
         return Verdict(Result.INCONCLUSIVE, words)
     try:
         await _look_again(left, stage)
+        await _look_again(right, stage)
         return judged_twice(partial(_against, wanted, left, right, window, stage), stage)
     except (KeyError, Missing) as missing:
         return Verdict(Result.INCONCLUSIVE, no_mark(missing), wanted.describe())
@@ -103,16 +114,21 @@ def _against(
 ) -> Verdict:
     found = measured(left, window, stage, lens)
     limit = _limit(right, window, stage, lens)
-    if limit is None:
-        return Verdict(Result.INCONCLUSIVE, f"{describe(right)} could not be measured")
-    return _verdict(left, found, f"{wanted.symbol} {show(limit, found.unit)}",
-                    lambda value: bool(BINARY[wanted.symbol](value, limit)))  # fmt: skip
+    if limit.value is None:
+        return _unmeasured(right, limit)
+    words = f"{wanted.symbol} {replace(limit, unit=found.unit).text}"
+    compare = partial(decide, symbol=wanted.symbol, right=limit.interval)
+    return _verdict(left, found, words, compare, limit.reason)
 
 
-def _limit(thing: Any, window: Window | None, stage: Stage, lens: Lens) -> float | None:
+def _limit(thing: Any, window: Window | None, stage: Stage, lens: Lens) -> Measurement:
     if isinstance(thing, Measure):
-        return measured(thing, window, stage, lens).value
-    return float(value_of(thing, stage.scope()))
+        return measured(thing, window, stage, lens)
+    return Measurement(float(value_of(thing, stage.scope())), "", 1)
+
+
+def _unmeasured(thing: Any, limit: Measurement) -> Verdict:
+    return Verdict(Result.INCONCLUSIVE, f"{describe(thing)} could not be measured: {limit.reason}")
 
 
 async def near(wanted: Near, window: Window | None, stage: Stage) -> Verdict:
@@ -127,42 +143,49 @@ async def near(wanted: Near, window: Window | None, stage: Stage) -> Verdict:
 def _about(wanted: Near, left: Measure, window: Window | None, stage: Stage, lens: Lens) -> Verdict:
     found = measured(left, window, stage, lens)
     target = _limit(wanted.target, window, stage, lens)
-    if target is None:
-        return Verdict(Result.INCONCLUSIVE, f"{describe(wanted.target)} could not be measured")
+    if target.value is None:
+        return _unmeasured(wanted.target, target)
     share = float(value_of(wanted.share, stage.scope()))
-    words = f"within {show(share, 'ratio')} of {show(target, found.unit)}"
-    return _verdict(left, found, words, lambda value: abs(value - target) <= share * abs(target))
+    words = f"within {show(share, 'ratio')} of {replace(target, unit=found.unit).text}"
+    compare = partial(decide_within, share=share, target=target.interval)
+    return _verdict(left, found, words, compare, target.reason)
 
 
 def _verdict(
-    wanted: Measure, found: Measurement, words: str, holds: Callable[[float], bool]
+    wanted: Measure,
+    found: Measurement,
+    words: str,
+    compare: Callable[[Bounds], Result],
+    limit_reason: str = "",
 ) -> Verdict:
+    """Return the verdict on a measurement; `limit_reason` says why its limit is not exact."""
     data = {"value": found.value, "unit": found.unit, "samples": found.samples, **found.data}
     if better := better_when(wanted.name, found.unit):
         data["better"] = better
     if found.value is None:
         return Verdict(Result.INCONCLUSIVE, found.reason, words, (), data)
-    broken = [node for node, value in found.each.items() if not holds(value)]
-    if not found.each:
-        text, failed = f"{wanted.describe()} was {found.text}", not holds(found.value)
-    else:
-        # Every node has to hold: one that does not is told, else the greatest.
-        certain = [node for node in broken if not any(map(holds, found.bounds.get(node, ())))]
-        node = (certain or broken or [max(found.each, key=found.each.__getitem__)])[0]
-        data["value"], failed = found.each[node], bool(broken)
-        text = f"{wanted.describe()} was {show(found.each[node], found.unit)} on {node}"
-        if broken and not certain:
-            told = f"can't tell: {text}, and may be {_between(found, node)}"
-            return Verdict(Result.INCONCLUSIVE, told, words, found.evidence, data)
-    if not failed:
-        return Verdict(Result.PASSED, text, words, (), data)
-    return Verdict(Result.FAILED, text, words, found.evidence, data)
-
-
-def _between(found: Measurement, node: str) -> str:
-    low, high = (show(bound, found.unit) for bound in found.bounds[node])
-    unknown = any(isinf(bound) for bound in found.bounds[node])
-    return "anything: it rose in steps" if unknown else f"anything from {low} to {high}"
+    where = ""
+    if found.each:
+        # Every node has to hold. The worst result is reported, and of those the greatest value.
+        nodes = {node: found.of_node(node) for node in found.each}
+        rank = {node: _WORST_FIRST.index(compare(each.interval)) for node, each in nodes.items()}
+        node = min(nodes, key=lambda name: (rank[name], -(nodes[name].value or 0.0)))
+        found, where = nodes[node], f" on {node}"
+        data["value"] = found.value
+    result, (low, high) = compare(found.interval), found.interval
+    text = ", ".join(filter(None, (f"{wanted.describe()} was {found.text}{where}", found.note)))
+    if result is Result.PASSED:
+        return Verdict(result, text, words, (), data)
+    if low < high:
+        data["bounds"] = [None if isinf(bound) else bound for bound in (low, high)]
+    if result is Result.INCONCLUSIVE:
+        if low < high and not isinf(low) and not isinf(high):
+            text += (
+                f", and may be anything from {show(low, found.unit)} to {show(high, found.unit)}"
+            )
+        reasons = dict.fromkeys(filter(None, (found.reason if low < high else "", limit_reason)))
+        text = f"can't tell: {text}: {'; '.join(reasons)}"
+    return Verdict(result, text, words, found.evidence, data)
 
 
 def _of(workload: Any, stage: Stage) -> History:

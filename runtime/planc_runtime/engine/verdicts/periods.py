@@ -15,20 +15,24 @@ if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
 
 
-def timeline_of(workload: str | None, stage: Stage) -> Timeline:
+def timeline_of(workload: str | None, stage: Stage, *, until_heal: bool = False) -> Timeline:
     """Return the timeline of one workload, or of all load; of the whole run where there is none.
 
     Two loads one after the other each have their own time, and a pause between them is nobody's.
+    A load outlasts its block by the time that its clients took to start. With `until_heal` it ends
+    where the block ended and healed its faults.
     """
     names = [w.name for w in stage.workloads] if workload is None else [workload]
-    loads = Intervals.union(span for name in dict.fromkeys(names) for span in _spans(name, stage))
+    loads = Intervals.union(span for name in dict.fromkeys(names) for span in _spans(name, stage, until_heal))
     whole = stage.timeline()
+    # The faults of an earlier trial of `find largest` are not measured again.
+    whole = replace(whole, faults=[f for f in whole.faults if f.end is None or f.end > stage.since])
     if not loads.spans:
         return whole
     return replace(whole, start=loads.spans[0][0], end=loads.spans[-1][1], loads=loads)
 
 
-def _spans(name: str, stage: Stage) -> Iterator[tuple[float, float]]:
+def _spans(name: str, stage: Stage, until_heal: bool) -> Iterator[tuple[float, float]]:
     """Yield when a workload ran, the run that is under way included.
 
     A load begins with the first operation that is due: until then its clients are got ready.
@@ -40,7 +44,7 @@ def _spans(name: str, stage: Stage) -> Iterator[tuple[float, float]]:
             first = bisect_left(due, block.start)
             if load.name == name and first < len(due):
                 last = due[first] + load.seconds
-                yield due[first], last
+                yield due[first], max(due[first], min(last, block.end)) if until_heal else last
     if (open_ := bisect_left(due, last)) < len(due):
         yield due[open_], stage.world.now()
 
