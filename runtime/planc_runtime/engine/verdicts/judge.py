@@ -21,6 +21,7 @@ from planc_runtime.engine.verdicts.log_lines import no_log_line, reached
 from planc_runtime.engine.verdicts.measures import compared, near
 from planc_runtime.engine.verdicts.periods import no_mark, shared_history
 from planc_runtime.engine.verdicts.relief import judged_twice
+from planc_runtime.engine.verdicts.windows import condition_in_window, unless_silent
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
@@ -75,7 +76,10 @@ async def judge(expectation: Any, window: Window | None, stage: Stage) -> Verdic
             return _worst(*[await judge(side, window, stage) for side in (left, right)])
         case Binary() if is_judged(expectation):
             return await compared(expectation, window, stage)
-    return await _condition(expectation, window, stage)
+    check_now = partial(_condition, expectation, stage)
+    if window is None:
+        return await check_now()
+    return await condition_in_window(expectation, window, stage, check_now)
 
 
 def is_judged(thing: Any) -> bool:
@@ -111,6 +115,8 @@ async def _history(wanted: HistoryIs, window: Window | None, stage: Stage) -> Ve
         verdict = checked(wanted.prop, history, options, stage)
     if window is not None and verdict.result is Result.FAILED:
         verdict = replace(verdict, evidence=[*verdict.evidence, _STRETCHED])
+    if window is not None:
+        verdict = unless_silent(verdict, shared_history(wanted.workload, stage), window, stage)
     return verdict if wanted.holds else _weakness(verdict, f"not {wanted.prop}")
 
 
@@ -164,7 +170,7 @@ def _illegal(stage: Stage) -> Verdict:
 # --- conditions ---------------------------------------------------------------------------------
 
 
-async def _condition(expectation: Any, window: Window | None, stage: Stage) -> Verdict:
+async def _condition(expectation: Any, stage: Stage) -> Verdict:
     found = await conditions.now(expectation, stage)
     wanted = describe(expectation)
     if found.unseen:

@@ -23,7 +23,9 @@ def timeline_of(workload: str | None, stage: Stage, *, until_heal: bool = False)
     where the block ended and healed its faults.
     """
     names = [w.name for w in stage.workloads] if workload is None else [workload]
-    loads = Intervals.union(span for name in dict.fromkeys(names) for span in _spans(name, stage, until_heal))
+    loads = Intervals.union(
+        span for name in dict.fromkeys(names) for span in _spans(name, stage, until_heal)
+    )
     whole = stage.timeline()
     # The faults of an earlier trial of `find largest` are not measured again.
     whole = replace(whole, faults=[f for f in whole.faults if f.end is None or f.end > stage.since])
