@@ -14,6 +14,7 @@ from planc.analysis.expressions import Expressions
 from planc.analysis.meaning_checks import check_words
 from planc.analysis.meanings import decide, shape
 from planc.analysis.operators import condition
+from planc.analysis.overrides import check_overrides
 from planc.analysis.scope import Local, Scope
 from planc.analysis.symbols import Symbol
 from planc.analysis.tokens import client_token, headers_with, with_token
@@ -35,8 +36,11 @@ _TARGET_WORDS = ("name", "ip", "ip6", "port")
 _TARGET = {"node": Local("word", "any", fields=_TARGET_WORDS, what="field of the node asked")}
 """What a command may say of the node that it is run for."""
 _STATUS = re.compile(r"[1-5]\d\d")
-_SQLSTATE = re.compile(r"[0-9A-Z]{2,5}|\d+|[A-Z]+(_[A-Z]+)+")
-"""A state, its class, or what a driver says instead: 1213, SQLITE_BUSY."""
+_CODES = {
+    "sql": re.compile(r"[0-9A-Z]{2,5}|\d+|[A-Z]+(_[A-Z]+)+"),
+    "redis": re.compile(rf"{_STATUS.pattern}|[A-Z][A-Z0-9_]+"),
+}
+"""SQL has states, their classes and codes such as 1213 or SQLITE_BUSY; Redis has WRONGTYPE."""
 
 
 def client(of: Expressions, symbol: Symbol) -> m.Client:
@@ -211,12 +215,14 @@ class _Client:
     @property
     def codes(self) -> re.Pattern[str]:
         """What numbers and codes can be answers."""
-        return _SQLSTATE if self.node.protocol == "sql" else _STATUS
+        return _CODES.get(self.node.protocol, _STATUS)
 
     def outcomes(self) -> tuple[tuple[str, ...], tuple[str, ...]]:
         fail, unknown = self.body.ids("fail on"), self.body.ids("unknown on")
+        wrong = []
         for name in (*fail, *unknown):
             if name.id not in OUTCOME_WORDS and not self.codes.fullmatch(name.id):
+                wrong.append(name)
                 self.problems.unknown(
                     "unknown-outcome",
                     name.span,
@@ -224,6 +230,8 @@ class _Client:
                     name.id,
                     OUTCOME_WORDS,
                 )
+        if not wrong:
+            check_overrides(self.problems, self.node, fail, unknown)
         both = {name.id for name in fail} & {name.id for name in unknown}
         for name in unknown:
             if name.id in both:

@@ -13,20 +13,35 @@ from collections.abc import Callable, Sequence
 from decimal import Decimal
 from typing import Any, NamedTuple
 
+from planc_runtime.clients.atomicity import (
+    Atomicity,
+    is_atomic_in_postgres,
+    read_atomicity,
+    shape_of,
+)
 from planc_runtime.clients.spec import Endpoint
+from planc_vocabulary.sql_errors import (
+    MYSQL_REJECTED,
+    ROLLED_BACK,
+    Dialect,
+    code_family,
+    dialect_of,
+)
 
 _LOGIN = re.compile(
     r"password|authenticat|access denied|does not exist|unknown database|pg_hba|not permitted", re.I
 )
 """What databases say of a connection that they will never take: no driver has a code for it."""
+_SQLSTATE = re.compile(r"[0-9A-Z]{5}")
 _LEVEL = re.compile(r"[A-Za-z]+( [A-Za-z]+)*")
 _LEVELS = (
     "set session characteristics as transaction isolation level {}",
     "set session transaction isolation level {}",
 )
 """As the standard has it, and as MySQL and MariaDB do."""
-_DOUBTFUL = ("08", "40003", "57P", "58", "XX")
-"""States by which a server does not say that it did nothing: it shuts down, or is in trouble."""
+_SYNTAX_ERROR_OF_MYSQL = "1064"
+_INCOMPLETE_ROLLBACK = 1196
+"""The warning of MySQL and MariaDB that a rollback left changes in a table without transactions."""
 _MISTAKE_OF_SQLITE = "SQLITE_ERROR"
 """A query that cannot be understood, which `sqlite3` does not call a mistake of the program."""
 _BY_LEVEL = -1
@@ -56,14 +71,19 @@ class Trouble(NamedTuple):
     """Whether nothing can have been committed."""
     lasting: bool = False
     """Whether it would be the same next time: a wrong password, a query that makes no sense."""
+    names: frozenset[str] = frozenset()
+    """All the names by which `fail on` and `unknown on` can refer to the error."""
 
 
 class Driver:
     def __init__(self, endpoint: Endpoint) -> None:
         self._module: Any = None
         self._connection: Any = None
-        self._within = False
-        """Whether a transaction has begun that needs its COMMIT."""
+        self._dialect = Dialect.OTHER
+        self._atomicity: Atomicity | None = None
+        """Read from the catalog before the first transaction, and again after an error or DDL."""
+        self._transaction: list[str] | None = None
+        """The queries that succeeded since `begin`; None outside of a transaction."""
 
     def open(self, module: str, given: dict[str, Any], isolation: str | None) -> Trouble | None:
         """Connect; each query is a transaction of its own until `begin`."""
@@ -71,57 +91,72 @@ class Driver:
         self._module = importlib.import_module(module)
         try:
             self._connection = self._module.connect(**given)
+            self._dialect = _dialect(module, self._connection)
             _commit_each(self._connection)
             return self._isolate(isolation) if isolation else None
         except (TypeError, self._module.ProgrammingError) as mistake:
-            return self._trouble(mistake)._replace(lasting=True)
-        except Exception as trouble:
-            found = self._trouble(trouble)
+            return _described(mistake, lost=self._connection is None)._replace(lasting=True)
+        except Exception as error:
+            found = _described(error, lost=True)
             self.close()
             return found._replace(lasting=_LOGIN.search(found.said) is not None)
 
-    def begin(self) -> Trouble | None:
-        return self._command("begin")
+    def begin(self) -> Atomicity | Trouble:
+        """Begin a transaction, and return what a rollback of it can undo."""
+        if self._atomicity is None or self._atomicity.tables is None:
+            self._atomicity = read_atomicity(self._dialect, self._fetch)
+        atomicity = self._atomicity
+        if isinstance(done := self.run(("begin",), ()), Trouble):
+            return done._replace(certain=True)
+        self._atomicity, self._transaction = atomicity, []
+        return atomicity
 
     def commit(self) -> Trouble | None:
-        self._within = False
-        return self._command("commit")
+        done = self.run(("commit",), ())
+        self._transaction = None
+        return done if isinstance(done, Trouble) else None
 
-    def rollback(self) -> None:
-        with contextlib.suppress(Exception):
-            self._connection.rollback()
-        self._within = False
+    def rollback(self) -> bool:
+        """Roll back, and say whether that undid every query of the transaction."""
+        queries, self._transaction = self._transaction or [], None
+        return self._undone(queries, lost=not self._roll_back())
 
     def run(self, pieces: Sequence[str], values: Sequence[Any]) -> Rows | Trouble:
-        """Run one query."""
+        """Run one query. After an error no transaction is open."""
         if self._connection is None:
             return Trouble("", "not connected", lost=True)
+        query, before = "?".join(pieces), self._total_changes()
+        cursor, executed = None, False
         try:
             text, bound = written(pieces, values, self._module.paramstyle)
             cursor = self._connection.cursor()
             cursor.execute(text, *bound)
+            executed = True
             columns = tuple(column[0] for column in cursor.description or ())
             rows = cursor.fetchall() if columns else ()
-            changed = max(0, cursor.rowcount)
+            changed = cursor.rowcount
             cursor.close()
-        except Exception as trouble:
-            found = self._trouble(trouble)
-            mistaken = isinstance(trouble, self._module.ProgrammingError)
-            return found._replace(lasting=mistaken or found.code == _MISTAKE_OF_SQLITE)
-        return Rows(columns, tuple(tuple(map(plain, row)) for row in rows), changed)
+            if changed < 0 and self._total_changes() != before:
+                # `sqlite3` does not count the rows of a statement that begins with WITH.
+                changed = self._fetch("select changes()")[0][0]
+        except Exception as error:
+            with contextlib.suppress(Exception):
+                if cursor is not None:
+                    cursor.close()
+            return self._failed(error, query, executed, wrote=self._total_changes() != before)
+        shape = shape_of(query)
+        if not shape.transactional:
+            self._atomicity = None
+        if self._transaction is not None and (self._transaction or not shape.begins):
+            self._transaction.append(query)
+        return Rows(columns, tuple(tuple(map(plain, row)) for row in rows), max(0, changed))
 
     def close(self) -> None:
+        self._atomicity = self._transaction = None
         if self._connection is not None:
             connection, self._connection = self._connection, None
             with contextlib.suppress(Exception):
                 connection.close()
-
-    def _command(self, word: str) -> Trouble | None:
-        done = self.run((word,), ())
-        if isinstance(done, Trouble):
-            return done
-        self._within = word == "begin"
-        return None
 
     def _isolate(self, level: str) -> Trouble | None:
         said = f"{level!r} is no isolation level"
@@ -134,23 +169,92 @@ class Driver:
             said = done.said
         return Trouble("", f"{ISOLATION}: {said}", lasting=True)
 
-    def _trouble(self, error: Exception) -> Trouble:
-        """Say what an error means, and leave no transaction behind it.
+    def _fetch(self, query: str) -> Sequence[Sequence[Any]]:
+        with contextlib.closing(self._connection.cursor()) as cursor:
+            cursor.execute(query)
+            return [tuple(row) for row in cursor.fetchall()]
 
-        A server that still talks to us after an error has undone what it refused.
+    def _total_changes(self) -> int:
+        """Return how many rows this connection has changed; only SQLite counts them."""
+        if self._dialect is not Dialect.SQLITE:
+            return 0
+        return int(self._connection.total_changes)
+
+    def _roll_back(self) -> bool:
+        """Roll back, and say whether the connection is still alive."""
+        try:
+            self._connection.rollback()
+        except Exception:
+            return False
+        return not getattr(self._connection, "closed", False)
+
+    # --- whether an error proves that nothing was committed --------------------------------------
+
+    def _failed(self, error: Exception, query: str, executed: bool, *, wrote: bool) -> Trouble:
+        """Roll back, and classify an error.
+
+        `executed` means that the error arose while the result was read. `wrote` means that SQLite
+        counted changed rows, as it does for the rows that OR FAIL keeps.
         """
-        within, self._within = self._within, False
-        code = code_of(error)
-        lost = self._connection is None
+        earlier, self._transaction = self._transaction, None
+        found = _described(error, lost=not self._roll_back())
+        mistaken = isinstance(error, self._module.ProgrammingError)
+        shape = shape_of(query)
+        unsent = (
+            not (found.code or found.lost or executed)
+            and (mistaken or isinstance(error, UnicodeEncodeError))
+        )  # fmt: skip
+        rejected = unsent or (
+            self._dialect is Dialect.MYSQL
+            and not shape.runs_code
+            and bool(found.names & MYSQL_REJECTED)
+        )
+        rolled_back = not found.lost and bool(found.names & ROLLED_BACK[self._dialect])
+        if earlier is not None:
+            # Before COMMIT any error is safe, because this client never sends the COMMIT.
+            uncommitted = rejected or rolled_back or not shape.ends
+            # DDL commits the earlier queries even when it is rejected, unless it cannot be parsed.
+            unparsed = unsent or _SYNTAX_ERROR_OF_MYSQL in found.names
+            harmless = rejected and (unparsed or shape.transactional or not earlier)
+            queries = earlier if harmless else [*earlier, query]
+            certain = uncommitted and self._undone(queries, lost=found.lost)
+        else:
+            certain = rejected or (rolled_back and not wrote and self._is_atomic(query))
+        return found._replace(certain=certain, lasting=mistaken or found.code == _MISTAKE_OF_SQLITE)
+
+    def _is_atomic(self, query: str) -> bool:
+        """Say whether a query that was sent without BEGIN ran as one transaction."""
+        if self._dialect is Dialect.POSTGRES:
+            return is_atomic_in_postgres(query, self._fetch)
+        return self._undone([query], lost=False)
+
+    def _undone(self, queries: Sequence[str], *, lost: bool) -> bool:
+        """Say whether the rollback that was just made, or the loss of the connection, undid all."""
+        if self._dialect is not Dialect.MYSQL:
+            return all(map(Atomicity(self._dialect).undoes, queries))
         if not lost:
-            try:
-                self._connection.rollback()
-                lost = bool(getattr(self._connection, "closed", False))
-            except Exception:
-                lost = True
-        doubtful = code.startswith(_DOUBTFUL) if code else lost
-        said = " ".join(str(error).split("\n")[0].split()) or type(error).__name__
-        return Trouble(code, said[:_FIRST], lost, certain=within or not (doubtful or lost))
+            with contextlib.suppress(Exception):
+                if any(row[1] == _INCOMPLETE_ROLLBACK for row in self._fetch("show warnings")):
+                    return False
+            self._atomicity = read_atomicity(self._dialect, self._fetch)
+        return all(map((self._atomicity or Atomicity(self._dialect, None)).undoes, queries))
+
+
+def _described(error: Exception, *, lost: bool) -> Trouble:
+    codes = codes_of(error)
+    families = filter(None, map(code_family, codes))
+    said = " ".join(str(error).split("\n")[0].split()) or type(error).__name__
+    code = codes[0] if codes else ""
+    return Trouble(code, said[:_FIRST], lost, names=frozenset({*codes, *families}))
+
+
+def _dialect(module: str, connection: Any) -> Dialect:
+    """Return the dialect of a connection, also when a module of the user's wraps the driver."""
+    modules = (*(each.__module__ for each in type(connection).__mro__), module)
+    known = (each for each in map(dialect_of, modules) if each is not Dialect.OTHER)
+    if (dialect := next(known, None)) is not None:
+        return dialect
+    return Dialect.SQLITE if hasattr(connection, "total_changes") else Dialect.OTHER
 
 
 def _commit_each(connection: Any) -> None:
@@ -186,13 +290,19 @@ def written(
     return text, (dict(zip(names, values, strict=True)) if by_name else tuple(values),)
 
 
-def code_of(error: Exception) -> str:
-    """Return the SQLSTATE of an error, or the number or name that its driver knows it by."""
-    for name in ("sqlstate", "pgcode", "sqlite_errorname"):
-        if isinstance(code := getattr(error, name, None), str):
-            return code
-    first = error.args[0] if error.args else None
-    return str(first) if isinstance(first, int) else ""
+def codes_of(error: Exception) -> list[str]:
+    """Return the SQLSTATE of an error, and the number or name that its server has for it."""
+    codes = [getattr(error, name, None) for name in ("sqlstate", "pgcode", "sqlite_errorname")]
+    match error.args[0] if error.args else None:
+        case int(number):  # PyMySQL, mysqlclient, MySQL Connector
+            codes.append(str(number))
+        case {"C": state}:  # pg8000
+            codes.append(state)
+        case str(state) if len(error.args) > 1 and _SQLSTATE.fullmatch(state):  # pyodbc
+            codes.append(state)
+        case _ if isinstance(errno := getattr(error, "errno", None), int):  # MariaDB Connector
+            codes.append(str(errno))
+    return [code for code in codes if code and isinstance(code, str)]
 
 
 def plain(value: Any) -> Any:

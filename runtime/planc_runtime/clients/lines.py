@@ -8,6 +8,7 @@ from planc_runtime.clients.outcome import NoAnswer, NotSent, judged
 from planc_runtime.clients.spec import ClientSpec, Endpoint, Line, OperationSpec, Scope
 from planc_runtime.clients.tls.reasons import NoHandshake, is_refusal, reason_of
 from planc_runtime.clients.tls.streams import open_streams
+from planc_runtime.clients.unsendable import Unsendable
 from planc_runtime.protocols.client import Reply
 from planc_runtime.protocols.outcome import Outcome
 
@@ -25,10 +26,14 @@ class LineWire:
         request = operation.build(scope)
         assert isinstance(request, Line)
         self.sent = False
+        try:
+            line = request.text.encode("utf-8", "surrogateescape") + b"\n"
+        except UnicodeEncodeError as problem:
+            raise Unsendable(str(problem)) from problem
         reader, writer = await self._open(endpoint)
         self.sent = True
         try:
-            writer.write(request.text.encode() + b"\n")
+            writer.write(line)
             await writer.drain()
             answer = await reader.readline()
         except (OSError, ValueError) as problem:
@@ -37,7 +42,7 @@ class LineWire:
             raise NoAnswer(str(problem)) from problem
         if not answer.endswith(b"\n"):
             raise NoAnswer("the connection was closed before the end of a line")
-        fields = {"reply": answer.decode("utf-8", "replace").rstrip("\r\n")}
+        fields = {"reply": answer.decode("utf-8", "surrogateescape").rstrip("\r\n")}
         return judged(operation, Outcome.OK, {**fields, **scope}, fields)
 
     async def drop(self, endpoint: Endpoint) -> None:

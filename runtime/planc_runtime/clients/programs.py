@@ -12,6 +12,7 @@ from typing import Any
 
 from planc_runtime.clients.outcome import NotSent, judged
 from planc_runtime.clients.spec import ClientSpec, Command, Endpoint, OperationSpec, Scope
+from planc_runtime.clients.unsendable import Unsendable
 from planc_runtime.protocols.backend import PROGRAM_PREFIX
 from planc_runtime.protocols.client import Reply
 from planc_runtime.protocols.outcome import Outcome
@@ -71,6 +72,9 @@ async def run(argv: tuple[str, ...], wire: ProgramWire | None = None) -> dict[st
     prefix = PROGRAM_PREFIX.get()
     if prefix and shutil.which(argv[0]) is None:
         raise NotSent(f"{argv[0]}: {os.strerror(errno.ENOENT)}")
+    if wire is not None:
+        # The program can be running before the call below returns.
+        wire.sent = True
     try:
         process = await asyncio.create_subprocess_exec(
             *prefix,
@@ -82,8 +86,8 @@ async def run(argv: tuple[str, ...], wire: ProgramWire | None = None) -> dict[st
         )
     except OSError as problem:
         raise NotSent(f"{argv[0]}: {problem.strerror}") from problem
-    if wire is not None:
-        wire.sent = True
+    except ValueError as problem:
+        raise Unsendable(f"{argv[0]}: {problem}") from problem
     try:
         output, errors = await process.communicate()
     except asyncio.CancelledError:

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+import asyncio
+from collections.abc import Callable, Sequence
+from functools import partial
 from typing import Any, cast
 
-from planc_runtime.clients.exchange import Exchange, Exchanges
-from planc_runtime.clients.outcome import NoAnswer, judged
+from planc_runtime.clients.exchange import Exchange, Exchanges, place_of
+from planc_runtime.clients.outcome import NoAnswer, NotSent, judged
+from planc_runtime.clients.redis_errors import had_no_effect
+from planc_runtime.clients.redis_slots import PORT, SlotMap
 from planc_runtime.clients.replies import Replies, Said, command, plain_text
 from planc_runtime.clients.spec import (
     Arguments,
@@ -18,51 +22,160 @@ from planc_runtime.clients.spec import (
     Unusual,
     Words,
 )
+from planc_runtime.clients.unsendable import Unsendable
 from planc_runtime.protocols.client import Reply
 from planc_runtime.protocols.outcome import Outcome
 
-PORT = 6379
+_Encoder = Callable[[Arguments], bytes | None]
 _REPLY = frozenset({"reply"})
-LEADS_ON = ("MOVED", "READONLY")
-"""Errors by which a node says that another is in charge."""
+LEADS_ON = ("MOVED", "ASK", "TRYAGAIN", "READONLY", "CLUSTERDOWN")
+"""Errors after which another node, or the same one a moment later, may serve the command."""
 _NOT_SERVING = ("LOADING ", "NOAUTH ", "WRONGPASS ", "ERR max number of clients reached")
 """Errors that concern the connection and not the command."""
+_MOST_REDIRECTS = 5
+"""Nodes that disagree about a slot redirect in a circle; the client then pauses and retries."""
+_MAP_SHARE = 0.1
+"""The share of the timeout that one node may take to return the slot map."""
+_ASKING = command(("ASKING",))
+_CLUSTER_SLOTS = command(("CLUSTER", "SLOTS"))
 
 
 class RedisWire:
     """One connection per node, opened apart from the command, so that a refused one is a certain
-    failure. No command is ever sent twice."""
+    failure. A command is sent again only after an error that proves that it had no effect."""
 
-    def __init__(self, spec: ClientSpec) -> None:
+    def __init__(self, spec: ClientSpec, *, cluster: bool = False) -> None:
+        """With `cluster` the slot map is read before the first command, else after a MOVED."""
         self._spec = spec
         self._exchanges = Exchanges(Replies, spec.timeout / 2)
         self._first: Said | Exception | None = None
         """What was told of a command that has been sent already."""
+        self._slots = SlotMap()
+        self._needs_map = cluster
+        self._has_no_map = False
+        """Whether the servers redirect, but do not know CLUSTER SLOTS."""
+        self.asked: Endpoint | None = None
         self.sent = False
+
+    def meet(self, nodes: Sequence[Endpoint]) -> None:
+        """See `Led`."""
+        self._slots = SlotMap(nodes if len(nodes) > 1 else ())
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
-        said = await self._send(endpoint, operation, scope)
-        if said.refusal is not None:
-            if said.refusal.startswith(_NOT_SERVING):
-                raise NoAnswer(said.refusal)
-            return refused(self._spec, said.refusal)
-        fields = {"reply": said.value}
-        return judged(operation, Outcome.OK, {**fields, **scope}, fields)
+        first, self._first = self._first, None
+        self.asked, self.sent = endpoint, first is not None
+        if isinstance(first, Exception):
+            raise first
+        words = _words(operation, scope)
+        try:
+            request = command(words)
+        except ValueError as problem:
+            raise Unsendable(str(problem)) from problem
+        if first is None:
+            if self._needs_map:
+                await self._discover(endpoint)
+            endpoint = self._slots.first(request, endpoint)
+        said = first or await self._send(endpoint, request)
+        down: set[str] = set()
+        for _ in range(_MOST_REDIRECTS + len(self._slots.nodes)):
+            if said.refusal is None or self._refused(words, said.refusal).outcome != Outcome.FAIL:
+                break
+            if (target := await self._redirected(said.refusal, endpoint, down)) is None:
+                break
+            endpoint = target
+            said = await self._send(endpoint, request, asking=said.refusal.startswith("ASK "))
+        if said.refusal is None:
+            fields = {"reply": said.value}
+            reply = judged(operation, Outcome.OK, {**fields, **scope}, fields)
+        else:
+            reply = self._refused(words, said.refusal)
+            if said.refusal.startswith(_NOT_SERVING) and reply.outcome is not Outcome.FAIL:
+                unserved = NoAnswer(said.refusal)
+                unserved.word = f"{unserved.word}: {said.refusal}"
+                raise unserved
+        reply.node = endpoint.node
+        return reply
 
-    async def _send(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Said:
+    async def _send(self, node: Endpoint, request: bytes, *, asking: bool = False) -> Said:
         """Return the reply to a command; raises NotSent, NoAnswer."""
-        if (told := self._first) is not None:
-            self._first, self.sent = None, True
-            if isinstance(told, Exception):
-                raise told
-            return told
-        assert operation.build is not None
-        request = operation.build(scope)
-        assert isinstance(request, Words)
-        self.sent = False
-        exchange = await self._exchanges.to(endpoint, endpoint.port or PORT)
+        self.asked, self.sent = node, False
+        try:
+            exchange = await self._exchanges.to(node, node.port or PORT)
+            if asking:
+                await _ask_first(exchange)
+        except NotSent as problem:
+            # No other node serves this slot, and waiting would hold up the healthy shards.
+            problem.lasting = problem.lasting or self._slots.owner(request) is node
+            raise
         self.sent = True
-        return cast("Said", await exchange.ask(command(request.words)))
+        said = cast("Said", await exchange.ask(request))
+        self._slots.suspects.discard(node.node)
+        return said
+
+    def _refused(self, words: Sequence[Any], error: str) -> Reply:
+        """Return the outcome of an error reply; `unknown on` and `fail on` go before the list."""
+        code = error.partition(" ")[0]
+        certain = code in self._spec.fail_on or had_no_effect(str(words[0]) if words else "", error)
+        outcome = Outcome.FAIL if certain and code not in self._spec.unknown_on else Outcome.UNKNOWN
+        return Reply(outcome, error=error, fields={"reply": None, "status": code, "text": error})
+
+    # --- Redis Cluster --------------------------------------------------------------------------
+
+    async def _redirected(self, error: str, asked: Endpoint, down: set[str]) -> Endpoint | None:
+        """Return the node to ask after an error. `down` collects those that said CLUSTERDOWN."""
+        slots, self.sent = self._slots, False
+        if error.startswith("CLUSTERDOWN "):
+            # A node that is cut off from the others says this, while they go on serving.
+            down.add(asked.node)
+            others = [each for each in slots.nodes if each.node not in down | slots.suspects]
+            slots.suspect(asked)
+            return others[0] if others else None
+        if (redirect := slots.redirect(error, asked)) is None:
+            return None
+        slot, target = redirect
+        if error.startswith("MOVED ") and not self._has_no_map:
+            if not slots.owners or slots.owners[slot] is not target:
+                await self._read_map(asked)
+            if slots.owners:
+                slots.owners[slot] = target
+        return None if target.node in down else target
+
+    async def _discover(self, start: Endpoint) -> None:
+        """Read the slot map from the first node that answers in time."""
+        self._needs_map = False
+        for node in sorted(self._slots.nodes, key=lambda each: each.node != start.node):
+            if await self._read_map(node):
+                return
+
+    async def _read_map(self, node: Endpoint) -> bool:
+        """Ask a node for the slot map, and say whether it answered."""
+        self.asked = node
+        try:
+            async with asyncio.timeout(self._spec.timeout * _MAP_SHARE):
+                exchange = await self._exchanges.to(node, node.port or PORT)
+                said: Said = await exchange.ask(_CLUSTER_SLOTS)
+        except (TimeoutError, NotSent, NoAnswer):
+            await self.drop(node)
+            return False
+        if (said.refusal or "").startswith(_NOT_SERVING):
+            return False
+        self._has_no_map = not self._slots.load(said.value, node) and not self._slots.owners
+        return True
+
+    def _requests(self, words: Callable[[Arguments], bytes], place: str) -> _Encoder:
+        """Return an encoder for one node that declines the commands of other shards."""
+        slots = self._slots
+        here = [each for each in slots.nodes if place_of(each.address, each.port or PORT) == place]
+        if not here:
+            return words
+
+        def request(args: Arguments) -> bytes | None:
+            data = words(args)
+            return None if slots.owners and slots.first(data, here[0]) is not here[0] else data
+
+        return request
+
+    # --- operations without a task --------------------------------------------------------------
 
     def ready(self, endpoint: Endpoint) -> Exchange | None:
         """See `PromptWire`."""
@@ -95,14 +208,14 @@ class RedisWire:
             value: Callable[[bytes, Arguments], Any] = of_any
         else:
             value = of_nothing if returns is None else of_reply
-        return Compiled(lambda place: words, value)
+        return Compiled(partial(self._requests, words), value)
 
     def usual(self, answer: Said, operation: OperationSpec, scope: Scope) -> Reply | None:
         """See `PromptWire`; errors may lead elsewhere."""
         if answer.refusal is not None:
             if answer.refusal.startswith((*_NOT_SERVING, *LEADS_ON)):
                 return None
-            return refused(self._spec, answer.refusal)
+            return self._refused(_words(operation, scope), answer.refusal)
         fields: dict[str, Any] = {"reply": answer.value}
         return judged(operation, Outcome.OK, {**fields, **scope}, fields)
 
@@ -111,14 +224,25 @@ class RedisWire:
         self._first = told
 
     async def drop(self, endpoint: Endpoint) -> None:
+        self._slots.suspect(endpoint)
         self._exchanges.drop(endpoint)
 
     async def close(self) -> None:
         self._exchanges.close()
 
 
-def refused(spec: ClientSpec, message: str) -> Reply:
-    """Return the outcome of an error reply: the server says it did not do it."""
-    word = message.split(" ", 1)[0]
-    outcome = Outcome.UNKNOWN if word in spec.unknown_on else Outcome.FAIL
-    return Reply(outcome, error=message, fields={"reply": None, "status": word, "text": message})
+def _words(operation: OperationSpec, scope: Scope) -> tuple[Any, ...]:
+    assert operation.build is not None
+    request = operation.build(scope)
+    assert isinstance(request, Words)
+    return request.words
+
+
+async def _ask_first(exchange: Exchange) -> None:
+    """Send ASKING; raises NotSent, because the command itself has not left yet."""
+    try:
+        await exchange.ask(_ASKING)
+    except NoAnswer as problem:
+        raise NotSent(str(problem), silence=True) from problem
+    if not exchange.free:
+        raise NotSent("the connection was closed after ASKING", silence=True)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from functools import lru_cache
 from typing import Any, NamedTuple
 
@@ -105,8 +106,8 @@ def _read(data: bytes, at: int) -> tuple[Any, int]:
         return int(told), at
     if kind == b"-":
         return Refusal(told.decode("utf-8", "replace")), at
-    if kind != b"*":
-        raise ValueError(f"no reply of Redis: {data[:40]!r}")
+    if kind not in (b"*", b"~"):
+        return _read_resp3(kind, told, data, at)
     size = int(told)
     if size < 0:
         return None, at
@@ -115,6 +116,34 @@ def _read(data: bytes, at: int) -> tuple[Any, int]:
         value, at = _read(data, at)
         values.append(value)
     return values, at
+
+
+def _read_resp3(kind: bytes, line: bytes, data: bytes, at: int) -> tuple[Any, int]:
+    """Read one of the types that a server sends only after HELLO 3."""
+    match kind:
+        case b"_":
+            return None, at
+        case b"#":
+            return line == b"t", at
+        case b",":
+            return float(line), at
+        case b"(":
+            return int(line), at
+        case b"=" | b"!":
+            end = at + int(line)
+            if len(data) < end + 2:
+                raise Incomplete(end + 2)
+            text = text_of(data[at:end])
+            return Refusal(text) if kind == b"!" else text.partition(":")[2], end + 2
+        case b"%" | b"|" | b">":
+            values = []
+            for _ in range(int(line) * (1 if kind == b">" else 2)):
+                value, at = _read(data, at)
+                values.append(value)
+            if kind == b"%":
+                return dict(zip(map(str, values[::2]), values[1::2], strict=True)), at
+            return _read(data, at)  # Attributes and pushes precede the reply.
+    raise ValueError(f"no reply of Redis: {data[:40]!r}")
 
 
 def text_of(data: bytes) -> str:
@@ -129,11 +158,14 @@ def command(words: tuple[Any, ...]) -> bytes:
 def word(value: Any) -> bytes:
     """Return a word of a command as bytes."""
     if type(value) is str:
-        data = value.encode()
+        try:
+            data = value.encode()
+        except UnicodeEncodeError:
+            data = value.encode("utf-8", "surrogateescape")
     elif isinstance(value, bytes):
         data = value
     else:
-        data = b"" if value is None else _text(value).encode()
+        data = b"" if value is None else _text(value).encode("utf-8", "surrogateescape")
     return _size(len(data)) + data + b"\r\n"
 
 
@@ -143,4 +175,6 @@ def _size(size: int) -> bytes:
 
 
 def _text(value: Any) -> str:
+    if isinstance(value, bool | list | tuple | dict):
+        return json.dumps(value, ensure_ascii=False, default=str)
     return repr(value) if isinstance(value, int | float) else str(value)

@@ -24,7 +24,7 @@ PAUSE = 0.02
 """Seconds between two rounds over nodes that all refused, lest a dead cluster be hammered."""
 
 
-MISDIRECTED = frozenset({*redirects.MISDIRECTED, "MOVED", "READONLY", "25006"})
+MISDIRECTED = frozenset({*redirects.MISDIRECTED, "MOVED", "ASK", "TRYAGAIN", "READONLY", "25006"})
 """What a node says that only another one can do: by HTTP, Redis and SQLSTATE."""
 
 
@@ -75,6 +75,15 @@ class Led(Protocol):
 
     def meet(self, nodes: Sequence[Endpoint]) -> None:
         """Get to know the nodes that there are."""
+
+
+@runtime_checkable
+class Sharded(Protocol):
+    """A wire that may send a request to another node than the one that it was given."""
+
+    @property
+    def asked(self) -> Endpoint | None:
+        """The node that the last request went to."""
 
 
 class Routed:
@@ -206,6 +215,8 @@ class Routed:
                 self.at = next(i for i, each in enumerate(self._endpoints) if each.node == node)
             answered = Reply(reply.outcome, reply.value, reply.error, node, reply.fields)
             return answered, self._misdirected(reply)
+        if isinstance(self._wire, Sharded):
+            endpoint = self._wire.asked or endpoint
         await self._wire.drop(endpoint)
         moves_on = go_on and reply.outcome is Outcome.FAIL and len(self._endpoints) > 1
         return Reply(reply.outcome, error=reply.error, node=endpoint.node), moves_on

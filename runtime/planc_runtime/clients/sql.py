@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from typing import Any, NamedTuple
 
+from planc_runtime.clients.atomicity import Atomicity, shape_of
 from planc_runtime.clients.drivers import ISOLATION, Driver, Rows, Trouble
 from planc_runtime.clients.outcome import NoAnswer, NotSent, judged
 from planc_runtime.clients.programs import target, tls_files
@@ -43,8 +44,6 @@ _SHOWN = 200
 """Letters of a query that makes no sense."""
 _VERBS = {step: verb for verb, step in STEPS.items()}
 """What a step of a transaction is called, and what it does."""
-_QUOTED = re.compile(r"""'[^']*'|"[^"]*"|--[^\n]*|/\*.*?\*/""", re.S)
-_ENDS = re.compile(r"(?:^|;)\s*(?:commit|rollback(?!(?:\s+\w+)?\s+to\b))\b|^\s*end\b", re.I)
 _SYNTAX = re.compile(
     r"42601 |1064 |42000 .*SQL syntax"
     r"|SQLITE_ERROR (near .*: syntax error|incomplete input|unrecognized token)"
@@ -54,13 +53,6 @@ _SYNTAX = re.compile(
 def is_syntax_error(reply: Reply) -> bool:
     """Say whether a query was not understood; a missing right or table is a refusal."""
     return _SYNTAX.match(reply.error or "") is not None
-
-
-def _ends_transaction(statement: Statement) -> tuple[bool, bool]:
-    """Say whether a query ends its transaction, and whether more follows that in its text."""
-    text = _QUOTED.sub(" ", "?".join(statement.pieces))
-    found = _ENDS.search(text)
-    return found is not None, found is not None and ";" in text[found.end() :].rstrip("; \t\n")
 
 
 def driver_of(spec: ClientSpec) -> ClientSpec:
@@ -95,6 +87,8 @@ class SqlWire:
         self.sent = False
         self._ended = False
         """Whether the operation's own queries have ended its transaction: no error undoes all."""
+        self._atomicity: Atomicity | None = None
+        """What a rollback of the current transaction undoes; None for a query on its own."""
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
         assert operation.build is not None
@@ -200,34 +194,40 @@ class SqlWire:
     async def _run(self, endpoint: Endpoint, jobs: Sequence[Job]) -> list[Reply]:
         """Do all or nothing; raises Refused."""
         alone = sum(len(job.statements) for job in jobs) == 1
+        self._atomicity = None
         if not alone:
-            self._require(await self._call(endpoint, "begin"))
+            begun = await self._call(endpoint, "begin")
+            self._require(begun)
+            self._atomicity = Atomicity(*begun)
         replies = []
         for job in jobs:
-            reply = await self._job(endpoint, job, alone=alone)
+            reply = await self._job(endpoint, job)
             if reply.outcome is not Outcome.OK and not alone:
-                await self._call(endpoint, "rollback")
-                raise Refused(Reply(Outcome.FAIL, error=reply.error, fields=reply.fields))
+                undone = await self._call(endpoint, "rollback")
+                outcome = Outcome.FAIL if undone else Outcome.UNKNOWN
+                raise Refused(Reply(outcome, error=reply.error, fields=reply.fields))
             replies.append(reply)
         if not alone:
             self.sent = True
             self._require(await self._call(endpoint, "commit"))
         return replies
 
-    async def _job(self, endpoint: Endpoint, job: Job, *, alone: bool) -> Reply:
+    async def _job(self, endpoint: Endpoint, job: Job) -> Reply:
         seen: dict[str, Any] = {}
         for make in job.statements:
             try:
                 statement = make({**seen, **job.names})
             except (LookupError, TypeError, ValueError) as missing:
                 return Reply(Outcome.FAIL, error=f"no query can be made: {missing}")
-            ends, goes_on = _ends_transaction(statement)
-            self.sent = alone or ends or self._ended
+            text = "?".join(statement.pieces)
+            shape = shape_of(text)
+            # A timeout is a certain failure only while closing the connection undoes everything.
+            self.sent |= shape.ends or self._atomicity is None or not self._atomicity.undoes(text)
             done = await self._call(endpoint, "run", statement.pieces, statement.values)
             refused = isinstance(done, Trouble) and not done.lost
-            self._ended |= goes_on or (ends and not refused)
+            self._ended |= shape.continues or (shape.ends and not refused)
             if isinstance(done, Trouble) and done.lasting:
-                query = " ".join("?".join(statement.pieces).split())
+                query = " ".join(text.split())
                 done = done._replace(said=f"{done.said}, in: {query[:_SHOWN]}")
             self._require(done)
             columns, rows, changed = Rows(*done)
@@ -239,7 +239,7 @@ class SqlWire:
         """Raise what a trouble means: Refused, or NoAnswer where the connection was lost."""
         if not isinstance(done, Trouble):
             return
-        names = {done.code, done.code[:2]} - {""}
+        names = done.names | {"connection lost"} if done.lost else done.names
         outcome = Outcome.FAIL if done.certain else Outcome.UNKNOWN
         if names & self._spec.unknown_on:
             outcome = Outcome.UNKNOWN
@@ -247,7 +247,7 @@ class SqlWire:
             outcome = Outcome.FAIL
         if done.lost:
             self._open.clear()
-            if outcome is Outcome.UNKNOWN:
+            if outcome is Outcome.UNKNOWN and "connection lost" not in self._spec.fail_on:
                 raise NoAnswer(done.said)
         fields = {"status": done.code, "text": done.said}
         raise Refused(Reply(outcome, error=f"{done.code} {done.said}".strip(), fields=fields))

@@ -8,6 +8,7 @@ from itertools import takewhile
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients import spec as clients
+from planc_runtime.clients.redis import RedisWire
 from planc_runtime.clients.tokens import Login, TokenWire
 from planc_runtime.engine.forms import form_of, words_of
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -55,7 +56,7 @@ def client_spec(
         fail_on=frozenset(client.fail_on),
         unknown_on=frozenset(client.unknown_on),
         headers={} if client.token else filled_all(client.headers, scope),
-        wire=None if client.token is None else partial(TokenWire, login=_login(client, stage)),
+        wire=_wire(client, stage),
         connect=lambda names: {
             name: value_of(value, Scope(names, scope.view)) for name, value in given.items()
         },
@@ -66,6 +67,25 @@ def client_spec(
         if client.python is None
         else stage.authors.client(spec, client.python, folders, part, host)
     )
+
+
+def _wire(client: Client, stage: Stage) -> Callable[[clients.ClientSpec], Any] | None:
+    """Return what makes the client's transport, where that is not its protocol's default."""
+    if client.token is not None:
+        return partial(TokenWire, login=_login(client, stage))
+    served = (node for nodes in stage.clusters.values() for node in served_by(client, nodes))
+    if client.over == "redis" and any(_enables_redis_cluster(node.service) for node in served):
+        return partial(RedisWire, cluster=True)
+    return None
+
+
+def _enables_redis_cluster(service: Service) -> bool:
+    """Say whether a service is configured as Redis Cluster. Others get no CLUSTER SLOTS unasked."""
+    texts = (service.command, *service.files.values())
+    pieces = (
+        each for text in texts for each in (text.pieces if isinstance(text, Text) else [text])
+    )
+    return any(isinstance(each, str) and "cluster-enabled" in each for each in pieces)
 
 
 def _login(client: Client, stage: Stage) -> Login:

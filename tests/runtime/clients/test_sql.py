@@ -193,7 +193,11 @@ def driver(monkeypatch: pytest.MonkeyPatch) -> Iterator[SimpleNamespace]:
     ("name", "at", "state", "lost", "outcome"),
     [
         ("append", "insert", "40001", False, Outcome.FAIL),
-        ("append", "insert", None, False, Outcome.FAIL),
+        ("append", "insert", None, False, Outcome.UNKNOWN),
+        ("append", "insert", "HY000", False, Outcome.UNKNOWN),
+        ("write", "update", "HY000", False, Outcome.FAIL),
+        ("write", "commit", "HY000", False, Outcome.UNKNOWN),
+        ("write", "commit", "40003", False, Outcome.UNKNOWN),
         ("append", "insert", None, True, Outcome.UNKNOWN),
         ("append", "insert", "57P01", True, Outcome.UNKNOWN),
         ("write", "update", None, True, Outcome.FAIL),

@@ -69,7 +69,7 @@ def _of_digits(values: Sequence[Any]) -> Numbers:
     """
     if not values:
         return np.zeros(0, np.int64)
-    together = ",".join([value or "" for value in values]).encode() + b","
+    together = ",".join([value or "" for value in values]).encode(errors="replace") + b","
     digits = np.frombuffer(together, np.uint8)
     ends = np.flatnonzero(digits == ord(","))
     starts = np.concatenate(([0], ends[:-1] + 1))

@@ -1,0 +1,15 @@
+"""The error of a request that has no form in its protocol."""
+
+from __future__ import annotations
+
+from planc_runtime.clients.outcome import NotSent
+
+
+class Unsendable(NotSent):
+    """An argument cannot be encoded, so the request was not sent to any node."""
+
+    lasting = True
+
+    def __init__(self, reason: str) -> None:
+        super().__init__(reason)
+        self.word = f"cannot be sent: {reason}"
