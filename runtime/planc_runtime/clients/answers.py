@@ -8,7 +8,7 @@ connection, is left to h11, which reads any answer; so both read the same.
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from functools import lru_cache
 from types import MappingProxyType
 from typing import NamedTuple
@@ -24,13 +24,18 @@ _HEAD = re.compile(
 )
 _CHUNK = re.compile(rb"([0-9A-Fa-f]{1,16})\r\n")
 _WITHOUT_BODY = frozenset({204, 304})
+_SPECIAL_METHODS = frozenset({"HEAD", "CONNECT"})
+"""Methods whose responses have no body although their headers may announce one."""
 
 
 class Answer(NamedTuple):
     status: int
     headers: Mapping[str, str]
-    """By their names in lower case."""
+    """By their names in lower case; the values of a repeated header are joined by commas."""
     body: bytes
+    """As it was sent; `bodies` removes the content codings."""
+    complete: bool = True
+    """False where only the connection delimits the body, and it did not end cleanly."""
 
 
 _made = tuple.__new__
@@ -63,7 +68,7 @@ class Reader:
         """Bytes that a plain answer has, where that is known and more have to come."""
         self._parts: list[bytes] = []
         self._have = 0
-        self._plain = method != "HEAD"
+        self._plain = method not in _SPECIAL_METHODS
         """Whether an answer begins here that may be plain."""
 
     def feed(self, data: bytes) -> Answer | None:
@@ -78,7 +83,7 @@ class Reader:
                 status, headers, length, stays = head
                 if len(data) - begin == length:
                     self.stays = stays
-                    return _made(Answer, (status, headers, data[begin:]))
+                    return _made(Answer, (status, headers, data[begin:], True))
         if self._careful is None:
             if self._wanted and data:
                 return self._more(data)
@@ -93,6 +98,14 @@ class Reader:
             self.expect("GET")
         return answer
 
+    def cut(self) -> Answer | None:
+        """Return the response so far, if only the end of the connection could have ended it."""
+        try:
+            answer = self.feed(b"")
+        except ValueError:
+            return None
+        return None if answer is None else answer._replace(complete=False)
+
     def _more(self, data: bytes) -> Answer | None:
         """Take more of a plain answer."""
         self._parts.append(data)
@@ -106,7 +119,8 @@ class Reader:
     def _whole(self, data: bytes) -> Answer | None:
         """Return a plain answer that is there in full; None where it is not, or not plain."""
         begin = data.find(b"\r\n\r\n") + 4
-        head = plain_head(data[:begin]) if begin > 3 and self._method != "HEAD" else None
+        special = self._method in _SPECIAL_METHODS
+        head = plain_head(data[:begin]) if begin > 3 and not special else None
         if head is None:
             return None
         status, headers, length, stays = head
@@ -131,19 +145,12 @@ def plain_head(data: bytes) -> Head | None:
     if (found := _HEAD.fullmatch(data)) is None:
         return None
     status = int(found[1])
-    lines = found[2].decode("latin-1").split("\r\n")[:-1]
-    split = (line.partition(":") for line in lines)
-    pairs = [(name.lower(), value.strip(" \t")) for name, _, value in split]
-    headers = dict(pairs)
-    told = [name for name, _ in pairs if name in ("content-length", "transfer-encoding")]
+    split = (line.partition(b":") for line in found[2].split(b"\r\n")[:-1])
+    headers = _joined((name, value.strip(b" \t")) for name, _, value in split)
+    told = [name for name in ("content-length", "transfer-encoding") if name in headers]
     if len(told) != 1 and not (status in _WITHOUT_BODY and not told):
         return None
-    stays = not any(
-        option.strip().lower() == "close"
-        for name, value in pairs
-        if name == "connection"
-        for option in value.split(",")
-    )
+    stays = "close" not in map(str.strip, headers.get("connection", "").lower().split(","))
     length: int | None = 0
     if told == ["transfer-encoding"]:
         if headers["transfer-encoding"].lower() != "chunked":
@@ -179,7 +186,9 @@ class _Careful:
     def __init__(self, method: str) -> None:
         self.stays = False
         self._state = h11.Connection(h11.CLIENT, max_incomplete_event_size=LONGEST_HEAD)
-        self._state.send(h11.Request(method=method, target="/", headers=[("Host", "-")]))
+        # h11 accepts a 101 only after a request that asked for an upgrade, as a plan's may.
+        headers = [("Host", "-"), ("Upgrade", "-")]
+        self._state.send(h11.Request(method=method, target="/", headers=headers))
         self._state.send(h11.EndOfMessage())
         self._head: h11.Response | None = None
         self._body: list[bytes] = []
@@ -198,6 +207,9 @@ class _Careful:
                         self._head = event
                     case h11.InformationalResponse(status_code=101):
                         return _answer(event, [])
+                    case h11.PAUSED if self._head is not None:
+                        # A successful CONNECT turns the connection into a tunnel.
+                        return _answer(self._head, [])
                     case h11.EndOfMessage() if self._head is not None:
                         done = self._state.their_state is h11.DONE
                         self.stays = done and self._state.trailing_data == (b"", False)
@@ -208,6 +220,17 @@ class _Careful:
 
 
 def _answer(head: h11.Response | h11.InformationalResponse, body: list[bytes]) -> Answer:
-    pairs = head.headers.raw_items()
-    headers = {name.decode("latin-1").lower(): value.decode("latin-1") for name, value in pairs}
-    return Answer(head.status_code, headers, b"".join(body))
+    return Answer(head.status_code, _joined(head.headers), b"".join(body))
+
+
+def _joined(pairs: Iterable[tuple[bytes, bytes]]) -> dict[str, str]:
+    """Return headers by lower-case name. Lines of one name form one list (RFC 9110, 5.3)."""
+    headers: dict[str, str] = {}
+    for raw_name, raw_value in pairs:
+        name = raw_name.decode("latin-1").lower()
+        try:
+            value = raw_value.decode()
+        except UnicodeDecodeError:
+            value = raw_value.decode("latin-1")
+        headers[name] = f"{headers[name]}, {value}" if name in headers else value
+    return headers

@@ -7,9 +7,11 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any, Protocol
 
+from planc_runtime.clients.answers import Reader
 from planc_runtime.clients.outcome import NoAnswer, NotSent
 from planc_runtime.clients.plugs import connect
 from planc_runtime.clients.spec import Endpoint
+from planc_runtime.clients.tls.reasons import UncleanClose
 from planc_runtime.clients.tls.secured import connect_secured
 from planc_runtime.clients.tls.terms import Terms
 
@@ -112,11 +114,16 @@ class Exchange(asyncio.Protocol):
         else:
             self._end(TimeoutError())
 
-    def _end(self, problem: Exception) -> None:
+    def _end(self, result: object) -> None:
+        """Close the connection, and report the error or the last response to whoever waits."""
         told = None if self.free else self.told
         self.abort()
         if told is not None:
-            told(problem)
+            told(result)
+
+    def _cut_answer(self) -> object:
+        """Return an HTTP response whose head is complete and whose body may be truncated."""
+        return self.reader.cut() if isinstance(self.reader, Reader) else None
 
     # --- what the event loop calls ---------------------------------------------------------------
 
@@ -152,7 +159,9 @@ class Exchange(asyncio.Protocol):
         self.data_received(b"")
 
     def connection_lost(self, trouble: Exception | None) -> None:
-        if isinstance(trouble, NotSent | NoAnswer):
+        if isinstance(trouble, UncleanClose):
+            self._end(self._cut_answer() or trouble)
+        elif isinstance(trouble, NotSent | NoAnswer):
             self._end(trouble)
         else:
             self._end(NoAnswer(str(trouble or "the connection was closed")))
@@ -205,7 +214,7 @@ class Exchanges:
 
 
 async def connected(
-    exchange: Exchange, host: str, port: Any, seconds: float, tls: Terms | None = None
+    exchange: Exchange, host: str, port: Any, seconds: float | None, tls: Terms | None = None
 ) -> None:
     """Open a connection within so many seconds; raises NotSent."""
     try:

@@ -1,20 +1,19 @@
 """HTTP clients of workloads: what an operation asks, and what its answer means.
 
-A client of a workload sends one request at a time to one address. Plain requests go out as bytes
-that were made once, and their answers are read where they arrive (`exchange`). What is not plain, a
-whole URL, TLS, a header that changes the connection, goes through httpcore (`courier`).
+A client of a workload sends one request at a time to one address. `requests` builds the bytes,
+`exchange` carries them, and `bodies` interprets the response. Usual requests and responses take a
+compiled path that gives the same results.
 """
 
 from __future__ import annotations
 
 import itertools
-import json
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Any, cast
 
 from planc_runtime.clients.answers import Answer, Reader, plain_head
-from planc_runtime.clients.courier import Courier
+from planc_runtime.clients.bodies import fields_of, lossy_fields, scan_json
 from planc_runtime.clients.exchange import Exchange, Exchanges, place_of
 from planc_runtime.clients.outcome import (
     ACCEPTED,
@@ -39,6 +38,7 @@ from planc_runtime.clients.spec import (
     Scope,
     Unusual,
 )
+from planc_runtime.clients.urls import is_url, located
 from planc_runtime.history.absent import NOT_THERE
 from planc_runtime.protocols.client import Reply
 from planc_runtime.protocols.outcome import Outcome
@@ -50,9 +50,8 @@ _JSON = frozenset({"json"})
 _STORING = frozenset({"POST", "PUT", "PATCH"})
 _MOST = 1024
 """Heads of answers that a client knows; many servers begin another one each second."""
-_SPACE = " \t\r\n"
-_scan: Callable[[str, int], tuple[Any, int]] = vars(json.JSONDecoder())["scan_once"]
-"""What `json.loads` does, without its search for space around a value."""
+_RETURN_DATA = frozenset({"read", "read_all", "contains", "dequeue", "pop", "watch"})
+"""Verbs for which checkers take the value none to mean that nothing is there."""
 
 
 class HttpWire:
@@ -62,7 +61,8 @@ class HttpWire:
         self._spec = spec
         self._requests = Requests(spec.headers)
         self._exchanges = Exchanges(Reader, spec.timeout * CONNECT_SHARE)
-        self._courier = Courier(self._requests, spec.timeout * CONNECT_SHARE, self._note_sent)
+        self._origin: Endpoint | None = None
+        """Where the last request went, if it had a whole URL."""
         self._nodes: Sequence[Endpoint] = ()
         self._made: tuple[OperationSpec, Scope, HttpRequest] | None = None
         """An operation, its arguments, and the request that they make."""
@@ -71,10 +71,12 @@ class HttpWire:
         self._first: Any = None
         """What was told of a request that has been sent already."""
         self.sent = False
+        self.applied = False
+        """Whether a 303 has said that the last operation took effect: it must not be repeated."""
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
         request = self._request(operation, scope)
-        done = False
+        done = self.applied = False
         for hops in itertools.count():
             self.sent = done
             try:
@@ -85,13 +87,13 @@ class HttpWire:
                 raise
             fields = fields_of(answer)
             outcome = of_answer(self._spec, operation, answer.status)
-            reply = self._judged(operation, outcome, scope, fields)
+            reply = self._judged(operation, outcome, scope, answer, fields)
             if outcome is Outcome.OK or hops == MOST or self._decides(reply, answer.status):
                 break
             ahead = led_on(request, answer.status, answer.headers, endpoint, self._nodes)
             if ahead is None:
                 break
-            done = done or (answer.status == LOOK and does_more_than_read(request))
+            done = self.applied = done or (answer.status == LOOK and does_more_than_read(request))
             endpoint, request = ahead
         if done and reply.outcome is Outcome.FAIL:
             # It was done before the answer that could not be looked at.
@@ -136,7 +138,8 @@ class HttpWire:
         returns, looks, parameters = operation.returns, operation.looks, operation.parameters
         brings = operation.brings or returns
         conditions = [each for each in (operation.unknown_when, operation.fails_when) if each]
-        heads = self._heads
+        heads, scan = self._heads, scan_json
+        is_data = operation.verb in _RETURN_DATA
         begin = 0
         """Where the body of the last answer began: that of the next one mostly does, too."""
 
@@ -152,7 +155,7 @@ class HttpWire:
             if (length := heads.get(data[:begin])) is None:
                 begin, length = self._learn(data)
             text = data[begin:].decode()
-            value, end = _scan(text, 0)
+            value, end = scan(text, 0)
             if end != len(text) or len(data) != begin + length:
                 raise Unusual
             return brings({"json": value})  # type: ignore[misc]
@@ -162,7 +165,10 @@ class HttpWire:
             head = plain_head(data[:begin])
             assert head is not None
             answer = Answer(head.status, head.headers, data[begin:])
-            names = {**fields_of(answer, looks), **dict(zip(parameters, args, strict=True))}
+            fields = fields_of(answer, looks)
+            if returns is not None and lossy_fields(answer, fields, is_data=is_data):
+                raise Unusual
+            names = {**fields, **dict(zip(parameters, args, strict=True))}
             for holds in conditions:
                 if holds(names):
                     raise Unusual
@@ -179,7 +185,12 @@ class HttpWire:
         """
         begin = data.find(b"\r\n\r\n") + 4
         head = plain_head(data[:begin]) if begin > 3 else None
-        if head is None or head.length is None or not head.stays:
+        if (
+            head is None
+            or head.length is None
+            or not head.stays
+            or "content-encoding" in head.headers
+        ):
             raise Unusual
         if head.status == ACCEPTED or of_status(self._spec, head.status) is not Outcome.OK:
             raise Unusual
@@ -195,12 +206,21 @@ class HttpWire:
             return None
         outcome = of_answer(self._spec, operation, status)
         fields = fields_of(answer, operation.looks)
-        return self._judged(operation, outcome, scope, fields)
+        return self._judged(operation, outcome, scope, answer, fields)
 
     def _judged(
-        self, operation: OperationSpec, outcome: Outcome, scope: Scope, fields: dict[str, Any]
+        self,
+        operation: OperationSpec,
+        outcome: Outcome,
+        scope: Scope,
+        answer: Answer,
+        fields: dict[str, Any],
     ) -> Reply:
-        reply = judged(operation, outcome, {**fields, **scope}, fields)
+        lossy = {}
+        if operation.returns is not None:
+            lossy = lossy_fields(answer, fields, is_data=operation.verb in _RETURN_DATA)
+        returned = {**fields, **lossy, **scope} if lossy else None
+        reply = judged(operation, outcome, {**fields, **scope}, fields, returned)
         if reply.error in NOT_THERE and reply.error in self._spec.fail_on:
             return replace(reply, error=f"{reply.error}, {CALLED_FAILED}")
         if reply.error in NOT_THERE and operation.verb not in VERBS:
@@ -216,11 +236,11 @@ class HttpWire:
 
     async def drop(self, endpoint: Endpoint) -> None:
         self._exchanges.drop(endpoint)
-        await self._courier.drop(endpoint)
+        if self._origin is not None:
+            self._exchanges.drop(self._origin)
 
     async def close(self) -> None:
         self._exchanges.close()
-        await self._courier.close()
 
     async def _send(self, endpoint: Endpoint, request: HttpRequest) -> Answer:
         """Return the answer to a request; raises NotSent, NoAnswer."""
@@ -229,45 +249,15 @@ class HttpWire:
             if isinstance(told, Exception):
                 raise told
             return cast("Answer", told)
-        host = place_of(endpoint.address, endpoint.port)
-        if (data := self._requests.encoded(host, request)) is None:
-            return await self._courier.carry(endpoint, host, request)
+        host, self._origin = place_of(endpoint.address, endpoint.port), None
+        if is_url(request.path):
+            endpoint, host, request = located(request, endpoint.tls)
+            self._origin = endpoint
+        data = self._requests.encoded(host, request)
         exchange = await self._exchanges.to(endpoint, endpoint.port)
         cast("Reader", exchange.reader).expect(request.method)
         self.sent = True
-        return cast("Answer", await exchange.ask(data))
-
-    def _note_sent(self) -> None:
-        self.sent = True
-
-
-def fields_of(answer: Answer, looks: frozenset[str] | None = None) -> dict[str, Any]:
-    """Return what a plan may look at: status, code, headers (lower case), text, json (or none).
-
-    Where it is known at what an operation `looks`, nothing else is made.
-    """
-    fields: dict[str, Any] = {"status": answer.status, "code": answer.status}
-    if looks is not None and not looks:
-        return fields
-    text = answer.body.decode("utf-8", "replace")
-    if looks is None or "json" in looks:
-        fields["json"] = parsed(text)
-    if looks is None or "text" in looks:
-        fields["text"] = text
-    if looks is None or "headers" in looks:
-        fields["headers"] = dict(answer.headers)
-    return fields
-
-
-def parsed(text: str) -> Any:
-    try:
-        value, end = _scan(text, 0)
-        if end == len(text) or not text[end:].strip(_SPACE):
-            return value
-    except (StopIteration, ValueError):
-        pass
-    # It begins with space, or is no JSON.
-    try:
-        return json.loads(text)
-    except ValueError:
-        return None
+        answer = cast("Answer", await exchange.ask(data))
+        if self._requests.closes(host, request):
+            self._exchanges.drop(endpoint)
+        return answer

@@ -1,73 +1,42 @@
-"""One-off HTTP requests of a scenario's steps, over httpx, without proxies or redirects."""
+"""Sends the request of an `http` step on its own connection, without proxies or redirects."""
 
 from __future__ import annotations
 
 import asyncio
-import ssl
-from collections.abc import Mapping
-from functools import lru_cache
 from typing import Any
 
-import httpx
-
+from planc_runtime.clients.answers import Reader
+from planc_runtime.clients.bodies import fields_of
+from planc_runtime.clients.exchange import Exchange, connected
+from planc_runtime.clients.outcome import NoAnswer
+from planc_runtime.clients.requests import Requests
 from planc_runtime.clients.spec import HttpRequest
 from planc_runtime.clients.tls.terms import Terms
+from planc_runtime.clients.urls import SystemTrust, located
+from planc_runtime.plan.responses import Undecodable
+
+STEP_HEADERS = {"Accept": "*/*", "Accept-Encoding": "gzip, deflate", "User-Agent": "planc"}
+"""A step sends these unless it sets them itself, as general-purpose clients do."""
 
 
-def new_client(timeout: float, terms: Terms | None = None) -> httpx.AsyncClient:
-    """Return a client without proxies, environment or redirects of its own choosing.
+async def send(request: HttpRequest, seconds: float, tls: Terms | None = None) -> dict[str, Any]:
+    """Return the fields of the response; raises NotSent, NoAnswer and TimeoutError.
 
-    With `terms` it trusts their authority beside those that the machine trusts.
+    `seconds` limits the whole exchange. The authority of `tls` is trusted beside the host's own.
     """
-    return httpx.AsyncClient(
-        timeout=timeout, verify=tls(terms and terms.authority()), trust_env=False
-    )
-
-
-@lru_cache(maxsize=8)
-def tls(authority: str | None = None) -> ssl.SSLContext:
-    """Return a TLS context of the process: making one costs as much as 30 requests."""
-    context = ssl.create_default_context()
-    if authority is not None:
-        context.load_verify_locations(cadata=authority)
-    return context
-
-
-async def send(
-    client: httpx.AsyncClient,
-    request: HttpRequest,
-    *,
-    base: str = "",
-    headers: Mapping[str, str] | None = None,
-) -> httpx.Response:
-    """Send a request; raises what httpx raises.
-
-    The client's time-out is that of the whole request: httpx's own begins again with every byte.
-    """
-    url = request.path if "://" in request.path else base + request.path
+    endpoint, host, request = located(request, tls and SystemTrust(tls.ca))
+    data = Requests(STEP_HEADERS).encoded(host, request)
+    reader = Reader()
+    reader.expect(request.method)
+    exchange = Exchange(reader, host)
     try:
-        async with asyncio.timeout(client.timeout.read):
-            return await client.request(
-                request.method,
-                url,
-                headers={**(headers or {}), **request.headers},
-                json=request.json if request.has_json else None,
-                content=request.body,
-            )
-    except TimeoutError as late:
-        raise httpx.ReadTimeout(f"no whole answer within {client.timeout.read:g} s") from late
-
-
-def fields_of(response: httpx.Response) -> dict[str, Any]:
-    """Return what a plan may look at: status, code, headers (lower case), text, json (or none)."""
-    try:
-        body = response.json()
-    except ValueError:
-        body = None
-    return {
-        "status": response.status_code,
-        "code": response.status_code,
-        "headers": {name.lower(): value for name, value in response.headers.items()},
-        "text": response.text,
-        "json": body,
-    }
+        async with asyncio.timeout(seconds):
+            await connected(exchange, endpoint.address, endpoint.port, None, endpoint.tls)
+            if not exchange.free:
+                raise NoAnswer("the server closed the connection before the request was sent")
+            fields = fields_of(await exchange.ask(data))
+    finally:
+        exchange.abort()
+    if isinstance(body := fields["text"], Undecodable) and body.damaged:
+        raise NoAnswer(body.describe())
+    return fields

@@ -10,7 +10,6 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from planc_runtime.clients.redirects import REPEATS
 from planc_runtime.clients.spec import ClientSpec, OperationSpec, Scope
 from planc_runtime.protocols.client import Reply
 from planc_runtime.protocols.outcome import Outcome
@@ -19,6 +18,8 @@ from planc_vocabulary.operations import VERBS
 CALLED_UNKNOWN, CALLED_FAILED = "the plan calls it unknown", "the plan calls it failed"
 PLANS_WORDS = frozenset({CALLED_UNKNOWN, CALLED_FAILED})
 ACCEPTED, NOT_MODIFIED = 202, 304
+REPEATS = frozenset({307, 308})
+"""Statuses that ask for the same request at another location."""
 REJECTIONS = REPEATS | {
     *range(400, 408), *range(409, 418), 421, 422, 423, 425, 426, 428, 429, 431, 451,
 }  # fmt: skip
@@ -112,7 +113,11 @@ def _declared(spec: ClientSpec, status: int) -> Outcome | None:
 
 
 def judged(
-    operation: OperationSpec, outcome: Outcome, scope: Mapping[str, Any], fields: dict[str, Any]
+    operation: OperationSpec,
+    outcome: Outcome,
+    scope: Mapping[str, Any],
+    fields: dict[str, Any],
+    returned: Scope | None = None,
 ) -> Reply:
     """Return the reply to an answer that came, by the operation's own conditions.
 
@@ -120,7 +125,8 @@ def judged(
     that says it was not: `json.done != true` holds of any page of a server in trouble.
 
     An expression of the plan that cannot be evaluated over this answer (a field is missing) makes
-    an ok answer unknown: the client cannot say what it was told.
+    an ok answer unknown: the client cannot say what it was told. `returned` is the scope of
+    `returns`, where that differs from the scope of the conditions.
     """
     try:
         if operation.unknown_when and operation.unknown_when(scope):
@@ -135,7 +141,7 @@ def judged(
         if outcome is not Outcome.OK:
             value = _receipt(operation, scope) if fields.get("status") == ACCEPTED else None
             return Reply(outcome, value, _refusal(fields), fields=fields)
-        value = operation.returns(scope) if operation.returns else None
+        value = operation.returns(returned or scope) if operation.returns else None
     except (KeyError, IndexError, TypeError, ValueError, LookupError) as problem:
         error = f"cannot read the answer: {problem}"
         worst = Outcome.UNKNOWN if outcome is Outcome.OK else outcome

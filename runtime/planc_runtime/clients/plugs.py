@@ -184,7 +184,9 @@ async def connect(make: Callable[[], Talks], host: str, port: int | None) -> Non
     Raises OSError.
     """
     loop = asyncio.get_running_loop()
-    if not isinstance(loop, asyncio.SelectorEventLoop) or not hasattr(select, "epoll"):
+    # A name may have several addresses of either family, and asyncio tries them all.
+    is_name = ":" not in host and not host.replace(".", "").isdigit()
+    if is_name or not isinstance(loop, asyncio.SelectorEventLoop) or not hasattr(select, "epoll"):
         protocol: Any = make
         await loop.create_connection(protocol, host, port or 0)
         return

@@ -11,11 +11,12 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from urllib.parse import SplitResult, urljoin, urlsplit
 
+from planc_runtime.clients.outcome import REPEATS
 from planc_runtime.clients.spec import Endpoint, HttpRequest
+from planc_runtime.clients.urls import is_url
 
 MOST = 5
 """Redirects in a row that are followed."""
-REPEATS = frozenset({307, 308})
 LOOK = 303
 MISDIRECTED = REPEATS | {421}
 """What a node says that is not in charge."""
@@ -34,16 +35,18 @@ def led_on(
     followed = status in REPEATS or (status in (301, 302) and request.method in _READS)
     if not location or not (followed or status == LOOK):
         return None
-    base = request.path if "://" in request.path else f"{here.scheme}://{_host(here)}{request.path}"
+    base = request.path if is_url(request.path) else f"{here.scheme}://{_host(here)}{request.path}"
     try:
         target = urlsplit(urljoin(base, location))
         wanted = _place(target)
     except ValueError:
         return None
     node = here if wanted == _place(urlsplit(base)) else _node_at(wanted, nodes)
-    if node is None or target.scheme != node.scheme:
+    if node is None or target.scheme != (urlsplit(base).scheme if node is here else node.scheme):
         return None
     path = target._replace(scheme="", netloc="", fragment="").geturl() or "/"
+    if node is here and is_url(request.path):
+        path = target.geturl()
     if status != LOOK or request.method == "HEAD":
         return node, replace(request, path=path)
     return node, replace(request, method="GET", path=path, json=None, has_json=False, body=None)

@@ -1,4 +1,4 @@
-"""HTTP requests as bytes: what repeats from one to the next is made once."""
+"""Builds the bytes of HTTP requests for loads, calls, steps and probes, and caches what repeats."""
 
 from __future__ import annotations
 
@@ -6,7 +6,10 @@ import json
 import re
 from collections.abc import Callable, Mapping
 from functools import lru_cache
+from typing import NamedTuple
+from urllib.parse import quote
 
+from planc_runtime.clients.outcome import NotSent
 from planc_runtime.clients.spec import Arguments, Form, HttpRequest, Scope
 
 WITHOUT_LENGTH = frozenset({"GET", "HEAD"})
@@ -14,14 +17,28 @@ WITHOUT_LENGTH = frozenset({"GET", "HEAD"})
 
 _MOST = 4096
 """Heads that are kept; more of them differ in what does not repeat."""
-_PATH = re.compile(r"/[!\"$-~]*")
-_METHOD = re.compile(r"[A-Z]+")
-_NAME = re.compile(r"[-!#$%&'*+.^_`|~0-9a-zA-Z]+")
-_VALUE = re.compile(r"(?:[!-~](?:[ \t!-~]*[!-~])?)?")
-_MEANING = frozenset(
-    {"connection", "content-length", "expect", "keep-alive", "te", "transfer-encoding", "upgrade"}
-)
-"""Headers that change what a connection carries."""
+_PATH = re.compile(r"/[!$-;=?-_a-z|~]*")
+"""A target that needs no change."""
+_UNESCAPED = "!$%&'()*+,/:;=?@[\\]^|"
+_TOKEN = re.compile(r"[-!#$%&'*+.^_`|~0-9a-zA-Z]+")
+_CONTROL = re.compile(r"[\x00\r\n\f\v]")
+
+
+class InvalidRequest(NotSent):
+    """The plan describes a request that HTTP cannot carry."""
+
+    lasting = True
+
+    def __init__(self, reason: str) -> None:
+        super().__init__(reason)
+        self.word = f"never sent: {reason}"
+
+
+class _Head(NamedTuple):
+    lines: bytes
+    """All header lines except Content-Length."""
+    chunked: bool
+    closes: bool
 
 
 class Requests:
@@ -29,12 +46,23 @@ class Requests:
 
     def __init__(self, headers: Mapping[str, str]) -> None:
         self._headers = headers
-        self._heads: dict[tuple[object, ...], bytes | None] = {}
+        self._heads: dict[tuple[object, ...], _Head] = {}
 
-    def encoded(self, host: str, request: HttpRequest) -> bytes | None:
-        """Return a request to a host as bytes; None where it is not a plain one."""
-        begin = self._begin(host, request, request.path)
-        return None if begin is None else _whole(request.method, begin, body_of(request))
+    def encoded(self, host: str, request: HttpRequest) -> bytes:
+        """Return a request to a host as bytes; raises InvalidRequest."""
+        try:
+            head, body = self._head(host, request), _body_of(request)
+            begin = f"{request.method} {_target(request.path)} HTTP/1.1\r\n".encode() + head.lines
+        except UnicodeEncodeError:
+            raise InvalidRequest("the request has a lone surrogate, which is not UTF-8") from None
+        if head.chunked:
+            chunk = b"%x\r\n%b\r\n" % (len(body), body) if body else b""
+            return begin + b"\r\n" + chunk + b"0\r\n\r\n"
+        return _whole(request.method, begin, body)
+
+    def closes(self, host: str, request: HttpRequest) -> bool:
+        """Say whether an encoded request asks the server to close the connection."""
+        return self._head(host, request).closes
 
     def compiled(
         self, form: Form, parameters: tuple[str, ...]
@@ -45,7 +73,7 @@ class Requests:
         for HEAD, whose answers say how long a body is that they do not have.
         """
         varies, body, method = form.varies, form.body, form.request.method
-        if method == "HEAD" or not set(varies) <= set(parameters):
+        if method in ("HEAD", "CONNECT") or not set(varies) <= set(parameters):
             return None
         at = parameters.index(varies[0]) if len(varies) == 1 else None
 
@@ -80,43 +108,58 @@ class Requests:
         return to
 
     def _formed(self, host: str, form: Form, scope: Scope) -> bytes | None:
-        """Return what comes before a body, or all where there is none."""
-        begin = self._begin(host, form.request, form.path(scope))
-        return begin if begin is None or form.body else _whole(form.request.method, begin, b"")
-
-    def _begin(self, host: str, like: HttpRequest, path: str) -> bytes | None:
-        """Return what comes before the length, for a request that differs by its path alone."""
-        if _PATH.fullmatch(path) is None:
+        """Return what comes before a body, or all where there is none; None: use `encoded`."""
+        method, path = form.request.method, form.path(scope)
+        head = self._head(host, form.request)
+        if head.chunked or head.closes or _PATH.fullmatch(path) is None:
             return None
-        key = (host, like.method, like.has_json, *like.headers.items())
-        head = self._heads.get(key, b"")
-        if head == b"":
+        begin = f"{method} {path} HTTP/1.1\r\n".encode() + head.lines
+        return begin if form.body else _whole(method, begin, b"")
+
+    def _head(self, host: str, request: HttpRequest) -> _Head:
+        key = (host, request.method, request.has_json, *request.headers.items())
+        if (head := self._heads.get(key)) is None:
             if len(self._heads) >= _MOST:
                 self._heads.clear()
-            head = self._heads[key] = self._head(host, like)
-        return None if head is None else f"{like.method} {path} HTTP/1.1\r\n".encode() + head
+            headers = merged({"Host": host}, self._headers, request.headers)
+            head = self._heads[key] = _head_of(request, headers)
+        return head
 
-    def headers(self, host: str, request: HttpRequest) -> dict[str, str]:
-        """Return the headers of a request but for the length of its body."""
-        headers = {"Host": host, **self._headers, **request.headers}
-        if request.has_json:
-            headers.setdefault("Content-Type", "application/json")
-        return headers
 
-    def _head(self, host: str, request: HttpRequest) -> bytes | None:
-        headers = self.headers(host, request)
-        names = {name.lower() for name in headers}
-        plain = (
-            _METHOD.fullmatch(request.method)
-            and request.method != "CONNECT"
-            and len(names) == len(headers)
-            and not names & _MEANING
-            and all(map(_NAME.fullmatch, headers))
-            and all(map(_VALUE.fullmatch, headers.values()))
-        )
-        if not plain:
-            return None
-        return "".join(f"{name}: {value}\r\n" for name, value in headers.items()).encode()
+def merged(*layers: Mapping[str, str]) -> dict[str, str]:
+    """Merge headers. A later one replaces an earlier one of the same name, in any case."""
+    found = {name.lower(): (name, value) for layer in layers for name, value in layer.items()}
+    return dict(found.values())
+
+
+def _head_of(request: HttpRequest, headers: Mapping[str, str]) -> _Head:
+    if _TOKEN.fullmatch(request.method) is None:
+        raise InvalidRequest(f"{request.method!r} is not an HTTP method")
+    lines, values = [], {}
+    for name, given in headers.items():
+        if _TOKEN.fullmatch(name) is None:
+            raise InvalidRequest(f"{name!r} is not a header name")
+        if _CONTROL.search(given):
+            raise InvalidRequest(f"the header {name} contains a line break or a control character")
+        value = given.strip(" \t")
+        values[name.lower()] = value.lower()
+        # A wrong length would make the rest of the body the start of the next request.
+        if name.lower() != "content-length":
+            lines.append(f"{name}: {value}\r\n")
+    if request.has_json and "content-type" not in values:
+        lines.append("Content-Type: application/json\r\n")
+    if values.get("transfer-encoding", "chunked") != "chunked":
+        raise InvalidRequest('the only Transfer-Encoding that can be sent is "chunked"')
+    closes = "close" in map(str.strip, values.get("connection", "").split(","))
+    return _Head("".join(lines).encode(), "transfer-encoding" in values, closes)
+
+
+def _target(path: str) -> str:
+    """Return the request target: percent-encoded, and without a fragment."""
+    if path == "*" or _PATH.fullmatch(path):
+        return path
+    target = quote(path.partition("#")[0], safe=_UNESCAPED)
+    return target if target.startswith("/") else f"/{target}"
 
 
 def _whole(method: str, begin: bytes, body: bytes) -> bytes:
@@ -131,7 +174,7 @@ def _length(size: int) -> bytes:
     return b"Content-Length: %d\r\n\r\n" % size
 
 
-def body_of(request: HttpRequest) -> bytes:
+def _body_of(request: HttpRequest) -> bytes:
     if request.has_json:
         return json.dumps(request.json).encode()
     return b"" if request.body is None else request.body.encode()

@@ -72,9 +72,11 @@ class TokenWire:
         reply = await self._inner.ask(endpoint, operation, scope)
         if reply.fields.get("status") != UNKNOWN_TO_THE_NODE or fresh:
             return reply
+        # A 401 behind a 303 rejects only the GET that follows: the operation itself took effect.
+        rejected = not self._inner.applied and reply.outcome is not Outcome.UNKNOWN
         await self._inner.close()
         self._inner = None
-        return await self.ask(endpoint, operation, scope)
+        return await self.ask(endpoint, operation, scope) if rejected else reply
 
     async def drop(self, endpoint: Endpoint) -> None:
         await self._asking.drop(endpoint)

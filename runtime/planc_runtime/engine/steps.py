@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import asyncio
-import ssl
 from collections.abc import AsyncIterator, Coroutine, Mapping, Sequence
 from contextlib import asynccontextmanager
+from socket import gaierror
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from planc_runtime.clients.connect import connect
-from planc_runtime.clients.tls.reasons import reason_of
-from planc_runtime.clients.tls.terms import Terms
+from planc_runtime.clients.once import send
+from planc_runtime.clients.outcome import NoAnswer, NotSent
+from planc_runtime.clients.requests import InvalidRequest
+from planc_runtime.clients.tls.reasons import failure_text
 from planc_runtime.clients.ways_out import way_out
 from planc_runtime.engine.absences import found_nothing
 from planc_runtime.engine.changes import noted, recorded
@@ -19,8 +21,8 @@ from planc_runtime.engine.nodes.after_ready import HOME
 from planc_runtime.engine.nodes.commands import run_beside, run_here
 from planc_runtime.engine.nodes.named import named_nodes
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.nodes.questions import value_or_none
-from planc_runtime.engine.nodes.texts import filled, filled_all, number, words
+from planc_runtime.engine.nodes.questions import question_of
+from planc_runtime.engine.nodes.texts import number, words
 from planc_runtime.engine.origins import host_of
 from planc_runtime.engine.schedules import play
 from planc_runtime.errors import CannotRun, NotSupported, StepFailed
@@ -28,7 +30,7 @@ from planc_runtime.history.verdict import Verdict
 from planc_runtime.plan.addresses import address
 from planc_runtime.plan.expr import evaluate
 from planc_runtime.plan.nouns import Client, Schedule
-from planc_runtime.plan.requests import NOTHING
+from planc_runtime.plan.requests import NOTHING, Http
 from planc_runtime.protocols.client import Connection, Reply
 
 if TYPE_CHECKING:
@@ -41,11 +43,15 @@ TESTER = "tester"
 
 
 class Unanswered(StepFailed):
-    """A request got no answer; `late` says whether it was waited for in vain."""
+    """A request got no answer; `late` says whether it was waited for in vain.
 
-    def __init__(self, message: str, *, help: str, late: bool) -> None:
+    `unsent` says that the plan is at fault: the request is invalid, or its host name is unknown.
+    """
+
+    def __init__(self, message: str, *, help: str, late: bool, unsent: bool = False) -> None:
         super().__init__(message, help=help)
         self.late = late
+        self.unsent = unsent
 
 
 class Steps:
@@ -149,42 +155,29 @@ class Steps:
 
         Raises StepFailed when there is no answer, and with `must` when it is an error.
         """
-        from planc_runtime.clients.once import fields_of, new_client, send
-        from planc_runtime.clients.spec import HttpRequest
-
+        given = NOTHING if json is None else json
+        written = Http(method, address(url), headers=headers or {}, json=given, body=body)
         scope = self._stage.scope()
-        request = HttpRequest(
-            filled(method, scope).upper(),
-            filled(address(url), scope),
-            filled_all(headers or {}, scope),
-            json=value_or_none(json, scope),
-            body=None if body is None else filled(body, scope),
-            has_json=json is not NOTHING and json is not None,
-        )
+        request = question_of(written, scope)
         seconds = 5.0 if timeout is None else number(timeout, scope)
         host = await self._host(origin)
         began = self._stage.world.now()
         papers = self._stage.papers
         tls = papers.of_anybody() if papers.wanted() else None
-
-        async def exchange() -> dict[str, Any]:
-            client = new_client(seconds, tls)
-            try:
-                return fields_of(await send(client, request))
-            finally:
-                await client.aclose()
-
+        asked = f"{request.method} {request.path}"
         try:
-            fields = await self.as_tester(exchange(), host)
-        except _transport_troubles() as trouble:
-            said = _said(trouble, tls)
+            fields = await self.as_tester(send(request, seconds, tls), host)
+        except TimeoutError:
+            said = f"no whole answer within {seconds:g} s"
+            raise Unanswered(f"{asked} got no answer: {said}", help="", late=True) from None
+        except (NotSent, NoAnswer) as error:
+            said = failure_text(error, tls)
+            unsent = isinstance(error, InvalidRequest) or isinstance(error.__cause__, gaierror)
             raise Unanswered(
-                f"{request.method} {request.path} got no answer: {said}",
-                help=way_out(said),
-                late=_is_late(trouble),
+                f"{asked} got no answer: {said}", help=way_out(said), late=False, unsent=unsent
             ) from None
         if must and fields["status"] >= 400:
-            raise StepFailed(f"{request.method} {request.path} answered {fields['status']}")
+            raise StepFailed(f"{asked} answered {fields['status']}")
         return {**fields, "latency": self._stage.world.now() - began}
 
     async def exec(self, text: Any, on: Any, *, must: bool) -> Any:
@@ -246,25 +239,3 @@ class Steps:
 def _why(reply: Reply) -> str:
     where = f" on {reply.node}" if reply.node else ""
     return f": {reply.error}{where}" if reply.error else where
-
-
-def _said(trouble: BaseException, tls: Terms | None) -> str:
-    """Return why there was no answer; of TLS in words of a plan."""
-    cause: BaseException | None = trouble
-    while cause is not None:
-        if isinstance(cause, ssl.SSLError):
-            return f"no TLS: {reason_of(cause, tls)}"
-        cause = cause.__cause__ or cause.__context__
-    return str(trouble) or type(trouble).__name__
-
-
-def _is_late(trouble: BaseException) -> bool:
-    import httpx
-
-    return isinstance(trouble, httpx.TimeoutException)
-
-
-def _transport_troubles() -> tuple[type[Exception], ...]:
-    import httpx
-
-    return (OSError, ValueError, httpx.HTTPError, httpx.InvalidURL)

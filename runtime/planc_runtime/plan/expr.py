@@ -23,6 +23,7 @@ from planc_runtime.plan.scope import Missing, Scope, Unlike, Unseen
 from planc_runtime.plan.show import as_text, show
 from planc_runtime.plan.sourcemap import assigned_name
 from planc_runtime.plan.spot import Spot
+from planc_runtime.protocols.headers import Headers
 
 
 class Expr:
@@ -296,6 +297,8 @@ def _plainly_equal(left: Any, right: Any) -> bool:
 
 def _contains(whole: Any, part: Any) -> bool:
     if isinstance(whole, str):
+        return as_text(part) in whole
+    if isinstance(whole, Headers):
         return as_text(part) in whole
     return any(_plainly_equal(item, part) for item in whole)
 

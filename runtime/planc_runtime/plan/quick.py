@@ -18,6 +18,7 @@ from planc_runtime.plan.expr import BINARY, Binary, Expr, Field, Known, Var, val
 from planc_runtime.plan.forms import Both, Call, Either, IfElse, Items, Negate, Record, Text
 from planc_runtime.plan.scope import Scope, View
 from planc_runtime.plan.show import as_text
+from planc_runtime.protocols.headers import Headers
 
 Names = Any
 """What maps names to values; or a tuple of values, see `places`."""
@@ -139,7 +140,7 @@ class Quick:
 
         def get(names: Names) -> Any:
             value = names[place]
-            if type(value) is not dict:
+            if type(value) is not dict and type(value) is not Headers:
                 raise TypeError
             return value[key]
 

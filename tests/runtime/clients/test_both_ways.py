@@ -1,4 +1,4 @@
-"""Operations that are compiled, and the same ones as their trees say, through httpcore: the server
+"""Operations that are compiled, and the same ones as their trees say: the server
 is asked the same, and the history says the same of the same answers."""
 
 from __future__ import annotations
@@ -17,7 +17,6 @@ import pytest
 
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, connect
-from planc_runtime.clients.http import HttpWire
 from planc_runtime.engine import load
 from planc_runtime.history.history import History
 from planc_runtime.plan.expr import value_of
@@ -91,12 +90,6 @@ ANSWERS: dict[str, list[bytes | None]] = {
 }
 
 
-class ThroughHttpcore(HttpWire):
-    def __init__(self, spec: ClientSpec) -> None:
-        super().__init__(spec)
-        self._requests.encoded = lambda host, request: None  # type: ignore[method-assign]
-
-
 def by_tree(operation: Operation) -> OperationSpec:
     """Bind an operation as it stands: nothing is compiled."""
 
@@ -146,7 +139,6 @@ async def seen(
     spec = ClientSpec(
         "kv", "http", {operation.name: bound}, timeout=0.3, headers={"X-All": "1"},
         fail_on=frozenset({"418"}), unknown_on=frozenset({"299"}),
-        wire=HttpWire if compiled else ThroughHttpcore,
     )  # fmt: skip
     shape = OperationShape(operation.name, operation.parameters)
     wanted = LoadSpec(
@@ -206,7 +198,7 @@ async def mixed(
 
     server = await asyncio.start_server(serve, "127.0.0.1", 0)
     bound = {o.name: load._operation(o, Scope()) if compiled else by_tree(o) for o in operations}
-    spec = ClientSpec("kv", "http", bound, wire=HttpWire if compiled else ThroughHttpcore)
+    spec = ClientSpec("kv", "http", bound)
     shapes = {each.name: OperationShape(each.name, each.parameters) for each in operations}
     wanted = LoadSpec("w", shapes, dict.fromkeys(shapes, 1.0), keys=KeySpace(5), limit=len(answers))
     nodes = [Endpoint("n1", "127.0.0.1", server.sockets[0].getsockname()[1])]

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import asyncio
 
-import httpx
 import pytest
 
-from planc_runtime.clients.once import new_client, send
+from planc_runtime.clients.once import send
 from planc_runtime.clients.spec import HttpRequest
 
 
@@ -30,12 +29,10 @@ def test_an_answer_in_drops_is_late_as_a_whole() -> None:
     async def run() -> None:
         server = await asyncio.start_server(drip, "127.0.0.1", 0)
         port = server.sockets[0].getsockname()[1]
-        client = new_client(0.3)
         try:
-            with pytest.raises(httpx.TimeoutException, match="whole answer"):
-                await send(client, HttpRequest("GET", f"http://127.0.0.1:{port}/"))
+            with pytest.raises(TimeoutError):
+                await send(HttpRequest("GET", f"http://127.0.0.1:{port}/"), 0.3)
         finally:
-            await client.aclose()
             server.close()
 
     asyncio.run(run())

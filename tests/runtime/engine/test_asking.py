@@ -6,9 +6,10 @@ import asyncio
 
 import pytest
 
-from planc_runtime.engine.nodes.ask import Answer, Asker, NoAnswer, Question
+from planc_runtime.clients import HttpRequest
+from planc_runtime.engine.nodes.ask import Answer, Asker, NoAnswer, names_of
 
-STATUS = Question("GET", "/status", {})
+STATUS = HttpRequest("GET", "/status")
 
 
 def served(body: bytes, more: str = "") -> bytes:
@@ -51,7 +52,7 @@ def test_a_connection_is_kept() -> None:
             return [await asker.ask(STATUS, 5.0) for _ in range(2)], server.connections
 
     answers, connections = asyncio.run(asked())
-    assert [answer.names()["json"] for answer in answers] == [1, 2]
+    assert [names_of(answer)["json"] for answer in answers] == [1, 2]
     assert connections == 1
 
 
@@ -65,6 +66,16 @@ def test_a_question_is_asked_again_where_a_kept_connection_is_lost() -> None:
     answer, connections = asyncio.run(asked())
     assert answer.body == b"2"
     assert connections == 2
+
+
+def test_a_request_that_is_not_repeatable_is_sent_once() -> None:
+    async def asked() -> None:
+        async with Server(served(b"1"), b"", served(b"2")) as asker:
+            await asker.ask(STATUS, 5.0)
+            await asker.ask(HttpRequest("POST", "/hook"), 5.0, repeatable=False)
+
+    with pytest.raises(NoAnswer):
+        asyncio.run(asked())
 
 
 def test_who_waits_is_answered_although_the_connection_is_dropped() -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import socket
 import ssl
 from typing import TypeGuard
 
@@ -32,6 +33,7 @@ _OURS = {
     "UNSUPPORTED_PROTOCOL": "the server does not speak this version of TLS",
     "NO_PROTOCOLS_AVAILABLE": "this version of TLS is not there in Python's OpenSSL",
 }
+_UNSPECIFIC = ("connection refused", "no connection")
 _EXPIRED, _OTHER_NAME, _OTHER_ADDRESS = 10, 62, 64
 
 
@@ -49,6 +51,10 @@ class LostEarly(NoAnswer):
     """The server has closed a new connection, and said nothing. Many do that to refuse a client."""
 
     word = "connection lost right after the TLS handshake: perhaps for want of a certificate"
+
+
+class UncleanClose(NoAnswer):
+    """The connection ended without close_notify, so data may be missing (RFC 9112, 9.8)."""
 
 
 def is_refusal(trouble: BaseException | None) -> TypeGuard[ssl.SSLError]:
@@ -72,6 +78,23 @@ def reason_of(trouble: OSError, terms: Terms | None) -> str:
         return _REFUSALS["CERTIFICATE_REQUIRED" if wanted else word]
     said = trouble.reason or str(trouble)
     return _OURS.get(said, said.lower().replace("_", " "))
+
+
+def failure_text(error: BaseException, terms: Terms | None) -> str:
+    """Say why a request got no response, without addresses and error numbers."""
+    if isinstance(error, NotSent | NoAnswer) and error.word not in (NoAnswer.word, *_UNSPECIFIC):
+        return error.word
+    if isinstance(error, NotSent) and error.__cause__ is not None:
+        error = error.__cause__
+    if isinstance(error, ssl.SSLError):
+        return f"no TLS: {reason_of(error, terms)}"
+    if isinstance(error, socket.gaierror):
+        return "the host name cannot be resolved"
+    if isinstance(error, OSError) and error.errno is not None:
+        return os.strerror(error.errno).lower()
+    if isinstance(error, EOFError):
+        return "the connection was closed before the answer had ended"
+    return str(error) or type(error).__name__
 
 
 def _refusal(trouble: ssl.SSLError) -> str | None:

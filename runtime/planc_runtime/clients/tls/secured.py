@@ -11,7 +11,13 @@ import ssl
 from typing import Any
 
 from planc_runtime.clients.plugs import Talks, connect
-from planc_runtime.clients.tls.reasons import LostEarly, NoHandshake, is_refusal, reason_of
+from planc_runtime.clients.tls.reasons import (
+    LostEarly,
+    NoHandshake,
+    UncleanClose,
+    is_refusal,
+    reason_of,
+)
 from planc_runtime.clients.tls.terms import Terms
 
 _MOST = 1 << 18
@@ -67,9 +73,9 @@ class Secured(asyncio.Protocol):
             self._read()
 
     def eof_received(self) -> None:
-        # The loss of the connection follows, and says more.
+        # Only close_notify ends the data, and `_read` has reported that if it came.
         if self._answered:
-            self._inner.eof_received()
+            self._inner.connection_lost(UncleanClose("the connection was closed"))
 
     def connection_lost(self, trouble: Exception | None) -> None:
         if not self.ready.done():

@@ -1,23 +1,24 @@
-"""A small HTTP/1.1 client for the questions that are asked all the time: status, readiness.
+"""The connection for probes, which repeat all the time: readiness, status, metrics and hooks.
 
-Twenty questions a second to every node would make a general client the most expensive part of a
-simulation. This one keeps a connection per node, and reads answers as the clients of loads do.
+It keeps one connection per node. Requests are built and responses are read as in loads.
 """
 
 from __future__ import annotations
 
 import asyncio
-import json
-import os
-import ssl
-from collections.abc import Mapping
 from functools import partial
-from typing import Any, NamedTuple, cast
+from typing import Any, cast
 
+from planc_runtime.clients.answers import Answer as Answer
 from planc_runtime.clients.answers import Reader
+from planc_runtime.clients.bodies import fields_of
 from planc_runtime.clients.exchange import Exchange, place_of, settle
 from planc_runtime.clients.outcome import NoAnswer as Unanswered
-from planc_runtime.clients.tls.reasons import NoHandshake, reason_of
+from planc_runtime.clients.outcome import NotSent
+from planc_runtime.clients.requests import Requests
+from planc_runtime.clients.spec import HttpRequest
+from planc_runtime.clients.tls.reasons import LostEarly, UncleanClose, failure_text
+from planc_runtime.clients.tls.secured import connect_secured
 from planc_runtime.clients.tls.terms import Terms
 
 
@@ -25,38 +26,11 @@ class NoAnswer(Exception):
     """Nobody answered, or not in HTTP; the text says which."""
 
 
-class Answer(NamedTuple):
-    status: int
-    headers: Mapping[str, str]
-    body: bytes
-
-    def names(self) -> dict[str, Any]:
-        """Return what an expression may look at: status, code, headers, text, json (or none)."""
-        text = self.body.decode("utf-8", "replace")
-        try:
-            parsed = json.loads(text)
-        except ValueError:
-            parsed = None
-        return {
-            "code": self.status,
-            "headers": self.headers,
-            "text": text,
-            "json": parsed,
-        }
-
-
-class Question(NamedTuple):
-    method: str
-    path: str
-    headers: Mapping[str, str]
-    body: bytes = b""
-
-    def encode(self, host: str) -> bytes:
-        lines = [f"{self.method} {self.path} HTTP/1.1", f"host: {host}"]
-        lines += [f"{name}: {value}" for name, value in self.headers.items()]
-        if self.body or self.method not in ("GET", "HEAD"):
-            lines.append(f"content-length: {len(self.body)}")
-        return "\r\n".join([*lines, "", ""]).encode() + self.body
+def names_of(answer: Answer) -> dict[str, Any]:
+    """Return the fields of a response for a probe, where `status` is the node's own status."""
+    names = fields_of(answer)
+    del names["status"]
+    return names
 
 
 class Asker:
@@ -66,11 +40,21 @@ class Asker:
         self._address = address
         self._port = port
         self._tls = tls
+        self._requests = Requests({})
         self._turn = asyncio.Lock()
         self._line: _Line | None = None
 
-    async def ask(self, question: Question, timeout: float) -> Answer:  # noqa: ASYNC109
-        """Send a question and return the answer; raises NoAnswer."""
+    async def ask(
+        self,
+        question: HttpRequest,
+        timeout: float,  # noqa: ASYNC109
+        *,
+        repeatable: bool = True,
+    ) -> Answer:
+        """Send a request and return the response; raises NoAnswer.
+
+        Only a `repeatable` request is sent again when a reused connection is lost.
+        """
         line, began = self._line, asyncio.get_running_loop().time()
         try:
             if line is not None and line.free and not self._turn.locked():
@@ -80,7 +64,7 @@ class Asker:
                         return await self._over(line, question, timeout)
                     except (OSError, EOFError, ValueError) as lost:
                         # It may have been closed since the last answer: a new one has no excuse.
-                        if isinstance(lost, TimeoutError):
+                        if isinstance(lost, TimeoutError) or not repeatable:
                             raise
                         self.drop()
             left = timeout - (asyncio.get_running_loop().time() - began)
@@ -91,11 +75,11 @@ class Asker:
         except TimeoutError:
             self.drop()
             raise NoAnswer(f"no answer within {timeout:g} s") from None
-        except NoHandshake as trouble:
+        except NotSent as trouble:
             raise NoAnswer(trouble.word) from None
         except (OSError, EOFError, ValueError) as trouble:
             self.drop()
-            raise NoAnswer(_said(trouble, self._tls)) from None
+            raise NoAnswer(failure_text(trouble, self._tls)) from None
         except asyncio.CancelledError:
             self.drop()
             raise
@@ -112,26 +96,21 @@ class Asker:
         line = _Line(Reader(), place_of(self._address, self._port))
         if terms is None:
             await loop.create_connection(lambda: line, self._address, self._port)
-            return line
-        try:
-            await loop.create_connection(
-                lambda: line,
-                self._address,
-                self._port,
-                ssl=terms.context(),
-                server_hostname=self._address,
-            )
-        except ssl.SSLError as trouble:
-            raise NoHandshake(reason_of(trouble, terms)) from trouble
+        else:
+            await connect_secured(line, terms, self._address, self._port)
         return line
 
-    async def _over(self, line: _Line, question: Question, seconds: float) -> Answer:
+    async def _over(self, line: _Line, question: HttpRequest, seconds: float) -> Answer:
         """Ask over an open connection; raises OSError, EOFError, ValueError."""
         told: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
+        data = self._requests.encoded(line.place, question)
         line.expect(question.method)
         until = line.clock() + seconds
-        line.begin(question.encode(line.place), _in_full, partial(settle, told), until)
-        return Answer(*await told)
+        line.begin(data, _in_full, partial(settle, told), until)
+        answer: Answer = await told
+        if self._requests.closes(line.place, question):
+            line.abort()
+        return answer
 
 
 def _in_full(data: bytes) -> bool:
@@ -154,20 +133,14 @@ class _Line(Exchange):
         super().eof_received()
 
     def connection_lost(self, trouble: Exception | None) -> None:
-        self._end(trouble or EOFError())
+        if isinstance(trouble, UncleanClose):
+            self._end(self._cut_answer() or EOFError())
+        else:
+            self._end(trouble or EOFError())
 
-    def _end(self, problem: Exception) -> None:
-        if isinstance(problem, Unanswered):
-            problem = EOFError() if self._over else ValueError(str(problem))
-        super()._end(problem)
-
-
-def _said(trouble: Exception, tls: Terms | None) -> str:
-    """Return a trouble in the system's own words, without addresses and numbers of errors."""
-    if isinstance(trouble, ssl.SSLError):
-        return f"no TLS: {reason_of(trouble, tls)}"
-    if isinstance(trouble, OSError) and trouble.errno is not None:
-        return os.strerror(trouble.errno).lower()
-    if isinstance(trouble, EOFError):
-        return "the connection was closed before the answer had ended"
-    return str(trouble) or type(trouble).__name__
+    def _end(self, result: object) -> None:
+        if isinstance(result, LostEarly):
+            result = ValueError(result.word)
+        elif isinstance(result, Unanswered):
+            result = EOFError() if self._over else ValueError(str(result))
+        super()._end(result)

@@ -10,7 +10,7 @@ from dataclasses import replace
 from typing import Any
 
 from planc_runtime.clients.tls.terms import Terms
-from planc_runtime.engine.nodes.ask import Answer, Asker, NoAnswer, Question
+from planc_runtime.engine.nodes.ask import Answer, Asker, NoAnswer
 from planc_runtime.engine.nodes.questions import question_of
 from planc_runtime.engine.workshop.seen import NodeSeen, ServiceSeen, field_of_node
 from planc_runtime.errors import CannotRun
@@ -197,13 +197,20 @@ class ClusterNode:
         self._askers.clear()
         self.host = host
 
-    async def ask(self, request: Http, scope: Scope, timeout: float) -> Answer:  # noqa: ASYNC109
+    async def ask(
+        self,
+        request: Http,
+        scope: Scope,
+        timeout: float,  # noqa: ASYNC109
+        *,
+        repeatable: bool = True,
+    ) -> Answer:
         """Send an HTTP request of the plan to this node; raises NoAnswer and Missing."""
         _, port = host_and_port(self, request.port)
         if port not in self._askers:
             self._askers[port] = self.asker(request.port)
-        question: Question = question_of(request, scope)
-        return await self._askers[port].ask(question, timeout)
+        question = question_of(request, scope)
+        return await self._askers[port].ask(question, timeout, repeatable=repeatable)
 
     def asker(self, port: str | None) -> Asker:
         """Return a new connection for questions to one of its ports; raises Missing."""
@@ -255,7 +262,7 @@ class ClusterNode:
             raise CannotRun(f"the hook {name!r} of {self.service.name} is not an HTTP request")
         request = hook if on else Http("DELETE", hook.path, hook.port, hook.headers)
         try:
-            answer = await self.ask(request, Scope(self.names()), 2.0)
+            answer = await self.ask(request, Scope(self.names()), 2.0, repeatable=False)
         except NoAnswer as silent:
             return indeterminate(f"{self.name} did not answer its hook {name!r}: {silent}")
         word = "misbehaves" if on else "is honest again"

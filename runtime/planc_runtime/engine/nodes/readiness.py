@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from planc_runtime.checkers.exceptions import Raised, raised_in
 from planc_runtime.clients.ways_out import way_out
-from planc_runtime.engine.nodes.ask import NoAnswer
+from planc_runtime.engine.nodes.ask import NoAnswer, names_of
 from planc_runtime.engine.nodes.commands import run_command
 from planc_runtime.engine.nodes.logs import last_lines
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -175,7 +175,7 @@ async def _over_http(node: ClusterNode, ready: Ready, request: Http, scope: Scop
         answer = await node.ask(request, scope, 1.0)
     except NoAnswer as silent:
         raise NotYet(f"{asked}: {silent}") from None
-    names = answer.names()
+    names = names_of(answer)
     told = f"{asked} answered {answer.status}, {quoted(names['text']) or 'and nothing else'}"
     if ready.has is None:
         if answer.status >= 400:

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.engine.nodes.ask import Answer, NoAnswer
+from planc_runtime.engine.nodes.ask import NoAnswer, names_of
 from planc_runtime.engine.nodes.commands import run_command
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.questions import quoted, words_of
@@ -15,6 +15,7 @@ from planc_runtime.engine.workshop.authors import OBSERVER
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.plan.expr import Var, value_of
 from planc_runtime.plan.requests import Command, Http, Python
+from planc_runtime.plan.responses import Undecodable
 from planc_runtime.plan.scope import Missing, Scope
 
 if TYPE_CHECKING:
@@ -56,7 +57,7 @@ async def _over_http(node: ClusterNode, request: Http, returns: Any, scope: Scop
         answer = await node.ask(request, scope, PATIENCE)
     except NoAnswer as silent:
         raise NoAnswer(f"{words_of(request, scope)}: {silent}") from None
-    names = answer.names()
+    names = names_of(answer)
 
     def told() -> str:
         said = quoted(names["text"]) or "and nothing else"
@@ -65,7 +66,9 @@ async def _over_http(node: ClusterNode, request: Http, returns: Any, scope: Scop
     if answer.status >= 400:
         raise NoAnswer(told())
     found = names["json"] if returns is None else _read(returns, scope, names, told)
-    if found is None and _is_no_json(answer, names):
+    if isinstance(found, Undecodable):
+        raise NoAnswer(told())
+    if found is None and _is_no_json(names):
         raise NoAnswer(f"{told()}: that is no JSON")
     return found
 
@@ -82,8 +85,8 @@ def _read(returns: Any, scope: Scope, names: dict[str, Any], told: Callable[[], 
         raise NoAnswer(f"{told()}: {missing.message}") from None
 
 
-def _is_no_json(answer: Answer, names: dict[str, Any]) -> bool:
-    return names["json"] is None and answer.body.strip() != b"null"
+def _is_no_json(names: dict[str, Any]) -> bool:
+    return names["json"] is None and names["text"].strip("\ufeff \t\r\n") != "null"
 
 
 def role_of(node: ClusterNode, status: Any) -> tuple[str | None, str]:

@@ -1,0 +1,33 @@
+"""The parts of an HTTP response that need more than a plain value in a plan's expressions."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any
+
+from planc_runtime.plan.expr import Expr
+from planc_runtime.plan.scope import NoColumn, Scope
+
+UNDECODABLE = "the body cannot be decoded"
+
+
+class BodyUndecodable(NoColumn):
+    """An expression used a body that cannot be decoded. `or none` does not hide this."""
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class Undecodable(Expr):
+    """Replaces `text` or `json` of a body that cannot be decoded, and raises when it is used."""
+
+    reason: str
+    damaged: bool = True
+    """False where the body may be intact, but planc does not support its content coding."""
+
+    def value(self, scope: Scope) -> Any:
+        raise BodyUndecodable(self.describe())
+
+    def describe(self) -> str:
+        return f"{UNDECODABLE}: {self.reason}"
+
+    def __str__(self) -> str:
+        return self.describe()
