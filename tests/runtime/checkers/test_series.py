@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from itertools import accumulate
+from math import nan
 
 import pytest
 from hypothesis import given
@@ -49,6 +50,20 @@ def test_a_series_that_appears_has_risen_from_zero() -> None:
     first_error = Scraped([0, 1, 2], [[None, 2, 3], [7, 7, 8]])
     assert measured("increase", first_error) == 3 + 1
     assert measured("max", first_error) == 11
+
+
+def test_a_series_that_comes_back_continues_unless_its_node_was_restarted() -> None:
+    values = [[1000, None, 1000, 1001]]
+    assert measured("increase", Scraped([0, 1, 2, 3], values)) == 1
+    assert measured("increase", Scraped([0, 1, 2, 3], values, restarted=frozenset({1}))) == 1001
+
+
+@pytest.mark.parametrize(("stat", "value"), [("max", 5), ("min", 3), ("mean", 4), ("increase", 5)])
+def test_nan_is_no_observation(stat: str, value: float) -> None:
+    assert measured(stat, Scraped([0, 1, 2, 3], [[nan, 3, nan, 5], [nan] * 4])) == value
+    never = of_metric("x", stat, {"n1": counter(nan, nan)}, WHOLE)
+    assert never.value is None
+    assert "always NaN" in never.reason
 
 
 def test_a_window_begins_and_ends_with_the_next_reading() -> None:

@@ -24,11 +24,13 @@ def writes(stat: str, nodes: str = 'planc.node(store, "n1")', more: str = "") ->
 
 
 def test_counters_are_followed_through_the_life_of_nodes(play: Any) -> None:
+    misspelt = writes("increase", more=", labels={'name': 'a'}")
     wanted = {
         f"{writes('increase')} > 40": "passed",
         f"{writes('increase', more=', window=planc.during_faults()')} < 1": "inconclusive",
         f"{writes('increase', more=', window=planc.after_heal()')} > 20": "passed",
         f"{writes('increase', more=', labels={}'.format(repr({'key': 'b'})))} == 0": "passed",
+        f"{misspelt} == 0": "inconclusive",
         f"{writes('increase', 'store')} == 0": "failed",
         f"{writes('increase', 'planc.followers(store)')} == 0": "inconclusive",
         f"{writes('rate')} < 100": "passed",
@@ -42,6 +44,7 @@ def test_counters_are_followed_through_the_life_of_nodes(play: Any) -> None:
     }
     found = told(play, *wanted)
     assert {text: verdict.result.value for text, verdict in found.items()} == wanted
+    assert found[f"{misspelt} == 0"].measured.endswith("a label `name`; its labels are key")
     unknown = found['planc.of_metric("max", "heap_size", store) <= 1024']
     assert unknown.measured.endswith("ever showed a metric heap_size")
     failed = found[f"{writes('increase', 'store')} == 0"]

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+import random
 from math import inf
+from typing import Any
 
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from prometheus_client import CollectorRegistry, Counter, Histogram, Summary, generate_latest
+from prometheus_client.openmetrics import exposition as openmetrics
 
 from planc_runtime.engine.watching.prometheus import Unreadable, figure, is_shown, series
 
@@ -42,6 +46,9 @@ old_counter 7
         ('rpc_duration_seconds_bucket{le="+Inf"}', 144320),
         ("rpc_duration_seconds_count", 144320),
         ("old_counter", 7),
+        ('old_counter{tenant=""}', 7),
+        ('http_requests_total{code=""}', None),
+        ('rpc_duration_seconds_bucket{le="5e-2"}', 24054),
     ],
 )
 def test_figures(wanted: str, value: float | None) -> None:
@@ -68,6 +75,10 @@ TEXTS = st.text(st.characters(exclude_categories=["Cs", "Cc"]) | st.just("\n"), 
 SERIES = st.tuples(NAMES, st.dictionaries(NAMES, TEXTS, max_size=3), st.integers(0, 99))
 
 
+def without_empty(labels: dict[str, str]) -> tuple[tuple[str, str], ...]:
+    return tuple(sorted(pair for pair in labels.items() if pair[1]))
+
+
 @given(st.lists(SERIES, min_size=1, max_size=5))
 @settings(deadline=None)
 def test_what_is_written_by_the_rules_is_read_as_it_was(
@@ -82,8 +93,49 @@ def test_what_is_written_by_the_rules_is_read_as_it_was(
         lines.append(f"{name}{{{inner}}} {value!r}" if labels else f"{name} {value!r}")
     page = "".join(f"{line}\n" for line in lines)
     for name, labels, _ in written:
-        wanted = tuple(sorted(labels.items()))
-        same = [value for n, other, value in written if (n, other) == (name, labels)]
+        wanted = without_empty(labels)
+        same = [v for n, other, v in written if (n, without_empty(other)) == (name, wanted)]
         assert series(page, name)[wanted] == sum(same)
-        chosen = [v for n, other, v in written if n == name and labels.items() <= other.items()]
+        chosen = [
+            v
+            for n, other, v in written
+            if n == name and all(other.get(k, "") == text for k, text in labels.items())
+        ]
         assert sum(series(page, name, labels).values()) == sum(chosen)
+
+
+def test_nan_is_left_out_of_a_sum() -> None:
+    assert figure('a{b="1"} NaN\na{b="2"} 3\n', "a") == 3
+    with pytest.raises(Unreadable, match="no observation"):
+        figure("a NaN\n", "a")
+
+
+def test_a_quoted_name_is_a_name() -> None:
+    assert series('{"http.requests",code="200"} 3\n', "http.requests") == {(("code", "200"),): 3}
+
+
+@pytest.mark.parametrize("expose", [generate_latest, openmetrics.generate_latest])
+@pytest.mark.parametrize("seed", range(10))
+def test_a_page_of_prometheus_client_says_what_the_service_counted(expose: Any, seed: int) -> None:
+    rng, registry = random.Random(seed), CollectorRegistry()
+    labels = ["tenant", "path"]
+    counter = Counter("requests", "requests_total 5", labels, registry=registry)
+    histogram = Histogram("wait", "", labels, buckets=[1, 2.5, 1e6], registry=registry)
+    summary = Summary("size", "a\nb", labels, registry=registry)
+    texts = ["", "a", 'a"b', "a\\", "a\\n", "a\nb", "}", " # {x} 1", "a,b=", " a ", "é\u2028", "\r"]
+    events = [(rng.choice(texts), rng.choice(texts), rng.choice([0, 1, 2, 7e6])) for _ in range(40)]
+    for tenant, path, amount in events:
+        counter.labels(tenant, path).inc(amount, exemplar={"trace": "x"})
+        histogram.labels(tenant, path).observe(amount)
+        summary.labels(tenant, path).observe(amount)
+    page = expose(registry).decode()
+    for tenant in rng.sample(texts, 3):
+        amounts = [amount for owner, _, amount in events if owner == tenant]
+        for name, more, truth in (
+            ("requests_total", {}, sum(amounts)),
+            ("size_sum", {}, sum(amounts)),
+            ("wait_count", {}, len(amounts)),
+            ("wait_bucket", {"le": "1"}, sum(amount <= 1 for amount in amounts)),
+            ("wait_bucket", {"le": "+Inf"}, len(amounts)),
+        ):
+            assert sum(series(page, name, {"tenant": tenant, **more}).values()) == truth

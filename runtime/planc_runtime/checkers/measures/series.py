@@ -4,8 +4,9 @@ A node is read again and again while the scenario runs. It counts itself, so not
 two readings; but its counters begin anew with every process. As Prometheus does, a value below the
 one before it is taken for such a beginning, and all of it has been counted since. A time series
 that appears between two readings (the first error makes `errors_total{code="500"}`) has risen from
-zero. A reading that failed is a gap and never a zero: `increase` looks across it, `rate` leaves its
-time out.
+zero. One that is missing from a page and comes back continues from its last value, unless the node
+was restarted. NaN is no observation. A reading that failed is a gap and never a zero: `increase`
+looks across it, `rate` leaves its time out.
 
 Nothing is extrapolated. The value at a window's edge is that of the first reading at or after it;
 the engine reads whenever a fault or a mark makes an edge, so that this is the edge but for the time
@@ -14,9 +15,11 @@ that a reading takes. Behind a gap it is the last reading before the edge.
 
 from __future__ import annotations
 
+import math
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from itertools import pairwise
 
 from planc_runtime.checkers.measures.measurement import Measurement, nothing
@@ -30,7 +33,7 @@ _POINTS = 500
 _STEPS = 3
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Scraped:
     """What one node showed of one metric."""
 
@@ -40,11 +43,34 @@ class Scraped:
     """One for each set of labels, beside `moments`; None where it was not on the page."""
     behind_gap: frozenset[int] = frozenset()
     """The readings before which one, or more, had failed."""
+    restarted: frozenset[int] = frozenset()
+    """The first readings after the node was started again."""
+
+    @cached_property
+    def rises(self) -> list[float]:
+        """For each reading, by how much all series together rose since their last values."""
+        rises = [0.0] * len(self.moments)
+        for values in self.series:
+            last = 0.0
+            for at, value in enumerate(values):
+                if value is not None and math.isfinite(value):
+                    rises[at] += value if value < last else value - last
+                    last = value
+                elif at in self.restarted:
+                    last = 0.0
+        return rises
+
+    @property
+    def is_nan(self) -> bool:
+        """Say whether there were samples, and all of them were NaN."""
+        samples = [value for values in self.series for value in values if value is not None]
+        return bool(samples) and all(map(math.isnan, samples))
 
     def total(self, at: int) -> float | None:
         """Return the sum of all series at a reading; None where there was none."""
-        shown = [values[at] for values in self.series if values[at] is not None]
-        return sum(value for value in shown if value is not None) if shown else None
+        samples = (values[at] for values in self.series)
+        shown = [value for value in samples if value is not None and not math.isnan(value)]
+        return None if not shown or math.isnan(total := sum(shown)) else total
 
     def steps(self, start: float, end: float) -> Iterator[tuple[int, float]]:
         """Yield each reading of a window but the first, with the rise since the one before it."""
@@ -55,7 +81,7 @@ class Scraped:
         if last == len(self.moments) or last in self.behind_gap:
             last = bisect_right(self.moments, end) - 1
         for at in range(max(first, 0) + 1, last + 1):
-            yield at, sum(_rise(values[at - 1], values[at]) for values in self.series)
+            yield at, self.rises[at]
 
     def inside(self, spans: Intervals) -> list[tuple[float, float]]:
         """Return the readings within some spans of time, as (moment, value)."""
@@ -64,12 +90,6 @@ class Scraped:
             for at, moment in enumerate(self.moments)
             if spans.contains(moment) and (total := self.total(at)) is not None
         ]
-
-
-def _rise(before: float | None, now: float | None) -> float:
-    if now is None:
-        return 0.0
-    return now if before is None or now < before else now - before
 
 
 def of_metric(name: str, stat: str, nodes: Mapping[str, Scraped], spans: Intervals) -> Measurement:
@@ -82,13 +102,15 @@ def of_metric(name: str, stat: str, nodes: Mapping[str, Scraped], spans: Interva
     found: dict[str, float] = {}
     lines: list[str] = []
     for node, scraped in nodes.items():
-        value = _value(stat, scraped, spans)
+        value = None if scraped.is_nan else _value(stat, scraped, spans)
         if value is None:
             lines.append(f"{node}: no reading in this part of the run")
             continue
         found[node] = value
         lines.append(f"{node}: {show(value, unit)}{_when(stat, scraped, spans)}")
     count = sum(len(scraped.inside(spans)) for scraped in nodes.values())
+    if not found and any(scraped.is_nan for scraped in nodes.values()):
+        return nothing(unit, f"{name} was always NaN: make the service observe a value first")
     if not found:
         return nothing(unit, f"no node could be read in this part of the run: {name}", count)
     data = {
@@ -148,7 +170,8 @@ def _thinned(scraped: Scraped) -> list[list[float | None]]:
     for at, (before, moment) in enumerate(pairwise(edges)):
         if at in scraped.behind_gap and before is not None and moment is not None:
             points.append([round((before + moment) / 2, 6), None])
-        points.append([moment, scraped.total(at)])
+        total = scraped.total(at)
+        points.append([moment, None if total is None or math.isinf(total) else total])
     step = -(-len(points) // _POINTS) or 1
     return points[::step]
 

@@ -16,6 +16,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from planc_runtime.checkers.measures import Scraped
+from planc_runtime.clients.bodies import fields_of
 from planc_runtime.engine.folder import writing
 from planc_runtime.engine.nodes.ask import Asker, NoAnswer
 from planc_runtime.engine.nodes.commands import run_command
@@ -23,11 +24,18 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.questions import question_of
 from planc_runtime.engine.nodes.texts import number
 from planc_runtime.engine.watching.observer import Bell
-from planc_runtime.engine.watching.prometheus import Labels, Unreadable, is_shown, series
+from planc_runtime.engine.watching.prometheus import (
+    Labels,
+    Unreadable,
+    is_shown,
+    label_names,
+    series,
+)
 from planc_runtime.engine.workshop.authors import OBSERVER
 from planc_runtime.errors import StepFailed
 from planc_runtime.plan.needs import needs_of
 from planc_runtime.plan.requests import Command, Http, Python
+from planc_runtime.plan.responses import Undecodable
 from planc_runtime.plan.scope import Missing, Scope
 
 if TYPE_CHECKING:
@@ -48,6 +56,8 @@ class Reading:
     page: bytes | None
     """Compressed; None where there was no answer."""
     reason: str = ""
+    incarnation: int = 0
+    """How often the node had been started."""
 
     @property
     def text(self) -> str:
@@ -124,11 +134,13 @@ class Scraper:
     ) -> dict[str, Scraped]:
         """Return what nodes showed of a metric over time; raises Missing where none did.
 
-        A metric that a node shows with other labels only has counted nothing of these yet.
+        A metric that has a label with other values only has counted nothing for this value yet.
+        A label that no series has at all is probably misspelt, so that raises Missing as well.
         """
         found: dict[str, Scraped] = {}
         reasons: list[str] = []
         shown = False
+        texts: list[str] = []
         for node in nodes:
             readings = self._readings.get(node, Readings())
             answered = readings.answered()
@@ -141,12 +153,15 @@ class Scraper:
                 values = [series(text, name, labels) for _, text in pages]
             except Unreadable as broken:
                 raise Missing(f"{node.name}: {broken}") from None
+            texts += (text for _, text in pages)
             shown = shown or any(values) or any(is_shown(text, name) for _, text in pages)
             found[node.name] = _scraped(readings.all, values)
         if reasons:
             raise Missing("; ".join(reasons))
         if not shown:
             raise Missing(f"none of {', '.join(found)} ever showed a metric {name}")
+        if not any(each.series for each in found.values()):
+            _check_labels(texts, name, labels)
         return found
 
     # --- reading --------------------------------------------------------------------------------
@@ -176,7 +191,7 @@ class Scraper:
             return
         # A look of its own may have overtaken one on schedule.
         if not readings.all or readings.all[-1].moment < moment:
-            readings.add(Reading(moment, page))
+            readings.add(Reading(moment, page, incarnation=node.starts))
 
     async def page(self, node: ClusterNode) -> str:
         """Ask a node for its metrics now; raises NoAnswer, Missing, OSError."""
@@ -206,13 +221,29 @@ class Scraper:
         answer = await self._askers[node].ask(question_of(request, scope), PATIENCE)
         if answer.status != 200:
             raise NoAnswer(f"status {answer.status}")
-        return answer.body.decode("utf-8", "replace")
+        text = fields_of(answer, frozenset({"text"}))["text"]
+        if isinstance(text, Undecodable):
+            raise NoAnswer(text.describe())
+        return str(text).removeprefix("\ufeff")
 
 
 def default_request(node: ClusterNode) -> Http:
     """Return where the metrics of a service are that does not say: on its first port."""
     ports = list(node.placement.ports)
     return Http("GET", "/metrics", port=ports[0] if ports else None)
+
+
+def _check_labels(pages: list[str], name: str, labels: Mapping[str, str]) -> None:
+    """Raise Missing where a selector uses a label that no series of the metric ever had."""
+    wanted = {label for label, value in labels.items() if value}
+    known: set[str] = set()
+    for page in reversed(pages):
+        known |= label_names(page, name)
+        if wanted <= known:
+            return
+    unknown = ", ".join(f"`{label}`" for label in sorted(wanted - known))
+    fix = f"its labels are {', '.join(sorted(known))}" if known else "it has no labels"
+    raise Missing(f"no series of {name} has a label {unknown}; {fix}")
 
 
 def _scraped(readings: list[Reading], values: list[dict[Labels, float]]) -> Scraped:
@@ -230,4 +261,6 @@ def _scraped(readings: list[Reading], values: list[dict[Labels, float]]) -> Scra
         moments.append(reading.moment)
     keys = list(dict.fromkeys(key for shown in values for key in shown))
     rows = [[shown.get(key) for shown in values] for key in keys]
-    return Scraped(moments, rows, frozenset(behind_gap))
+    starts = [reading.incarnation for reading in readings if reading.page is not None]
+    restarted = {at for at in range(1, len(starts)) if starts[at] != starts[at - 1]}
+    return Scraped(moments, rows, frozenset(behind_gap), frozenset(restarted))

@@ -6,12 +6,15 @@ wants one: only the lines of that one are given to it.
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Mapping
 
-_NAME = re.compile(r"\s*([a-zA-Z_:][a-zA-Z0-9_:]*)")
+_NAME = re.compile(r'\s*(?:([a-zA-Z_:][a-zA-Z0-9_:]*)|\{\s*"([^"\\]+)"\s*[,}])')
+_NUMERIC_LABELS = frozenset({"le", "quantile"})
+"""Labels whose values are numbers, which client libraries write in different ways."""
 Labels = tuple[tuple[str, str], ...]
-"""Sorted (name, value) pairs."""
+"""Sorted (name, value) pairs. A label with an empty value is the same as no label."""
 
 
 class Unreadable(Exception):
@@ -26,10 +29,25 @@ def series(page: str, name: str, labels: Mapping[str, str] | None = None) -> dic
     lines = [line for line in page.split("\n") if name in line and _name(line) == name]
     found: dict[Labels, float] = {}
     for sample_labels, value in _parsed(lines):
-        if (labels or {}).items() <= sample_labels.items():
-            key = tuple(sorted(sample_labels.items()))
+        if all(_matches(sample_labels, *wanted) for wanted in (labels or {}).items()):
+            key = tuple(sorted(pair for pair in sample_labels.items() if pair[1]))
             found[key] = found.get(key, 0.0) + value
     return found
+
+
+def _matches(labels: Mapping[str, str], name: str, wanted: str) -> bool:
+    value = labels.get(name, "")
+    if value == wanted or name not in _NUMERIC_LABELS:
+        return value == wanted
+    try:
+        return float(value) == float(wanted)
+    except ValueError:
+        return False
+
+
+def label_names(page: str, name: str) -> set[str]:
+    """Return the names of all labels that a metric has on a page; raises Unreadable."""
+    return {label for labels in series(page, name) for label, _ in labels}
 
 
 def is_shown(page: str, name: str) -> bool:
@@ -52,15 +70,21 @@ def selector(wanted: str) -> tuple[str, dict[str, str]]:
 
 
 def figure(page: str, wanted: str) -> float | None:
-    """Return the sum of the samples that a selector chooses; None where there are none."""
-    found = series(page, *selector(wanted))
-    return sum(found.values()) if found else None
+    """Return the sum of the samples that a selector chooses; None where there are none.
+
+    NaN is no observation and is left out. Raises Unreadable where nothing else is there.
+    """
+    found = series(page, *selector(wanted)).values()
+    numbers = [value for value in found if not math.isnan(value)]
+    if found and not numbers:
+        raise Unreadable(f"{wanted} is NaN: it has no observation yet")
+    return sum(numbers) if numbers else None
 
 
 def _name(line: str) -> str:
     """Return the name that a line begins with; "" for a comment and for what is no sample."""
     found = _NAME.match(line)
-    return found[1] if found else ""
+    return (found[1] or found[2]) if found else ""
 
 
 def _parsed(lines: list[str]) -> list[tuple[dict[str, str], float]]:
