@@ -34,7 +34,10 @@ inputs:
     description: Further arguments of `planc run`, with blanks between.
     default: ''
   inconclusive:
-    description: What a run does that proves nothing though nothing failed (a scenario is inconclusive, or all are skipped), `fail` or `pass`.
+    description: What a run does that proves nothing though nothing failed (a scenario is inconclusive, or the plans skip all of them), `fail` or `pass`.
+    default: fail
+  unavailable:
+    description: What a run does that skips a scenario because a program or a capability is missing, `fail` or `pass`.
     default: fail
   upload:
     description: Whether the reports are kept as an artifact.
@@ -89,7 +92,7 @@ runs:
         PLANS: ${{ inputs.paths }}
         FOLDER: ${{ inputs.working-directory }}
       run: |
-        read -ra plans <<<"$PLANS" || true
+        read -rd '' -a plans <<<"$PLANS" || true
         sarif="$RUNNER_TEMP/planc-sarif"
         mkdir -p "$sarif"
         echo "sarif=$sarif" >>"$GITHUB_OUTPUT"
@@ -107,7 +110,7 @@ runs:
         PLANS: ${{ inputs.paths }}
         FOLDER: ${{ inputs.working-directory }}
       run: |
-        read -ra plans <<<"$PLANS" || true
+        read -rd '' -a plans <<<"$PLANS" || true
         status=0
         for verb in fmt compile; do
           planc "$verb" "${plans[@]}" --check --output-format github |
@@ -125,7 +128,7 @@ runs:
         FOLDER: ${{ inputs.working-directory }}
         SARIF: ${{ steps.check.outputs.sarif }}
       run: |
-        read -ra plans <<<"$PLANS" || true
+        read -rd '' -a plans <<<"$PLANS" || true
         planc lint "${plans[@]}" --output-format sarif >"$SARIF/lint.sarif" || true
         if [ "$FOLDER" != . ]; then sed -i.bak "s#\"uri\": \"#&${FOLDER%/}/#" "$SARIF/lint.sarif"; fi
         planc lint "${plans[@]}" --output-format github | sed "s#^::\([a-z]*\) file=#&${FOLDER%/}/#; s# file=\./# file=#"
@@ -141,7 +144,7 @@ runs:
         AGAINST: ${{ inputs.against }}
         FAIL_ON: ${{ inputs.fail-on }}
       run: |
-        read -ra plans <<<"$PLANS" || true
+        read -rd '' -a plans <<<"$PLANS" || true
         against="${AGAINST:-${GITHUB_BASE_REF:+origin/$GITHUB_BASE_REF}}"
         if [ -z "$against" ]; then exit 0; fi
         # A clone of depth 1 lacks the base; without the history in between the two are compared as they are.
@@ -170,9 +173,11 @@ runs:
         BACKEND: ${{ inputs.on }}
         ARGUMENTS: ${{ inputs.arguments }}
         INCONCLUSIVE: ${{ inputs.inconclusive }}
+        UNAVAILABLE: ${{ inputs.unavailable }}
       run: |
-        read -ra plans <<<"$PLANS" || true
-        read -ra more <<<"$ARGUMENTS" || true
+        read -rd '' -a plans <<<"$PLANS" || true
+        read -rd '' -a more <<<"$ARGUMENTS" || true
+        if [ "$UNAVAILABLE" != pass ]; then more=(--fail-on-unavailable "${more[@]}"); fi
         reports="$PWD/reports"
         echo "reports=$reports" >>"$GITHUB_OUTPUT"
         status=0
@@ -185,7 +190,7 @@ runs:
           *) verdict=failed ;;
         esac
         echo "status=$verdict" >>"$GITHUB_OUTPUT"
-        if [ "$status" -ge 3 ] && [ "$INCONCLUSIVE" = pass ]; then
+        if { [ "$status" = 3 ] || [ "$status" = 4 ]; } && [ "$INCONCLUSIVE" = pass ]; then
           echo "::warning title=planc::nothing failed, but a scenario proved nothing; the summary says which"
           exit 0
         fi

@@ -7,11 +7,21 @@
 #
 # What a plan names is executed by `planc:run` alone; all other jobs read and compare.
 
+# Without these rules a merge request's pipeline has only `planc:diff`, and failing plans can be merged.
+# If your project has `workflow: rules` of its own, they replace these and must allow `merge_request_event`.
+workflow:
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event"
+    - if: $CI_PIPELINE_SOURCE == "push" && $CI_COMMIT_BRANCH && $CI_OPEN_MERGE_REQUESTS
+      when: never
+    - when: always
+
 variables:
   PLANC_INSTALL: git+https://git.example.com/planc.git   # what pip installs; where this repository lives, or a wheel
   PLANC_PATHS: ''             # plans or folders of plans; empty means the project's
   PLANC_ON: ''                # the backend; empty means the one of planc.yaml
   PLANC_FAIL_ON: ''           # verdicts of the comparison that fail the job, for instance weaker
+  PLANC_UNAVAILABLE: fail     # `pass` accepts scenarios that are skipped for a missing program or capability
 
 .planc:
   image: python:3.11
@@ -57,11 +67,12 @@ planc:diff:
     paths:
       - planc-diff.md
 
-# Status 3: nothing failed, but a scenario proved nothing; 4: all were skipped. `allow_failure: {exit_codes: [3, 4]}` makes that a warning.
+# Status 3: nothing failed, but a scenario proved nothing; 4: the plans skip all of them. `allow_failure: {exit_codes: [3, 4]}` makes that a warning.
 planc:run:
   extends: .planc
   script:
-    - planc run $PLANC_PATHS ${PLANC_ON:+--on "$PLANC_ON"} --reports reports
+    - if [ "$PLANC_UNAVAILABLE" = pass ]; then gate=; else gate=--fail-on-unavailable; fi
+    - planc run $PLANC_PATHS ${PLANC_ON:+--on "$PLANC_ON"} --reports reports $gate
   artifacts:
     when: always
     paths:

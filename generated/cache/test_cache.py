@@ -15,11 +15,7 @@ PLAN = planc.plan(
 
 cache = planc.library("systems/cache.py")
 
-caches = planc.cluster(
-    "caches",
-    planc.nodes(1, cache.cache),
-    links=planc.links(0.0005),
-)  # :11
+caches = planc.cluster("caches", planc.nodes(1, cache.cache))  # :11
 
 steady = planc.workload(
     "steady",
@@ -30,7 +26,7 @@ steady = planc.workload(
     mix={"read": 0.7, "write": 0.3},
     keys=planc.keys(50, "latest"),
     values=planc.sized(100, 1024),
-)  # :16
+)  # :15
 
 patient = planc.workload(
     "patient",
@@ -40,7 +36,7 @@ patient = planc.workload(
     think=0.03,
     mix={"read": 0.7, "write": 0.3},
     keys=planc.keys(50, "latest"),
-)  # :26
+)  # :25
 
 closed = planc.workload(
     "closed",
@@ -51,7 +47,7 @@ closed = planc.workload(
     mix={"write": 0.5, "read": 0.5},
     keys=planc.keys(40, "sequential"),
     operations=400,
-)  # :34
+)  # :33
 
 counters = planc.workload(
     "counters",
@@ -61,7 +57,7 @@ counters = planc.workload(
     rate=50.0,
     mix={"increment": 1.0},
     keys=planc.keys(3, "uniform"),
-)  # :43
+)  # :42
 
 
 @planc.scenario(
@@ -75,41 +71,41 @@ counters = planc.workload(
     },
     needs=["slow"],
     python=["checks:every_read_was_written"],
-)  # :51
+)  # :50
 async def test_answers_are_quick_steady_and_complete(s: planc.Scenario) -> None:
-    async with s.run(steady, seconds=16.0) as run:  # :56
-        run.at(3.0, planc.do_mark("quiet"))  # :57
+    async with s.run(steady, seconds=16.0) as run:  # :55
+        run.at(3.0, planc.do_mark("quiet"))  # :56
         run.at(
             4.0,
             planc.slow(planc.links_of(planc.node(caches, "n1")), 0.02, seconds=2.0),
-        )  # :58
-        run.at(15.0, planc.do_mark("end"))  # :59
-    await s.expect(planc.latency("p50") < 0.01)  # :62
-    await s.expect(planc.latency("p99", window=planc.before_faults()) < 0.01)  # :63
-    await s.expect(planc.latency("p99.9", of="read", on=steady) <= 1.0)  # :64
-    await s.expect(planc.latency("mean", window=planc.outside_faults()) < 0.01)  # :65
-    await s.expect(planc.latency("max", window=planc.during_faults()) >= 0.02)  # :66
-    await s.expect(planc.throughput() >= 90.0)  # :67
+        )  # :57
+        run.at(15.0, planc.do_mark("end"))  # :58
+    await s.expect(planc.latency("p50") < 0.01)  # :61
+    await s.expect(planc.latency("p99", window=planc.before_faults()) < 0.01)  # :62
+    await s.expect(planc.latency("p99.9", of="read", on=steady) <= 1.0)  # :63
+    await s.expect(planc.latency("mean", window=planc.outside_faults()) < 0.01)  # :64
+    await s.expect(planc.latency("max", window=planc.during_faults()) >= 0.02)  # :65
+    await s.expect(planc.throughput() >= 90.0)  # :66
     await s.expect(
         planc.near(planc.goodput(window=planc.before_faults()), 100.0, 0.2),
-    )  # :68
-    await s.expect(planc.error_rate() < 0.01)  # :69
+    )  # :67
+    await s.expect(planc.error_rate() < 0.01)  # :68
     await s.expect(
         planc.availability(window=planc.between_marks("quiet", "end")) >= 0.99,
-    )  # :70
-    await s.expect(planc.downtime() == 0.0)  # :71
-    await s.expect(planc.send_lag() < 0.005)  # :72
-    await s.expect(planc.near(planc.share_of_requests(), 1.0, 0.01))  # :73
-    await s.expect(planc.history(steady).is_("linearizable", model="key-value"))  # :74
-    await s.expect(planc.history().is_("sequential"))  # :75
-    await s.expect(planc.history().is_("read-your-writes"))  # :76
-    await s.expect(planc.history().is_("monotonic-reads"))  # :77
-    await s.expect(planc.history().is_("monotonic-writes"))  # :78
-    await s.expect(planc.history().is_("writes-follow-reads"))  # :79
-    await s.expect(planc.not_slower_than_baseline(planc.latency("p50"), by=0.5))  # :80
+    )  # :69
+    await s.expect(planc.downtime() == 0.0)  # :70
+    await s.expect(planc.send_lag() < 0.005)  # :71
+    await s.expect(planc.near(planc.share_of_requests(), 1.0, 0.01))  # :72
+    await s.expect(planc.history(steady).is_("linearizable", model="key-value"))  # :73
+    await s.expect(planc.history().is_("sequential"))  # :74
+    await s.expect(planc.history().is_("read-your-writes"))  # :75
+    await s.expect(planc.history().is_("monotonic-reads"))  # :76
+    await s.expect(planc.history().is_("monotonic-writes"))  # :77
+    await s.expect(planc.history().is_("writes-follow-reads"))  # :78
+    await s.expect(planc.not_slower_than_baseline(planc.latency("p50"), by=0.5))  # :79
     await s.expect(
         planc.python("checks:every_read_was_written", planc.history()),
-    )  # :81
+    )  # :80
 
 
 @planc.scenario(
@@ -119,29 +115,29 @@ async def test_answers_are_quick_steady_and_complete(s: planc.Scenario) -> None:
     timeout=60.0,
     needs=["slow"],
     python=["checks:every_read_was_written"],
-)  # :84
+)  # :83
 async def test_answers_are_right_and_complete_however_busy_the_machine_is(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(patient, seconds=10.0) as run:  # :87
+    async with s.run(patient, seconds=10.0) as run:  # :86
         run.at(
             3.0,
             planc.slow(planc.links_of(planc.node(caches, "n1")), 0.02, seconds=3.0),
-        )  # :88
-        run.at(3.0, planc.do_mark("slow"))  # :89
-        run.at(6.0, planc.do_mark("free"))  # :90
-    await s.expect(planc.latency("p50", window=planc.during_faults()) >= 0.02)  # :93
-    await s.expect(planc.error_rate() < 0.01)  # :94
+        )  # :87
+        run.at(3.0, planc.do_mark("slow"))  # :88
+        run.at(6.0, planc.do_mark("free"))  # :89
+    await s.expect(planc.latency("p50", window=planc.during_faults()) >= 0.02)  # :92
+    await s.expect(planc.error_rate() < 0.01)  # :93
     await s.expect(
         planc.availability(window=planc.between_marks("slow", "free")) >= 0.99,
-    )  # :95
-    await s.expect(planc.near(planc.share_of_requests(), 1.0, 0.01))  # :96
-    await s.expect(planc.history().is_("linearizable", model="key-value"))  # :97
-    await s.expect(planc.history().is_("read-your-writes"))  # :98
-    await s.expect(planc.history().is_("monotonic-reads"))  # :99
+    )  # :94
+    await s.expect(planc.near(planc.share_of_requests(), 1.0, 0.01))  # :95
+    await s.expect(planc.history().is_("linearizable", model="key-value"))  # :96
+    await s.expect(planc.history().is_("read-your-writes"))  # :97
+    await s.expect(planc.history().is_("monotonic-reads"))  # :98
     await s.expect(
         planc.python("checks:every_read_was_written", planc.history()),
-    )  # :100
+    )  # :99
 
 
 @planc.scenario(
@@ -149,12 +145,12 @@ async def test_answers_are_right_and_complete_however_busy_the_machine_is(
     "a closed loop ends by itself",
     clusters=[caches],
     timeout=60.0,
-)  # :103
+)  # :102
 async def test_a_closed_loop_ends_by_itself(s: planc.Scenario) -> None:
-    async with s.run(closed):  # :106
+    async with s.run(closed):  # :105
         pass
-    await s.expect(planc.throughput(of="write", on=closed) > 10.0)  # :107
-    await s.expect(planc.history().is_("linearizable"))  # :108
+    await s.expect(planc.throughput(of="write", on=closed) > 10.0)  # :106
+    await s.expect(planc.history().is_("linearizable"))  # :107
 
 
 @planc.scenario(
@@ -164,15 +160,15 @@ async def test_a_closed_loop_ends_by_itself(s: planc.Scenario) -> None:
     catches=["forgets_the_sum"],
     timeout=60.0,
     python=["checks:twice", cache.pinger],
-)  # :111
+)  # :110
 async def test_what_is_counted_adds_up(s: planc.Scenario) -> None:
-    async with s.run(counters, seconds=5.0):  # :115
+    async with s.run(counters, seconds=5.0):  # :114
         pass
-    await s.expect(planc.history().is_("counter-total"))  # :116
-    doubled = await s.python("checks:twice", 21)  # :117
-    await s.expect(doubled == 42)  # :118
-    pong = await s.call(cache.pinger, "ping")  # :119
-    await s.expect(pong == "+PONG")  # :120
+    await s.expect(planc.history().is_("counter-total"))  # :115
+    doubled = await s.python("checks:twice", 21)  # :116
+    await s.expect(doubled == 42)  # :117
+    pong = await s.call(cache.pinger, "ping")  # :118
+    await s.expect(pong == "+PONG")  # :119
 
 
 @planc.scenario(
@@ -181,23 +177,23 @@ async def test_what_is_counted_adds_up(s: planc.Scenario) -> None:
     clusters=[caches],
     timeout=60.0,
     needs=["restart"],
-)  # :123
+)  # :122
 async def test_a_cache_that_was_killed_is_empty(s: planc.Scenario) -> None:
-    await s.call(cache.cached, "write", "colour", "green", on=caches)  # :126
-    before = await s.call(cache.cached, "read", "colour", on=caches)  # :127
-    await s.expect(before == "green")  # :128
-    await s.do(planc.restart(planc.node(caches, "n1")))  # :129
+    await s.call(cache.cached, "write", "colour", "green", on=caches)  # :125
+    before = await s.call(cache.cached, "read", "colour", on=caches)  # :126
+    await s.expect(before == "green")  # :127
+    await s.do(planc.restart(planc.node(caches, "n1")))  # :128
     await s.wait_until(
         planc.matches(
             planc.log_of(planc.node(caches, "n1")),
             "(?s)n1 serves.*n1 serves",
         ),
         within=10.0,
-    )  # :130
+    )  # :129
     after = await s.call(
         cache.cached,
         "read",
         "colour",
         on=planc.node(caches, "n1"),
-    )  # :131
-    await s.expect(after == None)  # :132
+    )  # :130
+    await s.expect(after == None)  # :131

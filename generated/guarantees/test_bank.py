@@ -15,11 +15,7 @@ PLAN = planc.plan(
 
 bank = planc.library("systems/bank.py")
 
-branch = planc.cluster(
-    "branch",
-    planc.nodes(1, bank.bank),
-    links=planc.links(0.001, jitter=0.001),
-)  # :8
+branch = planc.cluster("branch", planc.nodes(1, bank.bank))  # :8
 
 business = planc.workload(
     "business",
@@ -29,7 +25,7 @@ business = planc.workload(
     think=0.01,
     mix={"pay_in": 0.3, "pay_out": 0.4, "read_all": 0.3},
     keys=planc.keys(5, "uniform"),
-)  # :13
+)  # :12
 
 
 @planc.scenario(
@@ -39,9 +35,9 @@ business = planc.workload(
     catches=["books_lie_open", "reads_between"],
     timeout=60.0,
     needs=["pause", "slow"],
-)  # :21
+)  # :20
 async def test_all_accounts_always_add_up_to_the_same(s: planc.Scenario) -> None:
-    async with s.run(business, seconds=3.0) as run:  # :25
+    async with s.run(business, seconds=3.0) as run:  # :24
         run.at(
             1.0,
             planc.slow(
@@ -50,7 +46,7 @@ async def test_all_accounts_always_add_up_to_the_same(s: planc.Scenario) -> None
                 jitter=0.01,
                 seconds=1.0,
             ),
-        )  # :26
-        run.at(2.0, planc.pause(planc.all_of(branch), seconds=0.5))  # :27
-    await s.expect(planc.history().is_("bank-total"))  # :30
-    await s.expect(planc.goodput(of="pay_out") > 5.0)  # :31
+        )  # :25
+        run.at(2.0, planc.pause(planc.all_of(branch), seconds=0.5))  # :26
+    await s.expect(planc.history().is_("bank-total"))  # :29
+    await s.expect(planc.goodput(of="pay_out") > 5.0)  # :30

@@ -15,11 +15,7 @@ PLAN = planc.plan(
 
 events = planc.library("systems/events.py")
 
-feed = planc.cluster(
-    "feed",
-    planc.nodes(1, events.events),
-    links=planc.links(0.001, jitter=0.001),
-)  # :8
+feed = planc.cluster("feed", planc.nodes(1, events.events))  # :8
 
 writers = planc.workload(
     "writers",
@@ -29,7 +25,7 @@ writers = planc.workload(
     think=0.02,
     mix={"write": 1.0},
     keys=planc.keys(3, "uniform"),
-)  # :13
+)  # :12
 
 watchers = planc.workload(
     "watchers",
@@ -38,7 +34,7 @@ watchers = planc.workload(
     clients=3,
     think=0.03,
     mix={"watch": 1.0},
-)  # :21
+)  # :20
 
 
 @planc.scenario(
@@ -49,13 +45,13 @@ watchers = planc.workload(
     timeout=60.0,
     needs=["pause", "slow"],
     python=[events.watcher],
-)  # :28
+)  # :27
 async def test_no_event_is_missed_doubled_or_out_of_order(s: planc.Scenario) -> None:
-    async with s.run(writers, watchers, seconds=4.0) as run:  # :32
+    async with s.run(writers, watchers, seconds=4.0) as run:  # :31
         run.at(
             1.0,
             planc.slow(planc.links_of(planc.all_of(feed)), 0.15, seconds=1.0),
-        )  # :33
-        run.at(3.0, planc.pause(planc.all_of(feed), seconds=0.5))  # :34
-    await s.expect(planc.history().is_("watch-ordered"))  # :37
-    await s.expect(planc.history().is_("watch-complete"))  # :38
+        )  # :32
+        run.at(3.0, planc.pause(planc.all_of(feed), seconds=0.5))  # :33
+    await s.expect(planc.history().is_("watch-ordered"))  # :36
+    await s.expect(planc.history().is_("watch-complete"))  # :37

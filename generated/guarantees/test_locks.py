@@ -15,11 +15,7 @@ PLAN = planc.plan(
 
 locks = planc.library("systems/locks.py")
 
-house = planc.cluster(
-    "house",
-    planc.nodes(1, locks.locks),
-    links=planc.links(0.001, jitter=0.001),
-)  # :8
+house = planc.cluster("house", planc.nodes(1, locks.locks))  # :8
 
 doors = planc.workload(
     "doors",
@@ -29,7 +25,7 @@ doors = planc.workload(
     think=0.02,
     mix={"acquire": 0.5, "release": 0.5},
     keys=planc.keys(3, "uniform"),
-)  # :13
+)  # :12
 
 
 @planc.scenario(
@@ -39,11 +35,11 @@ doors = planc.workload(
     catches=["looks_then_grants", "anyone_releases", "counts_anew"],
     timeout=60.0,
     needs=["pause", "slow"],
-)  # :21
+)  # :20
 async def test_nobody_gets_a_lease_while_somebody_else_has_it(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(doors, seconds=5.0) as run:  # :25
+    async with s.run(doors, seconds=5.0) as run:  # :24
         run.at(
             1.0,
             planc.slow(
@@ -52,11 +48,11 @@ async def test_nobody_gets_a_lease_while_somebody_else_has_it(
                 jitter=0.02,
                 seconds=1.0,
             ),
-        )  # :26
-        run.at(3.0, planc.pause(planc.all_of(house), seconds=1.0))  # :27
-    await s.expect(planc.history().is_("mutually-exclusive"))  # :30
-    await s.expect(planc.history().is_("linearizable", model="lease"))  # :31
-    await s.expect(planc.history().is_("fenced"))  # :32
+        )  # :25
+        run.at(3.0, planc.pause(planc.all_of(house), seconds=1.0))  # :26
+    await s.expect(planc.history().is_("mutually-exclusive"))  # :29
+    await s.expect(planc.history().is_("linearizable", model="lease"))  # :30
+    await s.expect(planc.history().is_("fenced"))  # :31
 
 
 @planc.scenario(
@@ -66,12 +62,12 @@ async def test_nobody_gets_a_lease_while_somebody_else_has_it(
     catches=["asks_the_wall_clock"],
     timeout=60.0,
     needs=["jump"],
-)  # :35
+)  # :34
 async def test_a_lease_lasts_as_long_when_the_clock_is_set(s: planc.Scenario) -> None:
-    await s.call(locks.keys, "acquire", "door", "ann", 10, on=house)  # :39
-    await s.do(planc.jump(planc.node(house, "n1"), 3600.0))  # :40
-    second = await s.call(locks.keys, "acquire", "door", "ben", 10, on=house)  # :41
-    await s.expect(second["outcome"] == "fail")  # :42
+    await s.call(locks.keys, "acquire", "door", "ann", 10, on=house)  # :38
+    await s.do(planc.jump(planc.node(house, "n1"), 3600.0))  # :39
+    second = await s.call(locks.keys, "acquire", "door", "ben", 10, on=house)  # :40
+    await s.expect(second["outcome"] == "fail")  # :41
 
 
 @planc.scenario(
@@ -80,14 +76,14 @@ async def test_a_lease_lasts_as_long_when_the_clock_is_set(s: planc.Scenario) ->
     clusters=[house],
     catches=["takes_old_tokens"],
     timeout=60.0,
-)  # :45
+)  # :44
 async def test_who_slept_through_the_end_of_a_lease_writes_no_more(
     s: planc.Scenario,
 ) -> None:
-    ann = await s.call(locks.keys, "acquire", "file", "ann", 1, on=house)  # :49
-    await s.wait(1.5)  # :50
-    ben = await s.call(locks.keys, "acquire", "file", "ben", 10, on=house)  # :51
-    await s.call(locks.files, "write", "file", "by ben", ben, on=house)  # :52
-    late = await s.call(locks.files, "write", "file", "by ann", ann, on=house)  # :53
-    await s.expect(ben > ann)  # :55
-    await s.expect(late["outcome"] == "fail")  # :56
+    ann = await s.call(locks.keys, "acquire", "file", "ann", 1, on=house)  # :48
+    await s.wait(1.5)  # :49
+    ben = await s.call(locks.keys, "acquire", "file", "ben", 10, on=house)  # :50
+    await s.call(locks.files, "write", "file", "by ben", ben, on=house)  # :51
+    late = await s.call(locks.files, "write", "file", "by ann", ann, on=house)  # :52
+    await s.expect(ben > ann)  # :54
+    await s.expect(late["outcome"] == "fail")  # :55

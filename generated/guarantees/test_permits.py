@@ -16,11 +16,7 @@ PLAN = planc.plan(
 
 permits = planc.library("systems/permits.py")
 
-gate = planc.cluster(
-    "gate",
-    planc.nodes(1, permits.permits),
-    links=planc.links(0.001, jitter=0.001),
-)  # :9
+gate = planc.cluster("gate", planc.nodes(1, permits.permits))  # :9
 
 visitors = planc.workload(
     "visitors",
@@ -30,7 +26,7 @@ visitors = planc.workload(
     think=0.01,
     mix={"take": 0.55, "give": 0.45},
     operations=400,
-)  # :14
+)  # :13
 
 
 @planc.scenario(
@@ -40,11 +36,11 @@ visitors = planc.workload(
     catches=["looks_then_takes", "takes_anything_back"],
     timeout=60.0,
     needs=["slow"],
-)  # :22
+)  # :21
 async def test_three_permits_are_three_however_many_ask_at_once(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(visitors) as run:  # :26
+    async with s.run(visitors) as run:  # :25
         run.at(
             0.5,
             planc.slow(
@@ -53,7 +49,7 @@ async def test_three_permits_are_three_however_many_ask_at_once(
                 jitter=0.01,
                 seconds=1.0,
             ),
-        )  # :27
+        )  # :26
     await s.expect(
         planc.history().is_("linearizable", model="semaphore:semaphore"),
-    )  # :30
+    )  # :29

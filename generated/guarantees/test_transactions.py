@@ -15,18 +15,13 @@ PLAN = planc.plan(
 
 transactions = planc.library("systems/transactions.py")
 
-serial = planc.cluster(
-    "serial",
-    planc.nodes(1, transactions.transactions),
-    links=planc.links(0.001, jitter=0.001),
-)  # :8
+serial = planc.cluster("serial", planc.nodes(1, transactions.transactions))  # :8
 
 snapshot = planc.cluster(
     "snapshot",
     planc.nodes(1, transactions.transactions),
     set={"isolation": "snapshot"},
-    links=planc.links(0.001, jitter=0.001),
-)  # :13
+)  # :12
 
 strictly = planc.workload(
     "strictly",
@@ -36,7 +31,7 @@ strictly = planc.workload(
     think=0.005,
     mix={"txn": 1.0},
     keys=planc.keys(4, "uniform"),
-)  # :19
+)  # :17
 
 loosely = planc.workload(
     "loosely",
@@ -46,7 +41,7 @@ loosely = planc.workload(
     think=0.005,
     mix={"txn": 1.0},
     keys=planc.keys(4, "uniform"),
-)  # :27
+)  # :25
 
 
 @planc.scenario(
@@ -56,17 +51,17 @@ loosely = planc.workload(
     catches=["checks_nothing", "checks_only_writes", "shows_unfinished_work"],
     timeout=60.0,
     needs=["slow"],
-)  # :35
+)  # :33
 async def test_serializable_is_as_if_one_came_after_the_other_in_real_time(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(strictly, seconds=3.0) as run:  # :39
+    async with s.run(strictly, seconds=3.0) as run:  # :37
         run.at(
             1.0,
             planc.slow(planc.links_of(planc.all_of(serial)), 0.02, seconds=1.0),
-        )  # :40
-    await s.expect(planc.history().is_("strict-serializable"))  # :43
-    await s.expect(planc.goodput() > 10.0)  # :44
+        )  # :38
+    await s.expect(planc.history().is_("strict-serializable"))  # :41
+    await s.expect(planc.goodput() > 10.0)  # :42
 
 
 @planc.scenario(
@@ -75,11 +70,11 @@ async def test_serializable_is_as_if_one_came_after_the_other_in_real_time(
     clusters=[snapshot],
     catches=["checks_nothing", "shows_unfinished_work"],
     timeout=60.0,
-)  # :47
+)  # :45
 async def test_snapshots_lose_no_update_and_show_nothing_unfinished_but(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(loosely, seconds=3.0):  # :51
+    async with s.run(loosely, seconds=3.0):  # :49
         pass
-    await s.expect(planc.history().is_("snapshot-isolated"))  # :53
-    await s.expect(planc.history().is_not("serializable"))  # :54
+    await s.expect(planc.history().is_("snapshot-isolated"))  # :51
+    await s.expect(planc.history().is_not("serializable"))  # :52

@@ -15,11 +15,7 @@ PLAN = planc.plan(
 
 mailroom = planc.library("systems/mailroom.py")
 
-mail = planc.cluster(
-    "mail",
-    planc.nodes(1, mailroom.mailroom),
-    links=planc.links(0.001, jitter=0.0005, rate=10000000.0),
-)  # :8
+mail = planc.cluster("mail", planc.nodes(1, mailroom.mailroom))  # :8
 
 senders = planc.workload(
     "senders",
@@ -28,7 +24,7 @@ senders = planc.workload(
     clients=5,
     rate=40.0,
     mix={"enqueue": 1.0},
-)  # :13
+)  # :12
 
 receivers = planc.workload(
     "receivers",
@@ -37,7 +33,7 @@ receivers = planc.workload(
     clients=3,
     rate=60.0,
     mix={"dequeue": 1.0},
-)  # :20
+)  # :19
 
 labelling = planc.workload(
     "labelling",
@@ -47,7 +43,7 @@ labelling = planc.workload(
     rate=40.0,
     mix={"add": 1.0},
     keys=planc.keys(3, "uniform"),
-)  # :27
+)  # :26
 
 numbering = planc.workload(
     "numbering",
@@ -56,7 +52,7 @@ numbering = planc.workload(
     clients=4,
     mix={"issue": 1.0},
     operations=200,
-)  # :35
+)  # :34
 
 
 @planc.scenario(
@@ -66,11 +62,11 @@ numbering = planc.workload(
     catches=["delivers_twice"],
     timeout=60.0,
     needs=["slow"],
-)  # :42
+)  # :41
 async def test_a_message_that_was_taken_in_is_handed_out_once_and_in_order(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(senders, receivers, seconds=8.0) as run:  # :46
+    async with s.run(senders, receivers, seconds=8.0) as run:  # :45
         run.at(
             2.0,
             planc.slow(
@@ -79,13 +75,13 @@ async def test_a_message_that_was_taken_in_is_handed_out_once_and_in_order(
                 jitter=0.005,
                 seconds=2.0,
             ),
-        )  # :47
-    async with s.run(receivers, seconds=4.0):  # :49
+        )  # :46
+    async with s.run(receivers, seconds=4.0):  # :48
         pass
-    await s.expect(planc.history().is_("queue-total"))  # :51
-    await s.expect(planc.history().is_("at-least-once"))  # :52
-    await s.expect(planc.history().is_("exactly-once"))  # :53
-    await s.expect(planc.history().is_("ordered-per-sender"))  # :54
+    await s.expect(planc.history().is_("queue-total"))  # :50
+    await s.expect(planc.history().is_("at-least-once"))  # :51
+    await s.expect(planc.history().is_("exactly-once"))  # :52
+    await s.expect(planc.history().is_("ordered-per-sender"))  # :53
 
 
 @planc.scenario(
@@ -94,11 +90,11 @@ async def test_a_message_that_was_taken_in_is_handed_out_once_and_in_order(
     clusters=[mail],
     catches=["forgets_elements"],
     timeout=60.0,
-)  # :57
+)  # :56
 async def test_labels_stay(s: planc.Scenario) -> None:
-    async with s.run(labelling, seconds=3.0):  # :61
+    async with s.run(labelling, seconds=3.0):  # :60
         pass
-    await s.expect(planc.history().is_("set-total", model="set"))  # :62
+    await s.expect(planc.history().is_("set-total", model="set"))  # :61
 
 
 @planc.scenario(
@@ -107,11 +103,11 @@ async def test_labels_stay(s: planc.Scenario) -> None:
     clusters=[mail],
     catches=["repeats_ids"],
     timeout=60.0,
-)  # :65
+)  # :64
 async def test_no_number_is_given_out_twice(s: planc.Scenario) -> None:
-    async with s.run(numbering):  # :69
+    async with s.run(numbering):  # :68
         pass
-    await s.expect(planc.history().is_("unique-ids"))  # :70
+    await s.expect(planc.history().is_("unique-ids"))  # :69
 
 
 @planc.scenario(
@@ -119,23 +115,23 @@ async def test_no_number_is_given_out_twice(s: planc.Scenario) -> None:
     "numbers grow, call after call",
     clusters=[mail],
     timeout=60.0,
-)  # :73
+)  # :72
 async def test_numbers_grow_call_after_call(s: planc.Scenario) -> None:
-    first_number = await s.call(mailroom.numbers, "issue", on=mail)  # :77
-    for _ in s.times(3):  # :78
-        await s.call(mailroom.numbers, "issue", on=mail)  # :79
-    last_number = await s.call(mailroom.numbers, "issue", on=mail)  # :81
-    await s.expect(last_number == first_number + 4)  # :82
+    first_number = await s.call(mailroom.numbers, "issue", on=mail)  # :76
+    for _ in s.times(3):  # :77
+        await s.call(mailroom.numbers, "issue", on=mail)  # :78
+    last_number = await s.call(mailroom.numbers, "issue", on=mail)  # :80
+    await s.expect(last_number == first_number + 4)  # :81
     await s.expect(
         planc.last(
             planc.items([first_number, last_number]),
         )
         == planc.float_(planc.str_(last_number)),
-    )  # :83
+    )  # :82
     await s.expect(
         planc.both(
             planc.sum_(planc.items([first_number, last_number])) > 0,
             planc.negate(last_number < first_number),
         ),
-    )  # :84
-    await s.stays(planc.all_(planc.nodes_of(mail)["running"]), seconds=1.0)  # :85
+    )  # :83
+    await s.stays(planc.all_(planc.nodes_of(mail)["running"]), seconds=1.0)  # :84

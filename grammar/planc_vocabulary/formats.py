@@ -17,6 +17,8 @@ EVENTS = 2
 """events.jsonl."""
 SUMMARY = 2
 """summary.json of a scenario. Since 2 expectations have a `power` and faults an `effect`."""
+RUN = 1
+"""run.json, and summary.json of a run and of a plan."""
 MATRIX = 2
 """matrix.json."""
 TRENDS = 2

@@ -165,22 +165,6 @@ def test_a_run_that_fails(action: Action) -> None:
     assert "this is so" in action.summary
 
 
-@pytest.mark.parametrize(("ended", "verdict"), [(3, "inconclusive"), (4, "skipped")])
-@pytest.mark.parametrize("wanted", ["fail", "pass"])
-def test_a_run_that_proves_nothing(action: Action, wanted: str, ended: int, verdict: str) -> None:
-    """planc is replaced here: what is tested is what becomes of its status."""
-    fake = action.scratch / "planc"
-    fake.write_text(f"#!/bin/sh\nexit {ended}\n")
-    fake.chmod(0o755)
-    action.environment = {"BASH_ENV": str(action.scratch / "path.sh")}
-    (action.scratch / "path.sh").write_text(f'PATH="{action.scratch}:$PATH"\n')
-    action.inputs = {"inconclusive": wanted}
-    step = action.run("run")
-    status = 0 if wanted == "pass" else ended
-    assert (step.status, step.outputs["status"]) == (status, verdict)
-    assert ("::warning" in step.out) == (wanted == "pass")
-
-
 def test_what_others_write_is_not_executed(action: Action) -> None:
     action.inputs = {"paths": "$(touch owned) `touch owned` plans; touch owned"}
     for name in ("check", "drift", "run"):

@@ -11,12 +11,14 @@ from planc_runtime.engine.run import run_scenario
 from planc_runtime.history.summary import ScenarioSummary
 
 
-def ran(project: Path, text: str, on: str = "sim") -> list[ScenarioSummary]:
+def ran(
+    project: Path, text: str, on: str = "sim", plant: str | None = None
+) -> list[ScenarioSummary]:
     """Return what became of each scenario; the project is the current folder."""
     (project / "plans/small.plan").write_text(text)
     assert main(["compile"]) == 0
     names = runpy.run_path(str(project / "generated/test_small.py"))
-    options = Options(backend=on, reports=project / "reports")
+    options = Options(backend=on, reports=project / "reports", plant=plant)
     return [
         run_scenario(test.planc_scenario, {}, options, Test(name))[0]
         for name, test in names.items()

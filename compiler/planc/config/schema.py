@@ -66,6 +66,8 @@ class Gates(Section):
     inconclusive_rate: Share | None = None
     """At most: inconclusive, of all that were not skipped, and of the runs of each scenario."""
     total_inconclusive_rate: Share | None = None
+    unavailable_rate: Share | None = None
+    """At most: skipped for a missing program or capability, of all that the plans do not skip."""
     code_coverage: Share | None = None
     """At least: lines of the nodes' code."""
     plan_coverage: Share | None = None
@@ -105,7 +107,7 @@ class Profile(Section):
     """The git ref from which on what has changed is tested."""
     coverage: bool | None = None
     stretch: Annotated[float, Field(ge=1, le=10_000, strict=False)] | None = None
-    """How many times as long load and troubles last."""
+    """The factor for the length of `run` and `over` blocks and for scenario timeouts."""
     gates: Gates = Gates()
 
 

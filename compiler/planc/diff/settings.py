@@ -53,7 +53,7 @@ _AT_LEAST = (
     "plan-coverage",
     "power",
 )
-_AT_MOST = ("inconclusive-rate", "total-inconclusive-rate", "trend")
+_AT_MOST = ("inconclusive-rate", "total-inconclusive-rate", "unavailable-rate", "trend")
 _NUMBERS: Mapping[str, Verdict] = {
     **dict.fromkeys(_AT_LEAST, STRONGER),
     **dict.fromkeys(_AT_MOST, WEAKER),

@@ -26,6 +26,7 @@ PAUSE = 0.02
 
 MISDIRECTED = frozenset({*redirects.MISDIRECTED, "MOVED", "ASK", "TRYAGAIN", "READONLY", "25006"})
 """What a node says that only another one can do: by HTTP, Redis and SQLSTATE."""
+_UNREACHED = ("connection refused", "no connection", "timeout")
 
 
 class Wire(Protocol):
@@ -176,9 +177,15 @@ class Routed:
     async def _go(self, shape: OperationSpec, scope: Scope, deadline: float) -> Reply:
         """Ask one node after the other, as long as that is allowed."""
         last = Reply(Outcome.FAIL, error="no node to ask")
+        tokenless: Reply | None = None
         for tries in range(1, 1_000_000):
             endpoint = self._endpoints[self.at]
             last, go_on = await self._once(endpoint, shape, scope, deadline)
+            if (last.error or "").startswith("no token:"):
+                tokenless = last
+            elif tokenless and last.outcome is Outcome.FAIL and last.error in _UNREACHED:
+                # A node that is down must not hide why the others were never asked.
+                last = tokenless
             if not go_on:
                 return last
             self._next()

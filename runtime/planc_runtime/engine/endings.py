@@ -53,7 +53,7 @@ async def ending_of(steps: Steps, step: Step, stage: Stage | None = None) -> End
         return ending
     except StepFailed as trouble:
         late = isinstance(trouble, Unanswered) and trouble.late
-        sent = isinstance(trouble, Unanswered) and not getattr(trouble, "unsent", False)
+        sent = isinstance(trouble, Unanswered) and not trouble.unsent
         unsent = "" if sent else trouble.message
         return Ending(False, trouble.message, late, help=trouble.help, unsent=unsent)
 

@@ -26,7 +26,7 @@ _SIMPLE = re.compile(r"([A-Za-z_][A-Za-z0-9_]*)(?:\[([A-Za-z0-9_.-]+)\])?((?:\+[
 def scenario_folder(plan_key: str, test: Test, options: Options) -> Path:
     """Return the folder of a test: its name, made fit for every file system."""
     parts = [test.name, *([f"repeat{test.repeat}"] if test.repeat else [])]
-    parts += [f"plant-{options.plant}"] if options.plant else []
+    parts += [f"plant-{bug}" for bug in options.plants]
     return options.reports / plan_key / "scenarios" / file_name("+".join(parts))
 
 

@@ -17,7 +17,7 @@ class Options:
     """None: the scenario's, else the plan's, else 0."""
     reports: Path = Path("reports")
     plant: str | None = None
-    """The planted bug to switch on."""
+    """The planted bugs to switch on, separated by commas."""
     coverage: bool = False
     stretch: float = 1.0
     """How many times as long run and over blocks last, and scenarios may take."""
@@ -30,6 +30,10 @@ class Options:
     """Whether nobody will read more than summary and events: no power, history or messages."""
     simulator: int | None = None
     """The version of the simulator's behaviour; None: see `replay.simulator_version`."""
+
+    @property
+    def plants(self) -> list[str]:
+        return self.plant.split(",") if self.plant else []
 
 
 @dataclass(frozen=True, slots=True)

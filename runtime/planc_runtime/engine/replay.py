@@ -33,8 +33,8 @@ def command(summary: ScenarioSummary, stretch: float = 1.0) -> str:
         backend = ["--planc-backend", summary.backend]
     words += [f"{summary.source}::{summary.test}", *backend]
     words += [f"{option}seed", str(summary.seed)]
-    if summary.planted:
-        words += [f"{option}plant", summary.planted]
+    for bug in summary.planted.split(",") if summary.planted else ():
+        words += [f"{option}plant", bug]
     if stretch != 1:
         words += [f"{option}stretch", f"{stretch:g}"]
     return shlex.join(words)

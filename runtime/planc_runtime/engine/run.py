@@ -222,7 +222,11 @@ def check_plant(stage: Stage) -> None:
         return
     services = {m.service for cluster in stage.declaration.clusters for m in cluster.members}
     own_clusters = "cluster" in stage.declaration.body.__code__.co_names
-    if plant and not own_clusters and not any(plant in service.plants for service in services):
+    if (
+        plant
+        and not own_clusters
+        and not any(bug in each.plants for each in services for bug in stage.options.plants)
+    ):
         known = sorted({name for service in services for name in service.plants})
         raise CannotRun(
             f"no service of this scenario has a planted bug {plant!r}",

@@ -26,8 +26,8 @@ def why_unsent(client: Client, reply: Reply, stage: Stage) -> str:
         error == "connection refused" or reply.fields.get("exit") == NOT_FOUND
     ):
         return "its program could not be started"
-    if error.startswith(("no token:", "no client:")):
-        return error
+    if error.startswith(("no token:", "no client:", "never sent:")):
+        return error.removeprefix("never sent: ")
     silent = reply.outcome is Outcome.FAIL and error in ("timeout", "no connection")
     faulty = any(each.record.end is None for each in stage.ledger.troubles)
     if silent and client.token is not None and not faulty:

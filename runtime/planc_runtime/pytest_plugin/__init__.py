@@ -23,6 +23,7 @@ from planc_runtime.pytest_plugin.running import (
     pytest_runtest_makereport as pytest_runtest_makereport,
 )
 from planc_runtime.pytest_plugin.session import SESSION, Session
+from planc_vocabulary.plants import AddPlant
 from planc_vocabulary.simulator import VERSIONS
 
 
@@ -36,12 +37,16 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         help="version of the simulator's behaviour",
     )  # fmt: skip
     option("--planc-reports", default="reports", metavar="DIR", help="where reports are written")
-    option("--planc-plant", default=None, metavar="BUG", help="switch a planted bug on")
+    option(
+        "--planc-plant", action=AddPlant, metavar="BUG", help="switch a planted bug on; repeatable"
+    )
     option(
         "--planc-only", action="append", metavar="PLAN::TEST", help="of this plan, run this test"
     )
     option("--planc-repeat", type=int, default=1, metavar="N", help="run each scenario N times")
-    option("--planc-stretch", type=float, default=1.0, metavar="F", help="last F times as long")
+    option(
+        "--planc-stretch", type=float, default=1.0, metavar="F", help="blocks last F times as long"
+    )
     option("--planc-new-baseline", action="store_true", help="forget the runs kept as a baseline")
     option("--planc-coverage", action="store_true", help="measure the coverage of the nodes' code")
     option(

@@ -133,4 +133,4 @@ def _is_wanted(item: pytest.Item, config: pytest.Config) -> bool:
     if named and name not in named and name.partition("[")[0] not in named:
         return False
     plant = config.getoption("--planc-plant")
-    return plant is None or plant in declaration.catches
+    return plant is None or any(bug in declaration.catches for bug in plant.split(","))

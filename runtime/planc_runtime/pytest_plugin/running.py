@@ -135,6 +135,7 @@ def end_line(node_id: str, summary: ScenarioSummary, folder: str) -> dict[str, A
         "line": summary.line,
         "verdict": summary.verdict.value,
         "because": summary.because,
+        "skip": summary.skip,
         "remarks": summary.remarks,
         "duration": summary.duration,
         "wall": summary.wall,

@@ -12,6 +12,7 @@ from pydantic import Field, ValidationError
 
 from planc_runtime.files import write_whole
 from planc_runtime.history.summary import Record
+from planc_vocabulary.formats import RUN
 
 FILE = "run.json"
 DID_NOT_RUN = "did not run"
@@ -46,6 +47,7 @@ class Phase(Record):
 
 
 class Extent(Record):
+    version: int = RUN
     plans: list[str] = Field(default_factory=list)
     """The keys of the plans that it ran."""
     did_not_run: list[LeftOut] = Field(default_factory=list)

@@ -3,6 +3,7 @@
 The schema knows properties of a suite only. What belongs to one scenario is therefore a property
 of the suite under the scenario's name ("test_x.line"), and stands in its system-out once more,
 where people look. `inconclusive` is a failure of its own type: it must never turn a build green.
+A skip for a missing program or capability has the type `unavailable`.
 """
 
 from __future__ import annotations
@@ -38,6 +39,9 @@ def render(plan: PlanReport) -> str:
     suite = TestSuite(plan.title, cases, package=plan.key, properties=_properties(plan))
     element = suite.build_xml_doc()
     element.attrib.pop(UNKNOWN_TO_SCHEMA, None)
+    for case, scenario in zip(element.iter("testcase"), plan.scenarios, strict=False):
+        if scenario.summary.skip == "unavailable" and (skipped := case.find("skipped")) is not None:
+            skipped.set("type", "unavailable")
     element.set("time", f"{sum(each.summary.wall for each in plan.scenarios):.3f}")
     root = ET.Element("testsuites", {name: element.get(name, "0") for name in _TOTALS})
     root.append(element)

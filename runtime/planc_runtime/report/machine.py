@@ -11,9 +11,11 @@ from planc_runtime.report.courses import Course
 from planc_runtime.report.extent import DID_NOT_RUN, LeftOut, Phase
 from planc_runtime.report.model import PlanReport, RunReport
 from planc_runtime.report.tables import Table, tables
+from planc_vocabulary.formats import RUN
 
 
 class PlanSummary(Record):
+    version: int = RUN
     plan: str
     title: str
     source: str
@@ -42,6 +44,7 @@ class ScenarioLine(Record):
     seed: int
     verdict: ScenarioVerdict
     because: str
+    skip: str | None = None
     duration: float
     wall: float
     replay: str
@@ -56,11 +59,14 @@ class PlanLine(Record):
 
 
 class RunSummary(Record):
+    version: int = RUN
     verdict: str
     """That of the gravest scenario, or "did not run"."""
     because: str = ""
     """Why nothing ran."""
     counts: dict[str, int]
+    unavailable: int = 0
+    """How many of the skipped scenarios lacked a program or a capability."""
     plans: list[PlanLine]
     did_not_run: list[LeftOut] = Field(default_factory=list)
     """Scenarios of these plans that were left out, or not reached."""
@@ -93,6 +99,7 @@ def run_summary(run: RunReport, trends: Iterable[Course] = (), trouble: str = ""
         verdict=DID_NOT_RUN if run.never_began else run.verdict,
         because=run.never_began,
         counts={verdict.value: number for verdict, number in sorted(run.counts.items())},
+        unavailable=sum(each.summary.skip == "unavailable" for each in run.scenarios),
         plans=[_plan_line(run, plan) for plan in run.current],
         did_not_run=list(run.did_not_run),
         phases=list(run.phases),

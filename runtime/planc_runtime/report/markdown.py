@@ -163,7 +163,8 @@ def _case(line: Line) -> str:
 def _row(scenario: ScenarioReport) -> str:
     summary = scenario.summary
     cells = [
-        f"{SIGN[summary.verdict]} {summary.verdict}",
+        f"{SIGN[summary.verdict]} {summary.verdict}"
+        + (" (unavailable)" if summary.skip == "unavailable" else ""),
         escape(summary.title),
         escape(f"{summary.backend}, {summary.seed}"),
         seconds(summary.wall),

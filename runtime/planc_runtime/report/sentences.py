@@ -104,7 +104,11 @@ def _why(expectation: ExpectationSummary, summary: ScenarioSummary, scene: Scene
     """Say what stood behind a failure: the operation to blame and what its node was then."""
     culprit = culprit_of(expectation)
     circle = _circle(expectation)
-    deaths = [line for line in summary.because.splitlines()[1:] if line.startswith("node ")]
+    deaths = [
+        line
+        for line in summary.because.splitlines()[1:]
+        if line.startswith("node ") and "with exit status 0 " not in line
+    ]
     if culprit is not None:
         return _circumstances(culprit, summary, scene)
     if circle:

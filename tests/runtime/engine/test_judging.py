@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.engine.verdicts.doubts import doubts, lag_p99
+from planc_runtime.engine.verdicts.doubts import lag_p99, slow_generators
 from planc_runtime.history.summary import ExpectationSummary, ScenarioVerdict
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.workloads import Load
@@ -201,22 +201,13 @@ def test_a_generator_that_fell_behind_is_a_doubt(
                 ExpectationSummary(line="", text="", result=Result.PASSED, concern=concern),
             )
 
-        history: tuple[Any, ...] = ()
-
-        class ledger:
-            troubles: tuple[Any, ...] = ()
-
         class block:
             loads = [Load("load", lags=[0.0] * 90 + [late] * 10)]  # noqa: RUF012
             judged = False
-            left = ()
 
         blocks = [block]  # noqa: RUF012
 
-        def fault_windows(self) -> list[Any]:
-            return []
-
-    found = [doubt for doubt in doubts(Bare()) if "keep up" in doubt]  # type: ignore[arg-type]
+    found = list(slow_generators(Bare(), Bare.blocks))  # type: ignore[arg-type]
     assert bool(found) is doubtful
     assert lag_p99(Bare.block.loads[0]) == late
 

@@ -29,6 +29,12 @@ class Outcome:
     seed: int = 0
     remarks: tuple[str, ...] = ()
     """What its author would want to know, although nothing in the plan asks about it."""
+    skip: str = ""
+    """Why it was skipped: "declared" by the plan, or something it needs is "unavailable"."""
+
+    @property
+    def unavailable(self) -> bool:
+        return self.verdict == "skipped" and self.skip == "unavailable"
 
     @property
     def green(self) -> bool:
@@ -116,6 +122,7 @@ class Progress:
             replay=str(event.get("replay", "")),
             seed=int(event.get("seed") or 0),
             remarks=tuple(map(str, event.get("remarks") or ())),
+            skip=str(event.get("skip") or ""),
         )
         self.outcomes.append(outcome)
         return outcome

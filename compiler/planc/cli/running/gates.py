@@ -21,6 +21,7 @@ from planc.cli.running.gate import Gate, State, at_least, percent
 from planc.cli.running.power import power
 from planc.cli.running.trend import trend
 from planc.config.catalogue import coverable
+from planc_vocabulary.quoting import quoted
 from planc_vocabulary.severities import SEVERITIES
 
 if TYPE_CHECKING:
@@ -66,7 +67,29 @@ def judge(wanted: Gates, measured: Measured) -> list[Gate]:
     ]
     if wanted.weakening is not None and measured.weakening is not None:
         gates.append(_weakening(measured.weakening(wanted.weakening), wanted.weakening))
+    if wanted.unavailable_rate is not None:
+        gate = _unavailable(measured.outcomes, wanted.unavailable_rate)
+        # New projects have only this gate. It stays quiet while there is nothing to report.
+        if gates or gate.details:
+            gates.append(gate)
     return gates
+
+
+def _unavailable(outcomes: Sequence[Outcome], share: float) -> Gate:
+    """Judge the skips that no plan declares."""
+    due = [each for each in outcomes if each.verdict != "skipped" or each.unavailable]
+    missing = [each for each in due if each.unavailable]
+    details = dict.fromkeys(
+        f"{each.line}  {each.title}: {' '.join(quoted(each.because).split())}" for each in missing
+    )
+    help = ["provide what is missing, or declare the skip with `skip on` or `only on`"]
+    return Gate(
+        "unavailable rate",
+        at_least(len(due) - len(missing), len(due), 1 - share),
+        f"{len(missing)} of {len(due)} skipped for a missing program or capability",
+        f"at most {percent(share)}",
+        [*help, *details] if missing else (),
+    )
 
 
 def _measures(wanted: Gates, measured: Measured, ran: Sequence[Outcome]) -> list[Gate]:

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import importlib.util
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from planc.cli.errors import UsageError
 from planc.cli.parser import Parser, expression, factor, one_of, whole_number
+from planc_vocabulary.plants import AddPlant
 from planc_vocabulary.severities import SEVERITIES
 from planc_vocabulary.simulator import CURRENT, FIRST
 
@@ -16,6 +17,7 @@ if TYPE_CHECKING:
     import argparse
 
 _ONLY_HERE = ("watch", "pdb", "check_determinism", "phases", "coverage", "new_baseline")
+_IGNORED = {"watch": ("shrink", "phases", "fail_on_unavailable"), "check_determinism": ("shrink",)}
 
 
 def split(arguments: Sequence[str]) -> tuple[list[str], list[str]]:
@@ -82,13 +84,23 @@ def parser_of_run() -> Parser:
         "--repeat", type=whole_number(1), metavar="N", help="N times; shows flake rates"
     )
     parser.add_argument(
-        "--stretch", type=factor, metavar="F", help="load and faults last F times as long"
+        "--stretch",
+        type=factor,
+        metavar="F",
+        help="`run` and `over` blocks last F times as long; `at` times and fault durations stay",
     )
     parser.add_argument(
         "--pdb", action="store_true", help="stop in a debugger where an expectation fails"
     )
     parser.add_argument("--reports", type=Path, metavar="DIR")
-    parser.add_argument("--plant", metavar="BUG", help="switch a planted bug on")
+    parser.add_argument(
+        "--plant", action=AddPlant, metavar="BUG", help="switch a planted bug on; repeatable"
+    )
+    parser.add_argument(
+        "--fail-on-unavailable",
+        action="store_true",
+        help="fail if a scenario is skipped because a program or a capability is missing",
+    )
     parser.add_argument(
         "--new-baseline",
         action="store_true",
@@ -132,6 +144,14 @@ def refuse_contradictions(options: argparse.Namespace) -> None:
             raise UsageError("several processes can't share a debugger", "leave out `-n`")
     if options.watch and options.check_determinism:
         raise UsageError("a watch runs everything once", "leave out `--check-determinism`")
+
+
+def without_effect(options: argparse.Namespace) -> Iterator[str]:
+    """Yield a warning for each option that another one overrides."""
+    for mode, names in _IGNORED.items():
+        for name in names if getattr(options, mode) else ():
+            if getattr(options, name):
+                yield f"`--{name}` has no effect with `--{mode}`".replace("_", "-")
 
 
 def pytest_options(options: argparse.Namespace) -> list[str]:

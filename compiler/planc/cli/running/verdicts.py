@@ -37,7 +37,9 @@ def show_table(console: Console, outcomes: Sequence[Outcome]) -> None:
         table.add_column(name, overflow="fold")
     for outcome in outcomes:
         title = Text(outcome.title)
-        if outcome.verdict == "skipped":
+        if outcome.unavailable:
+            title.append(f"\nunavailable: {_first_line(outcome.because)}", "yellow")
+        elif outcome.verdict == "skipped":
             title.append(f"\n{_first_line(outcome.because)}", "bright_black")
         for remark in outcome.remarks[:REMARKS]:
             title.append(f"\n{_first_line(remark)}", "yellow")
@@ -88,10 +90,15 @@ def show_failures(console: Console, outcomes: Sequence[Outcome], reports: Path) 
         console.print()
         _print(console, f"{outcome.line}  {outcome.title}", 2, "bold")
         said = _beyond(outcome.because, failures).replace("\n", "\n    ")
+        # An exit that the plan allows is background. It follows the failures that decided.
+        exits = said.startswith("node ") and "`mortal`" in said.partition("\n")[0]
+        said, background = ("", said) if exits else (said, "")
         _print(console, f"  {outcome.verdict}{': ' if said else ''}{said}", 4, style)
         for failure in failures:
             for line, indent in _lines(failure):
                 _print(console, line, indent)
+        if background:
+            _print(console, f"  note: {background}", 4)
         if outcome.replay:
             console.print(f"  replay: {outcome.replay}", style="cyan", soft_wrap=True)
 
@@ -157,7 +164,9 @@ def crowding(outcomes: Sequence[Outcome], at_once: int, cores: int) -> str:
 
 def totals(outcomes: Sequence[Outcome]) -> str:
     counts = Counter(outcome.verdict for outcome in outcomes)
-    return ", ".join(f"{number} {verdict}" for verdict, number in sorted(counts.items()))
+    text = ", ".join(f"{number} {verdict}" for verdict, number in sorted(counts.items()))
+    unavailable = sum(outcome.unavailable for outcome in outcomes)
+    return f"{text} ({unavailable} unavailable)" if unavailable else text
 
 
 def seeds(outcomes: Sequence[Outcome]) -> str:
@@ -213,6 +222,7 @@ def left_behind(reports: Path, plans: Sequence[str]) -> list[Outcome]:
             folder=row["folder"],
             replay=row["replay"],
             seed=row["seed"],
+            skip=row.get("skip") or "",
         )
         for plan in run.get("plans", [])
         if plan["plan"] in plans

@@ -28,6 +28,7 @@ from planc.cli.project import Project
 from planc.cli.running.session import stopping
 from planc.files import write_whole
 from planc.vocabulary.units import UNITS
+from planc_vocabulary.plants import OnePlant
 
 if TYPE_CHECKING:
     import argparse
@@ -125,7 +126,7 @@ def _parser() -> Parser:
         "-n", type=whole_number(1), metavar="N", help="runs at the same time (default: all cores)"
     )
     parser.dask()
-    parser.add_argument("--plant", metavar="BUG", help="switch a planted bug on")
+    parser.add_argument("--plant", action=OnePlant, metavar="BUG", help="switch a planted bug on")
     parser.add_argument("--corpus", type=Path, metavar="DIR", help="a folder in which hunts add up")
     parser.add_argument(
         "--save", type=Path, metavar="DIR", help="where finds are written (default: plans/found)"

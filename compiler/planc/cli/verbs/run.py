@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import os
 import shlex
+import sys
 import tempfile
 from collections.abc import Sequence
 from pathlib import Path
@@ -28,6 +29,7 @@ from planc.cli.running.options import (
     refuse_contradictions,
     side_by_side,
     split,
+    without_effect,
 )
 from planc.cli.running.phases import check_phases, in_phases
 from planc.cli.running.place import opened_log, settle, taken
@@ -58,6 +60,8 @@ def main(arguments: Sequence[str]) -> int:
     complete(options, project.config, profile)
     require(options.on)
     refuse_contradictions(options)
+    for warning in without_effect(options):
+        print(f"warning: {warning}", file=sys.stderr)
     if options.watch:
         _watch(options, extra, project, paths)
         return CLEAN
@@ -69,6 +73,8 @@ def main(arguments: Sequence[str]) -> int:
     check_phases(options.phases or (), compiled, project)
     selection = _selected(options, project, compiled)
     wanted, rows = gates_of(project.config, profile), catalogue(project)
+    if options.fail_on_unavailable:
+        wanted = wanted.model_copy(update={"unavailable_rate": 0.0})
     if not selection.compiled.plans:
         with taken(reports) as place:
             return _run_nothing(options, project, selection, wanted, place.folder)
@@ -78,7 +84,22 @@ def main(arguments: Sequence[str]) -> int:
     with taken(reports) as place:
         settings.reports, settings.held = place.folder, place.lock
         if options.check_determinism:
-            return _run_twice(settings, project, place, selection.compiled, options.phases)
+            status, last = _run_twice(settings, project, place, selection.compiled, options.phases)
+            # A scenario that was skipped twice says nothing about determinism.
+            gates = type(wanted)().model_copy(update={"unavailable_rate": wanted.unavailable_rate})
+            console = rich_console(width=width_of_text())
+            gated = pass_gates(
+                project,
+                gates,
+                None,
+                options.profile,
+                compiled,
+                last,
+                settings.reports,
+                console,
+                CLEAN,
+            )
+            return FINDINGS if gated == FINDINGS else status
         with _remembering(options, project, place, compiled) as outcomes:
             ended = _run(settings, project, place, options.phases, options.dask)
             outcomes += ended.outcomes
@@ -93,7 +114,7 @@ def main(arguments: Sequence[str]) -> int:
         if note := verdicts.crowding(ended.outcomes, side_by_side(options), os.cpu_count() or 1):
             print(note)
         if options.plant:
-            verdicts.show_missed(options.plant, ended.outcomes)
+            verdicts.show_missed(options.plant.replace(",", "` or `"), ended.outcomes)
         if options.shrink and not ended.interrupted:
             from planc.cli.hunting.again import make_smaller
 
@@ -210,13 +231,13 @@ def _run_twice(
     place: Place,
     compiled: Compiled,
     phases: Sequence[str] | None,
-) -> int:
+) -> tuple[int, Sequence[Outcome]]:
     """Run everything a second time, with other hashes, and say where that was not the same."""
     settings.traced = True
     with tempfile.TemporaryDirectory(prefix="planc-") as folder:
         first = in_phases(settings, phases, _run_once) if phases else _run_once(settings)
         if first.interrupted or not first.outcomes:
-            return conclude(first, settings, compiled, repeat=settings.repeat)
+            return conclude(first, settings, compiled, repeat=settings.repeat), first.outcomes
         determinism.keep(first.outcomes, settings.reports, Path(folder))
         settings.hash_seed = 1
         print("once more, with another order of hashes:", flush=True)
@@ -224,14 +245,14 @@ def _run_twice(
         status = conclude(ended, settings, compiled, repeat=settings.repeat)
         found = list(determinism.differences(ended.outcomes, settings.reports, Path(folder)))
     determinism.show(found, len(ended.outcomes))
-    return FINDINGS if found else status
+    return FINDINGS if found else status, ended.outcomes
 
 
 def _selected(options: argparse.Namespace, project: Project, compiled: Compiled) -> Selection:
     """Return what is to be run; where that is nothing, say so."""
     named = chosen_tests(options.paths, compiled, project.root)
-    if options.plant:
-        compiled.require_plant(options.plant)
+    for bug in options.plant.split(",") if options.plant else ():
+        compiled.require_plant(bug)
     found = Selection(compiled, tuple(named))
     if options.severity:
         found = found.narrowed(at_least(options.severity))

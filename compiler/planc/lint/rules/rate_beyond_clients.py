@@ -1,6 +1,8 @@
 """
-A client has one operation under way at a time. With a round trip of 40 ms it does at most 25 in a
-second: four clients never offer 200/s. What waits for a free client is late before it is sent,
+`links` delays the messages between nodes, not those of clients. But an operation that is replicated
+waits for a round trip between nodes, and a client has one operation under way at a time. With a
+round trip of 40 ms it does at most 25 in a second: four clients never offer 200/s.
+What waits for a free client is late before it is sent,
 and its latency is the load's own.
 """
 
@@ -65,8 +67,8 @@ def check(plan: Subject) -> Iterator[Finding]:
                 part = where or load.workload.rate or load.workload
                 yield Finding(
                     part.span,
-                    f"{load.rate:g}/s is more than {_clients(load):g} clients can ask: over these "
-                    f"links at most {most:g}/s",
+                    f"{load.rate:g}/s is more than {_clients(load):g} clients can ask if each "
+                    f"operation waits for another node: over these links at most {most:g}/s",
                     help="give the workload more clients",
                 )
 
@@ -79,7 +81,7 @@ def _clients(load: Load) -> float | None:
 def _most(load: Load, cluster: m.Cluster) -> float | None:
     """Return what the clients can offer in a second: one operation each per round trip."""
     clients = _clients(load)
-    if clients is None or cluster.links is None:
+    if clients is None or cluster.links is None or len(cluster.node_names) == 1:
         return None
     trip = 2 * (cluster.links.delay - cluster.links.jitter)
     return clients / trip if trip > 0 else None

@@ -1,0 +1,38 @@
+"""Combines the planted bugs that a run switches on for one service."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from planc_runtime.errors import CannotRun
+from planc_runtime.plan.expr import describe
+from planc_runtime.plan.forms import Text
+from planc_runtime.plan.nouns import Plant, Service
+
+
+def planted(service: Service, wanted: Sequence[str]) -> Plant | None:
+    """Return the wanted bugs of a service as one; raises CannotRun if they exclude each other."""
+    plants = {name: service.plants[name] for name in wanted if name in service.plants}
+    if len(plants) < 2:
+        return next(iter(plants.values()), None)
+    args = [piece for p in plants.values() if p.args is not None for piece in (p.args, " ")]
+    return Plant(
+        "; ".join(plant.sentence for plant in plants.values()),
+        env=_merged("env", {name: plant.env for name, plant in plants.items()}),
+        args=Text(tuple(args)) if args else None,
+        params=_merged("param", {name: plant.params for name, plant in plants.items()}),
+    )
+
+
+def _merged(setting: str, by_bug: Mapping[str, Mapping[str, Any]]) -> dict[str, Any]:
+    first: dict[str, tuple[str, Any]] = {}
+    for bug, values in by_bug.items():
+        for name, value in values.items():
+            other, earlier = first.setdefault(name, (bug, value))
+            if describe(earlier) != describe(value):
+                raise CannotRun(
+                    f"the planted bugs `{other}` and `{bug}` set `{setting} {name}` differently",
+                    help="plant them in separate runs",
+                )
+    return {name: value for name, (_, value) in first.items()}
