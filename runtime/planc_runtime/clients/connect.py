@@ -32,7 +32,8 @@ def connect(
     Raises CannotRun when the protocol is unknown or its library is not installed.
     """
     wire = (spec.wire or wire_class(spec.over))(spec)
-    return Routed(spec, endpoints, wire, clock=clock, rng=rng, start=start)
+    connection = Routed(spec, endpoints, wire, clock=clock, rng=rng, start=start)
+    return connection if spec.intercept is None else cast("Connection", spec.intercept(connection))
 
 
 def wire_class(over: str) -> Callable[[ClientSpec], Wire]:

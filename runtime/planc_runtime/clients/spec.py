@@ -180,3 +180,5 @@ class ClientSpec:
     """The class of a python client, resolved: called with an Endpoint."""
     wire: Callable[[ClientSpec], Any] | None = None
     """Makes the protocol's own part, where that is not what `over` is known by."""
+    intercept: Callable[[Any], Any] | None = None
+    """Wraps each connection, so that a control can change requests and responses."""

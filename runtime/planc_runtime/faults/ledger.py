@@ -41,6 +41,8 @@ class Trouble:
 class Ledger:
     site: Site
     troubles: list[Trouble] = field(default_factory=list)
+    injected: Callable[[Trouble], Coroutine[Any, Any, None]] | None = None
+    """Awaited after each fault has been applied."""
 
     def enter(
         self, fault: Fault, patients: Sequence[Patient], leases: Sequence[Lease], since: float

@@ -299,6 +299,8 @@ class Performer:
             self.opened.append(trouble)
         # A client may have turned up while it was being laid.
         await self._ledger.reach()
+        if self._ledger.injected is not None:
+            await self._ledger.injected(trouble)
         if not FAULTS[fault.kind].lasts:
             await self._ledger.heal(trouble)
         return trouble

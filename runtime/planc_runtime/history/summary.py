@@ -150,6 +150,8 @@ class ScenarioSummary(Record):
     seed: int = 0
     planted: str | None = None
     """The planted bug that was switched on."""
+    control: str | None = None
+    """The control that was applied, with its settings."""
     repeat: int = 0
     """Which repetition this is, from 0, under --planc-repeat."""
     verdict: ScenarioVerdict = ScenarioVerdict.INTERRUPTED

@@ -8,9 +8,12 @@ import sys
 from pathlib import Path
 
 from planc_runtime.errors import PlancError
+from planc_runtime.files import write_whole
 from planc_runtime.report import gates, joining
-from planc_runtime.report.assemble import assemble, in_phases, never_began, spare
+from planc_runtime.report.assemble import INDEX, assemble, in_phases, never_began, spare
 from planc_runtime.report.extent import LeftOut, Phase
+from planc_runtime.report.files import reporting
+from planc_runtime.report.html import render_controls
 from planc_runtime.report.model import GREEN
 from planc_runtime.report.text import table
 
@@ -24,6 +27,9 @@ def main(argv: list[str] | None = None) -> int:
     parser.add_argument("reports", type=Path, nargs="?", default=Path("reports"))
     parser.add_argument(
         "--gates", action="store_true", help="only add gates.json to reports that are there"
+    )
+    parser.add_argument(
+        "--controls", action="store_true", help="only make the page of `planc mutate --controls`"
     )
     parser.add_argument("--never-began", metavar="WHY", help="say that a run did not begin")
     parser.add_argument(
@@ -48,6 +54,9 @@ def main(argv: list[str] | None = None) -> int:
         print(f"error: there is no folder {reports}", file=sys.stderr)
         return 2
     try:
+        if options.controls:
+            _write_controls_page(reports)
+            return 0
         if options.gates:
             gates.add(reports)
             return 0
@@ -74,6 +83,12 @@ def main(argv: list[str] | None = None) -> int:
     print(f"report: {assembled.index}")
     green = assembled.run.verdict in GREEN and not assembled.run.never_began
     return 0 if green else 1
+
+
+def _write_controls_page(folder: Path) -> None:
+    with reporting(folder):
+        matrix = json.loads((folder / "matrix.json").read_text(encoding="utf-8"))
+        write_whole(folder / INDEX, render_controls(matrix))
 
 
 if __name__ == "__main__":

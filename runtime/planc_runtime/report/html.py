@@ -90,6 +90,11 @@ def render_trends(run: RunReport, trends: Mapping[str, Trend], gates: Gates | No
     )
 
 
+def render_controls(matrix: Mapping[str, Any]) -> str:
+    """Return the page for the matrix.json of `planc mutate --controls`."""
+    return _environment().get_template("controls.html.j2").render(matrix=matrix)
+
+
 def _causes(run: RunReport, views: Sequence[PlanView]) -> list[tuple[Cause, list[Link]]]:
     """Return why scenarios are not green, with the way to each; nothing where one list tells it."""
     places = {

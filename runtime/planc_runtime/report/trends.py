@@ -192,7 +192,11 @@ def _backend(plan: PlanReport) -> str:
 
 
 def _planted(plan: PlanReport) -> str:
-    return max(each.summary.planted or "" for each in plan.scenarios)
+    """Return the planted bug or the control of a run. Such a run is never a reference."""
+    summaries = [each.summary for each in plan.scenarios]
+    return max(
+        f"control {each.control}" if each.control else each.planted or "" for each in summaries
+    )
 
 
 def _seeds(plan: PlanReport) -> dict[str, str]:

@@ -83,6 +83,12 @@ def gather(reports: Path, parts: Sequence[Path]) -> None:
         _report(reports, "--replace-by", *map(str, parts))
 
 
+def render_controls(folder: Path) -> list[Path]:
+    """Make the page of `planc mutate --controls`, and return it if that worked."""
+    _report(folder, "--controls")
+    return list(folder.glob("index.html"))
+
+
 def _report(reports: Path, *options: str) -> None:
     command = [sys.executable, "-m", "planc_runtime.report", str(reports), *options]
     subprocess.run(command, check=False, capture_output=True)

@@ -61,6 +61,7 @@ class Settings:
     """Single tests, as `PLAN::TEST[CASE]`; of a plan without one all are run."""
     seed: int | None = None
     plant: str | None = None
+    control: str | None = None
     repeat: int = 1
     stretch: float = 1.0
     coverage: bool = False
@@ -122,6 +123,8 @@ class Settings:
             options.append(f"--planc-simulator={self.simulator}")
         if self.plant is not None:
             options.append(f"--planc-plant={self.plant}")
+        if self.control is not None:
+            options.append(f"--planc-control={self.control}")
         if self.repeat > 1:
             options.append(f"--planc-repeat={self.repeat}")
         if self.stretch != 1:

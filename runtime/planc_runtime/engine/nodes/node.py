@@ -19,7 +19,7 @@ from planc_runtime.plan.functions import host_and_port, speaks_tls
 from planc_runtime.plan.nouns import Service
 from planc_runtime.plan.requests import Http
 from planc_runtime.plan.scope import Missing, Scope, Silent
-from planc_runtime.protocols.evidence import Evidence, Hold, indeterminate, installed
+from planc_runtime.protocols.evidence import Evidence, Hold, indeterminate, installed, skipped
 from planc_runtime.protocols.node import Launch, Node, NodeState, Placement
 
 UNKNOWN: Any = object()
@@ -70,6 +70,8 @@ class ClusterNode:
         """Bytes of its log that earlier incarnations have written."""
         self.killed = False
         """Whether it is down because we wanted it."""
+        self.held_down = False
+        """Whether a control prevents it from starting again."""
         self._status: Any = UNKNOWN
         self._role: str | None = None
         self.silence = ""
@@ -231,6 +233,8 @@ class ClusterNode:
         """Start it again as it was launched, with a new incarnation's status unknown."""
         if self.launch is None:
             raise CannotRun(f"node {self.name} was never prepared")
+        if self.held_down:
+            return skipped(f"the control no-recovery keeps {self.name} down")
         self.leaving(self)
         self.forget()
         # What the service's files have become since is the node's own: an operator may change them.

@@ -53,7 +53,8 @@ def _lines(summary: ScenarioSummary) -> Iterator[str]:
     yield ""
     yield f"scenario: {summary.title} ({summary.line})"
     planted = f", with {summary.planted} planted" if summary.planted else ""
-    yield f"seed {summary.seed} on {summary.backend}{planted}; again with:"
+    control = f", under the control {summary.control}" if summary.control else ""
+    yield f"seed {summary.seed} on {summary.backend}{planted}{control}; again with:"
     yield f"    {summary.replay}"
 
 

@@ -1,0 +1,84 @@
+"""Which controls must break each history property and each measure.
+
+A control is listed only if a system with that defect violates the property. `monotonic-reads`, for
+example, allows writes to be lost, so `dropped-writes` is not listed for it.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+_OBJECTS = ("stale-reads", "dropped-writes", "duplicated-deliveries", "double-grants", "lost-data")
+_ISOLATED = ("false-failures", "split-transactions")
+_DELIVERED = ("dropped-writes", "missed-deliveries", "lost-data")
+_DELIVERED_ONCE = (*_DELIVERED, "duplicated-requests", "duplicated-deliveries")
+
+PROPERTY_CONTROLS: dict[str, tuple[str, ...]] = {
+    "linearizable": _OBJECTS,
+    "sequential": ("stale-reads", "dropped-writes"),
+    "read-uncommitted": ("split-transactions",),
+    "read-committed": ("false-failures",),
+    "read-atomic": _ISOLATED,
+    "snapshot-isolated": _ISOLATED,
+    "strong-snapshot-isolated": (*_ISOLATED, "dropped-writes"),
+    "repeatable-read": _ISOLATED,
+    "serializable": _ISOLATED,
+    "session-serializable": (*_ISOLATED, "dropped-writes"),
+    "strict-serializable": (*_ISOLATED, "dropped-writes"),
+    "read-your-writes": ("stale-reads", "dropped-writes"),
+    "monotonic-reads": ("stale-reads",),
+    "monotonic-writes": ("stale-reads",),
+    "writes-follow-reads": ("stale-reads",),
+    "at-least-once": _DELIVERED,
+    "exactly-once": _DELIVERED_ONCE,
+    "ordered-per-sender": ("reordered-writes",),
+    "unique-ids": ("repeated-ids",),
+    "set-total": ("dropped-writes", "lost-data"),
+    "counter-total": ("dropped-writes", "duplicated-requests", "lost-data"),
+    "queue-total": _DELIVERED_ONCE,
+    "bank-total": ("torn-reads", "split-transactions"),
+    "mutually-exclusive": ("double-grants",),
+    "fenced": ("repeated-ids", "ignored-fencing"),
+    "watch-ordered": ("duplicated-deliveries",),
+    "watch-complete": ("missed-deliveries",),
+    "replicas-equal": ("isolated-replicas",),
+    "no-lost-writes": ("dropped-writes", "lost-data"),
+}
+
+
+@dataclass(frozen=True, slots=True)
+class MeasureControls:
+    """The controls that move a measure. An upper limit needs one that raises the measure."""
+
+    raised_by: tuple[str, ...] = ()
+    lowered_by: tuple[str, ...] = ()
+    higher_is_better: bool = False
+    regressed_by: tuple[str, ...] = ()
+    """Controls that must break `not slower than baseline`."""
+    exempt: str = ""
+    """Why no control can move the measure."""
+
+
+_SERVED = MeasureControls(
+    ("false-successes",), ("error-responses", "no-recovery"), True, ("brownout",)
+)
+_OF_NODES = MeasureControls(exempt="planc cannot change from outside what a node uses or counts")
+
+MEASURE_CONTROLS: dict[str, MeasureControls] = {
+    "latency": MeasureControls(("late-responses",), regressed_by=("slowdown",)),
+    "staleness": MeasureControls(("stale-reads",)),
+    "throughput": _SERVED,
+    "throughput in bytes": MeasureControls((), ("error-responses",), True, ("brownout",)),
+    "goodput": _SERVED,
+    "error rate": MeasureControls(("error-responses", "no-recovery"), ("false-successes",)),
+    "availability": _SERVED,
+    "availability over time": _SERVED,
+    "downtime": MeasureControls(("error-responses", "no-recovery"), ("false-successes",)),
+    "recovery": MeasureControls(("no-recovery",)),
+    "send lag": MeasureControls(exempt="it measures the load generator, not the system"),
+    "share": MeasureControls(exempt="it measures how the client routes its requests"),
+    "memory growth": _OF_NODES,
+    "open files": _OF_NODES,
+    "open files growth": _OF_NODES,
+    "metric": _OF_NODES,
+}
