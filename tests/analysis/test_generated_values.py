@@ -8,8 +8,9 @@ from pathlib import Path
 import pytest
 
 from planc import model as m
+from planc.analysis import schema_files
 from planc.diagnostics import Diagnostic
-from planc.diff.code import copied, places
+from planc.diff.code import copied, places, with_referred
 
 API = """\
 openapi: 3.0.3
@@ -19,7 +20,9 @@ components:
     Person:
       properties:
         land: {$ref: "#/components/schemas/Land"}
-    Unused: {unevaluatedProperties: false}
+    Unused: {$ref: 'https://example.com/other.json'}
+    Escapes: {$ref: '../../outside.json'}
+    Vendor: {type: integer, format: epoch-seconds}
 """
 
 
@@ -56,12 +59,15 @@ def test_a_schema_is_read_with_what_it_refers_to_and_nothing_else(
     [
         (load('like schema_file("api.yaml")'), "api.yaml#/components/schemas/NAME"),
         (load('like schema_file("api.yaml#/components/schemas/Persn")'), "Land, Person, Unused"),
-        (load('like schema_file("api.yaml#/components/schemas/Unused")'), "unevaluatedProperties"),
+        (load('like schema_file("api.yaml#/components/schemas/Unused")'), "fetches nothing"),
+        (load('like schema_file("api.yaml#/components/schemas/Escapes")'), "outside.json"),
+        (load('like schema_file("api.yaml#/components/schemas/Vendor")'), "epoch-seconds"),
+        (load('like schema_file("api.yaml#/components/schemas/Land", "up")'), "direction"),
         (load('like schema_file("store.plan")'), "cannot be read"),
         (load('like schema_file("api.json")'), "no file of this project"),
         (load('like "string"', mix="read"), "takes a generated value"),
     ],
-    ids=range(6),
+    ids=range(9),
 )
 def test_mistakes(
     found: Callable[[str], list[Diagnostic]], tmp_path: Path, text: str, said: str
@@ -75,3 +81,29 @@ def test_a_strategy_is_code_of_its_plan(plan: Callable[[str], m.Plan], tmp_path:
     (tmp_path / "inputs.py").write_text("def people(): ...\n")
     named = places(plan(load('from python "inputs:people"')))
     assert "inputs" in [place.name for place, _ in named]
+
+
+def test_a_reference_leads_to_another_file_of_the_project(plan, tmp_path: Path) -> None:
+    (tmp_path / "api").mkdir()
+    files = {
+        "api/main.yaml": b"properties: {a: {$ref: 'parts/a.json#/$defs/a'}}",
+        "api/parts/a.json": b'{"$defs": {"a": {"$ref": "../b.yml"}}}',
+        "api/b.yml": b"const: found",
+    }
+    for name, data in files.items():
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).write_bytes(data)
+    compiled = plan(load('like schema_file("api/main.yaml")'))
+    assert "found" in [each.value for each in m.walk(compiled) if isinstance(each, m.Constant)]
+    assert with_referred(["api/main.yaml"], files.get) == files.keys()
+
+
+def test_a_file_is_parsed_once_for_all_its_schemas(plan, tmp_path: Path, monkeypatch) -> None:
+    (tmp_path / "api.yaml").write_text(f"{API}# {tmp_path}")
+    parsed, parse = [], schema_files._yaml
+    monkeypatch.setattr(schema_files, "_yaml", lambda data: parsed.append(data) or parse(data))
+    lets = (
+        f'let {n} = schema_file("api.yaml#/components/schemas/{n}")' for n in ("Land", "Person")
+    )
+    plan(load("like Land") + "\n".join(lets))
+    assert len(parsed) == 1

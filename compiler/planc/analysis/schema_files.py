@@ -9,14 +9,18 @@ import json
 import math
 import re
 from collections.abc import Mapping
+from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast, get_args
+from urllib.parse import quote, unquote
 
 from planc import model as m
 from planc.analysis.paths import Refused, resolve
+from planc.diagnostics import Severity
 from planc.source.span import Span
 from planc.syntax import nodes as n
-from planc_vocabulary.schemas import BadSchema, part_of
+from planc_vocabulary.schemas import BadSchema, Document
+from planc_vocabulary.schemas.directions import Direction, directed
 
 if TYPE_CHECKING:
     from planc.analysis.expressions import Expressions
@@ -29,6 +33,12 @@ _SCALARS = {
     "merge": "<<",
 }
 """What is no text in YAML 1.2; PyYAML reads 1.1."""
+_PROJECT = "file:///project/"
+"""The base against which references to other files are resolved."""
+_CACHED = 32
+_documents: dict[tuple[str, bytes], Any] = {}
+"""Parsed files by suffix and content. A plan can name hundreds of schemas of one large file."""
+_DIRECTIONS = get_args(Direction)
 
 
 def schema_file(of: Expressions, node: n.Call) -> m.Expression:
@@ -38,20 +48,52 @@ def schema_file(of: Expressions, node: n.Call) -> m.Expression:
         return of.anything(node.span)  # A piece of an open buffer, which lies nowhere.
     name, _, pointer = text.partition("#")
     project = of.modules.project
+    tried = project.files[span.path].tried
     found = resolve(project.root, span.path, name)
-    project.files[span.path].tried.update(found.tried)
+    tried.update(found.tried)
     if isinstance(found, Refused):
         help = "a path begins at this file, or at the project's root, and stays below it"
         of.problems.report("missing-file", span, f"`{name}` is no file of this project", help=help)
         return of.anything(node.span)
     try:
-        document = _document(project.root / found.path)
-        if not pointer and isinstance(document, dict) and {"openapi", "swagger"} & set(document):
-            raise BadSchema("it describes a whole API", _way_into(name, document))
-        return _literal(part_of(document, pointer), node.span)
+        contents = _document(project.root / found.path)
+        if not pointer and isinstance(contents, dict) and {"openapi", "swagger"} & set(contents):
+            raise BadSchema("it describes a whole API", _way_into(name, contents))
+        retrieve = partial(_referred, project.root, tried)
+        shape, ignored = Document(contents, _PROJECT + quote(found.path), retrieve).part(pointer)
+        if direction := _direction(of, node):
+            shape = directed(shape, direction)
+        literal = _literal(shape, node.span)
     except BadSchema as bad:
         of.problems.report("bad-schema", span, f"`{name}`: {bad}", help=bad.help)
         return of.anything(node.span)
+    if ignored:
+        message = f"`{name}`: planc does not know {', '.join(ignored)}, and accepts any value there"
+        help = "JSON Schema treats it as an annotation; to check values, add a `pattern` or bounds"
+        of.problems.report("ignored-in-schema", span, message, help=help, severity=Severity.WARNING)
+    return literal
+
+
+def _direction(of: Expressions, node: n.Call) -> Direction | None:
+    said = [of.plain(each, "the direction") for each in node.arguments[1:]]
+    if len(said) > 1 or not set(said) <= set(_DIRECTIONS):
+        raise BadSchema("the only argument after the path is a direction", 'write "request"')
+    return cast(Direction, said[0]) if said else None
+
+
+def _referred(root: Path, tried: set[str], uri: str) -> Any:
+    """Return the file of the project that a `$ref` names."""
+    if not uri.startswith(_PROJECT):
+        raise BadSchema(
+            f"the schema refers to {uri}, and planc fetches nothing",
+            "copy that file into the project, and refer to it by a relative path",
+        )
+    name = unquote(uri.removeprefix(_PROJECT))
+    found = resolve(root, "", name)
+    tried.update(found.tried)
+    if isinstance(found, Refused):
+        raise BadSchema(f"the schema refers to `{name}`, which is no file of this project")
+    return _document(root / found.path)
 
 
 def _way_into(name: str, document: Mapping[str, Any]) -> str:
@@ -62,21 +104,36 @@ def _way_into(name: str, document: Mapping[str, Any]) -> str:
 def _document(path: Path) -> Any:
     import yaml
 
+    try:
+        key = path.suffix, path.read_bytes()
+        if key not in _documents:
+            if len(_documents) >= _CACHED:
+                _documents.clear()
+            _documents[key] = _yaml(key[1]) if key[0] in (".yaml", ".yml") else json.loads(key[1])
+        return _documents[key]
+    except (OSError, ValueError, yaml.YAMLError, RecursionError) as error:
+        said = " ".join(str(error).split())
+        raise BadSchema(f"it cannot be read: {said}", "it is JSON, or YAML if named so") from None
+
+
+def _yaml(data: bytes) -> Any:
+    import yaml
+
     class Loader(yaml.SafeLoader):
         """Reads as OpenAPI asks for: `NO` and `2024-01-01` are texts, 1e3 is a number."""
 
         yaml_implicit_resolvers: dict[Any, Any] = {}  # noqa: RUF012
 
+        def construct_mapping(self, node: Any, deep: bool = False) -> dict[Any, Any]:
+            # A pointer names the response `200:` by a string.
+            found = super().construct_mapping(node, deep)
+            return {k if isinstance(k, str) else json.dumps(k): v for k, v in found.items()}
+
     for kind, pattern in _SCALARS.items():
         Loader.add_implicit_resolver(
             f"tag:yaml.org,2002:{kind}", re.compile(f"(?:{pattern})$"), None
         )
-    try:
-        data = path.read_bytes()
-        return yaml.load(data, Loader) if path.suffix in (".yaml", ".yml") else json.loads(data)
-    except (OSError, ValueError, yaml.YAMLError, RecursionError) as trouble:
-        said = " ".join(str(trouble).split())
-        raise BadSchema(f"it cannot be read: {said}", "it is JSON, or YAML if named so") from None
+    return yaml.load(data, Loader)
 
 
 def _literal(value: Any, span: Span) -> m.Expression:

@@ -11,10 +11,11 @@ import ast
 import posixpath
 import re
 import warnings
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from hashlib import blake2b
 from typing import NamedTuple, Protocol
+from urllib.parse import unquote
 
 from planc import model as m
 from planc.model.base import Part
@@ -26,6 +27,7 @@ _RUN_AS_MAIN = re.compile(r"(?<![\w-])-m\s+(\w[\w.]*)")
 _ENTRY = re.compile(r"(?<![\w.])([^\W\d][\w.]*):[^\W\d]")
 _COPIED = re.compile(rb'\bfile\s*"[^"\n]*"\s*from\s*"([^"\n]+)"')
 _SCHEMA = re.compile(rb'\bschema_file\s*\(\s*"([^"#\n]+)')
+_REFERRED = re.compile(rb"""\$ref["']?\s*:\s*["']?([^\s"'#,}:]+)(?![^\s"'#,}])""")
 _IMPORT = re.compile(
     rb"^[ \t]*(?:from[ \t]+([.\w]+)[ \t]+import[ \t]+(\([^)]*\)|[^\n#;]+)|import[ \t]+([^\n#;]+))",
     re.MULTILINE,
@@ -113,13 +115,29 @@ def copied(data: bytes, folder: str) -> set[str]:
     return {path for path in paths if not path.startswith(("/", "../"))}
 
 
+def with_referred(paths: Iterable[str], read: Callable[[str], bytes | None]) -> set[str]:
+    """Return files, and the files that the `$ref`s of schemas in them seem to name."""
+    found: set[str] = set()
+    waiting = list(paths)
+    while waiting:
+        path = waiting.pop()
+        if path in found or path.startswith(("/", "../")):
+            continue
+        found.add(path)
+        text = read(path) if path.endswith((".json", ".yaml", ".yml")) else None
+        for name in _REFERRED.findall(text or b""):
+            relative = unquote(name.decode("utf-8", "replace"))
+            waiting.append(posixpath.normpath(posixpath.join(posixpath.dirname(path), relative)))
+    return found
+
+
 # --- which files it is ----------------------------------------------------------------------------
 
 
 def files_of(place: Place, files: Files) -> dict[str, str]:
     """Return the files behind a name, with those of the project that they import, by hash."""
     if place.copied:
-        return {place.name: files.hash(place.name)}
+        return {path: files.hash(path) for path in with_referred([place.name], files.data)}
     found: dict[str, str] = {}
     near = (place.folder, posixpath.join(place.folder, _SYSTEMS), "", _SOURCE)
     waiting = _look(place.name, near, files)

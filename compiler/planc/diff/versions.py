@@ -16,7 +16,7 @@ from pathlib import Path, PurePosixPath
 
 from planc.config import CONFIGS, ConfigError, load_config
 from planc.diff.code import SUFFIX as PYTHON
-from planc.diff.code import copied, imports, mentioned, parts_of
+from planc.diff.code import copied, imports, mentioned, parts_of, with_referred
 
 SUFFIX = ".plan"
 _LINK, _FILES = "120000", ("100644", "100755")
@@ -132,6 +132,7 @@ class Repository:
             _write(folder, path, held)
         given = {each for path, name in blobs.items()
                  for each in copied(data[name], posixpath.dirname(path))}  # fmt: skip
+        given = with_referred(given, lambda it: self.content(others[it]) if it in others else None)
         for path in given & {*others}:
             _write(folder, path, self.content(others[path]))
         if (rows := _catalogue(folder)) in others:

@@ -68,7 +68,7 @@ FUNCTIONS: dict[str, FunctionWord] = {
         _function("int", "any", "number"),
         _function("float", "any", "number"),
         _function("json", "text", "any"),
-        _function(SCHEMA_FILE, "text", "record"),
+        _function(SCHEMA_FILE, "text", "record", variadic=True),
         _function("text", "any", "text"),
         _function("lower", "text", "text"),
         _function("upper", "text", "text"),

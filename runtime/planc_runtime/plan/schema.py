@@ -1,135 +1,95 @@
-"""Whether a value has the shape that a JSON Schema describes, and where it has not."""
+"""A JSON Schema with everything that it refers to, and the places where a value breaks it."""
 
 from __future__ import annotations
 
 import json
 import math
-import operator
-import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
+from decimal import Decimal
 from fractions import Fraction
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.errors import CannotRun
-from planc_vocabulary.schemas import (
-    DEFINED,
-    NOTHING,
-    BadSchema,
-    Shape,
-    is_number,
-    listed,
-    spelled_out,
-)
+from planc_vocabulary.schemas import DEFINED, BadSchema, Shape, spelled_out
+from planc_vocabulary.schemas.directions import Direction, directed
+from planc_vocabulary.schemas.patterns import matcher
 
-_TYPES: Mapping[str, tuple[type, ...]] = {
-    "object": (dict,),
-    "array": (list, tuple),
-    "string": (str,),
-    "number": (int, float),
-    "integer": (int,),
-    "boolean": (bool,),
-    "null": (type(None),),
-}
-_BOUNDS = (
-    ("minimum", operator.lt, "less than"),
-    ("maximum", operator.gt, "more than"),
-    ("exclusiveMinimum", operator.le, "not more than"),
-    ("exclusiveMaximum", operator.ge, "not less than"),
-)
+if TYPE_CHECKING:
+    from planc_runtime.plan.schema_validator import Validator
+
+_CACHED = 64
+_schemas: dict[str, Schema] = {}
+"""An expectation in a loop validates many values against the same schema."""
 
 
 def mismatches(value: Any, schema: Any) -> Iterator[str]:
-    """Yield a sentence for every place in which a value has not the shape wanted."""
-    whole = Schema(schema)
-    return whole.mismatches(value, whole.top)
+    """Yield a sentence for every place in which a response breaks a schema."""
+    key = repr(schema)
+    if key not in _schemas:
+        if len(_schemas) >= _CACHED:
+            _schemas.clear()
+        _schemas[key] = Schema(schema, "response")
+    return _schemas[key].mismatches(value, _schemas[key].top)
 
 
 class Schema:
-    """A schema with all that it refers to; raises CannotRun for one that is not understood."""
+    """A schema with all that it refers to; raises CannotRun for one that is not understood.
 
-    def __init__(self, schema: Any) -> None:
+    A `lenient` one also accepts the values that validators disagree about.
+    """
+
+    def __init__(
+        self, schema: Any, direction: Direction | None = None, *, lenient: bool = False
+    ) -> None:
         try:
-            self.top = spelled_out(schema)
+            top = spelled_out(schema)
         except BadSchema as bad:
             raise CannotRun(str(bad), help=bad.help) from None
+        self.top = directed(top, direction) if direction else top
+        self._lenient = lenient
+        self._validators: dict[str, Validator] = {}
 
     def referred(self, shape: Shape) -> Shape:
         found: Shape = self.top["$defs"][shape["$ref"].removeprefix(DEFINED)]
         return found
 
     def accepts(self, value: Any, shape: Shape) -> bool:
-        return not any(self.mismatches(value, shape))
+        return self._validator(shape).accepts(value)
 
-    def mismatches(self, value: Any, shape: Shape, where: str = "it") -> Iterator[str]:
-        if "type" in shape and not _is_a(value, listed(shape["type"])):
-            yield f"{where} is {_type_of(value)}, not {' or '.join(listed(shape['type']))}"
-            return
-        if "enum" in shape and identity(value) not in map(identity, shape["enum"]):
-            yield f"{where} is {value!r}, not one of {shape['enum']!r}"
-        if "const" in shape and identity(value) != identity(shape["const"]):
-            yield f"{where} is {value!r}, not {shape['const']!r}"
-        if is_number(value):
-            yield from _in_number(value, shape, where)
-        elif isinstance(value, str):
-            yield from _in_text(value, shape, where)
-        elif isinstance(value, dict):
-            yield from self._in_object(value, shape, where)
-        elif isinstance(value, list | tuple):
-            yield from self._in_array(value, shape, where)
-        yield from self._combined(value, shape, where)
+    def mismatches(self, value: Any, shape: Shape) -> Iterator[str]:
+        return self._validator(shape).mismatches(value)
 
-    def _combined(self, value: Any, shape: Shape, where: str) -> Iterator[str]:
-        if "$ref" in shape:
-            yield from self.mismatches(value, self.referred(shape), where)
-        for each in shape.get("allOf", ()):
-            yield from self.mismatches(value, each, where)
-        for word in ("anyOf", "oneOf"):
-            why = [next(self.mismatches(value, each, where), "") for each in shape.get(word, ())]
-            if word in shape and all(why):
-                yield f"{where} fits none of `{word}`: {'; '.join(dict.fromkeys(why))}"
-            elif word == "oneOf" and why.count("") > 1:
-                yield f"{where} fits {why.count('')} of `oneOf`, not one"
-        if "not" in shape and self.accepts(value, shape["not"]):
-            yield f"{where} is {value!r}, which is ruled out"
-        if "if" in shape:
-            branch = "then" if self.accepts(value, shape["if"]) else "else"
-            yield from self.mismatches(value, shape.get(branch, {}), where)
+    def _validator(self, shape: Shape) -> Validator:
+        # The library takes long to import, and this module is loaded with every plan.
+        from planc_runtime.plan.schema_validator import Validator
 
-    def _in_object(self, value: Mapping[str, Any], shape: Shape, where: str) -> Iterator[str]:
-        yield from _size(len(value), "properties", shape, "Properties", where)
-        needed = [name for given, names in shape.get("dependentRequired", {}).items()
-                  if given in value for name in names]  # fmt: skip
-        for name in (*shape.get("required", ()), *needed):
-            if name not in value:
-                yield f"{where} has no {name!r}"
-        for name, item in value.items():
-            if "propertyNames" in shape:
-                yield from self.mismatches(name, shape["propertyNames"], f"a name in {where}")
-            for inner in of_property(shape, name):
-                if inner == NOTHING:
-                    yield f"{where} has {name!r}, which is not expected"
-                else:
-                    yield from self.mismatches(item, inner, f"{where}.{name}")
-        for given, inner in shape.get("dependentSchemas", {}).items():
-            if given in value:
-                yield from self.mismatches(value, inner, where)
+        key = repr({word: value for word, value in shape.items() if word != "$defs"})
+        if key not in self._validators:
+            whole = {**shape, "$defs": self.top.get("$defs", {})}
+            self._validators[key] = Validator(whole, lenient=self._lenient)
+        return self._validators[key]
 
-    def _in_array(self, value: Sequence[Any], shape: Shape, where: str) -> Iterator[str]:
-        yield from _size(len(value), "items", shape, "Items", where)
-        if shape.get("uniqueItems") and len(set(map(identity, value))) < len(value):
-            yield f"{where} has an item twice"
-        for position, item in enumerate(value):
-            yield from self.mismatches(item, of_item(shape, position), f"{where}[{position}]")
-        if "contains" in shape:
-            fitting = sum(self.accepts(item, shape["contains"]) for item in value)
-            bounds = {"minContains": 1, **shape}
-            yield from _size(fitting, "items that fit `contains`", bounds, "Contains", where)
+
+def json_value(value: Any) -> Any:
+    """Return a value in the types of JSON; raises ValueError for a number that JSON lacks."""
+    if isinstance(value, Mapping):
+        return {json_value(str(name)): json_value(each) for name, each in value.items()}
+    if isinstance(value, list | tuple):
+        return [json_value(each) for each in value]
+    if isinstance(value, float) and not math.isfinite(value):
+        raise ValueError(f"{value} is not a number of JSON")
+    if value is None or isinstance(value, bool | Decimal):
+        return value
+    if isinstance(value, int | float):
+        return int(value) if isinstance(value, int) else float(value)
+    # A lone surrogate cannot be passed to the libraries, and still counts as one character.
+    return str(value).encode("utf-16", "surrogatepass").decode("utf-16", "replace")
 
 
 def of_property(shape: Shape, name: str) -> list[Shape]:
     """Return all that a schema says of a property."""
     patterns = shape.get("patternProperties", {}).items()
-    found = [inner for pattern, inner in patterns if re.search(pattern, str(name))]
+    found = [inner for pattern, inner in patterns if matcher(pattern)(json_value(str(name)))]
     if name in shape.get("properties", ()):
         found.append(shape["properties"][name])
     return found or [shape.get("additionalProperties", {})]
@@ -164,44 +124,3 @@ def divides(step: float, value: float) -> tuple[bool, bool]:
         return exactly, (value / step).is_integer() if isinstance(step, float) else not value % step
     except OverflowError:
         return exactly, exactly
-
-
-def _in_number(value: float, shape: Shape, where: str) -> Iterator[str]:
-    for word, breaks, said in _BOUNDS:
-        if word in shape and breaks(value, shape[word]):
-            yield f"{where} is {value!r}, {said} {shape[word]!r}"
-    if "multipleOf" in shape and not any(divides(shape["multipleOf"], value)):
-        yield f"{where} is {value!r}, no multiple of {shape['multipleOf']!r}"
-
-
-def _in_text(value: str, shape: Shape, where: str) -> Iterator[str]:
-    yield from _size(len(value), "characters", shape, "Length", where)
-    if "pattern" in shape and not re.search(shape["pattern"], value):
-        yield f"{where} is {value!r}, which does not match {shape['pattern']!r}"
-    if "format" in shape:
-        # Its libraries take long to load, and this module is loaded with every plan.
-        from planc_runtime.plan.text_formats import has_format
-
-        if not has_format(value, shape["format"]):
-            yield f"{where} is {value!r}, which has not the format {shape['format']}"
-
-
-def _size(size: int, of: str, shape: Shape, word: str, where: str) -> Iterator[str]:
-    if size < shape.get(f"min{word}", 0):
-        yield f"{where} has {size} {of}, fewer than {shape[f'min{word}']}"
-    if size > shape.get(f"max{word}", size):
-        yield f"{where} has {size} {of}, more than {shape[f'max{word}']}"
-
-
-def _is_a(value: Any, names: Sequence[str]) -> bool:
-    if isinstance(value, bool):
-        return "boolean" in names
-    if isinstance(value, float) and value.is_integer() and "integer" in names:
-        return True
-    return any(isinstance(value, _TYPES[name]) for name in names)
-
-
-def _type_of(value: Any) -> str:
-    if isinstance(value, bool):
-        return "boolean"
-    return next((name for name, kinds in _TYPES.items() if isinstance(value, kinds)), "unknown")

@@ -1,7 +1,7 @@
-"""Whether a text has a `format` of JSON Schema.
+"""Lenient checks of string formats, and the only checks of formats that JSON Schema lacks.
 
-Validators differ at the edges, such as a time without its zone. Refused is what all of them refuse,
-so that a service is never blamed for taking a text that may be right.
+Validators differ at the edges, such as a time without its zone. These checks refuse only what all
+of them refuse, so that `values unlike` never blames a service for accepting a disputed string.
 """
 
 from __future__ import annotations
@@ -18,6 +18,12 @@ from functools import partial
 _TIME = r"([01]\d|2[0-3]):[0-5]\d(:([0-5]\d|60)([.,]\d+)?)?([Zz]|[+-]([01]\d|2[0-3]):?([0-5]\d)?)?"
 _LABEL = r"(?!-)[^\s.\x00-,/:-@\[-^`{-\x7f]{1,63}(?<!-)"
 _REFERENCE = r'[^\x00-\x20<>"\\^`{|}\x7f]*'
+
+NOT_STANDARD = frozenset(
+    {"ipvanyaddress", "ipv4network", "ipv6network", "ipvanynetwork", "url", "byte", "base64"}
+    | {f"uuid{version}" for version in (1, 3, 4, 5, 6, 7, 8)}
+)
+"""The formats of OpenAPI and pydantic, which the validation library does not know."""
 
 
 def has_format(text: str, name: str) -> bool:
@@ -68,5 +74,7 @@ _READERS: Mapping[str, Callable[[str], object]] = {
     **dict.fromkeys(("byte", "base64"), partial(base64.b64decode, validate=True)),
     "regex": _regex,
     "json-pointer": _matching(r"(/([^/~]|~[01])*)*"),
+    "relative-json-pointer": _matching(r"\d+.*"),
+    "uri-template": _matching(r"([^{} ]|\{[^{}]*\})*"),
 }
 """What reads a text of a format: it returns None, or raises, for any other."""

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import datetime
 import enum
+import math
+import struct
 import uuid
 from typing import Annotated, Any, Literal
 
@@ -12,6 +14,7 @@ from hypothesis import HealthCheck, Phase, given, seed, settings
 from hypothesis.strategies import SearchStrategy
 from jsonschema import Draft202012Validator
 from pydantic import BaseModel, Field
+from regress import Regex
 
 from planc_runtime.engine.generated import scalars
 from planc_runtime.engine.generated.described import like, unlike
@@ -64,6 +67,8 @@ SCHEMAS: list[Any] = [
     },
     {"type": "integer", "if": {"minimum": 10}, "then": {"multipleOf": 10}, "else": {"minimum": 0}},
     {"type": "object", "dependentRequired": {"card": ["address"]}},
+    {"allOf": [{"properties": {"a": {"type": "null"}}}], "unevaluatedProperties": False},
+    {"$ref": "#it", "$defs": {"a": {"$anchor": "it", "type": "integer", "minimum": 3}}},
 ]
 
 WHOLE = {"$schema": DRAFT, "$ref": "#/$defs/it", "$defs": {"it": {"const": 1}}}
@@ -119,6 +124,16 @@ def test_every_format_is_made_and_known() -> None:
         ),
         ({"format": "string"}, {"format": "pdf"}, "pdf"),
         ({"type": "string", "default": "boolean"}, {"type": "a", "default": True}, "a"),
+        ({"type": "string", "format": "isbn"}, "any", 1),
+        ({"type": "string", "format": "email"}, "a@example.com", "@"),
+        ({"type": "string", "format": "uri"}, "http://a/b", "http://a b/<c>"),
+        ({"type": "number", "format": "float"}, 3.4028235e38, 3.5e38),
+        ({"type": "number"}, 1.5, float("nan")),
+        ({"type": "string", "maxLength": 1}, "\ud800", "a\ud800"),
+        ({"type": "string", "pattern": r"^\d{3}$"}, "123", "123\n"),
+        ({"type": "string", "pattern": r"^\d{3}$"}, "123", "١٢٣"),
+        ({"type": "string", "pattern": r"^[\w-.]+$"}, "a-.", "é"),
+        ({"type": "string", "pattern": r"^(?P<a>\w)(?P=a)\Z"}, "aa", "aaZ"),
         ({"meta": {}}, {"meta": {"a": 1}}, {"meta": 1}),
     ],
     ids=str,
@@ -131,9 +146,8 @@ def test_other_spellings(schema: Any, accepts: Any, refuses: Any) -> None:
 @pytest.mark.parametrize(
     ("schema", "said"),
     [
-        ({"type": "object", "unevaluatedProperties": False}, "uses unevaluatedProperties"),
+        ({"type": "string", "minLenght": 1}, "uses minLenght"),
         ({"name": "strng"}, "not 'strng'"),
-        ({"type": "string", "format": "isbn"}, "the format isbn"),
         ({"type": "string", "pattern": "("}, "cannot be read"),
         ({"type": "integer", "minimum": "1"}, "is a number"),
         ({"$ref": "other.json#/a"}, "no place in the same document"),
@@ -162,3 +176,15 @@ def test_what_is_not_understood_is_refused(schema: Any, said: str) -> None:
 def test_properties_may_be_named_like_words_of_json_schema(schema, value) -> None:
     assert list(mismatches(value, schema)) == []
     assert list(mismatches({}, schema)) != []
+
+
+@pytest.mark.parametrize("pattern", [r"^\p{Lu}[\p{L}\p{N}]+$", r"^(?<year>\d{4})$", r"^[\w-.]+$"])
+def test_strings_are_generated_for_patterns_that_python_cannot_read(pattern) -> None:
+    made = some(like({"type": "string", "pattern": pattern}))
+    assert len(set(made)) > 5
+    assert all(Regex(pattern, "" if "-." in pattern else "u").find(text) for text in made)
+
+
+def test_generated_floats_fit_into_32_bits() -> None:
+    for value in some(like({"type": "number", "format": "float"}), 100):
+        assert math.isfinite(struct.unpack("f", struct.pack("f", value))[0])

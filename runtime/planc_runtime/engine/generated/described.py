@@ -22,7 +22,7 @@ from planc_runtime.engine.generated.scalars import (
     texts,
 )
 from planc_runtime.plan.schema import Schema, identity, of_item, of_property
-from planc_vocabulary.schemas import NOTHING, TYPES, Shape, listed
+from planc_vocabulary.schemas import NOTHING, ONLY_IN, TYPES, Shape, listed
 
 _MANY = 5
 """Items of a list that says nothing about how many it has."""
@@ -47,8 +47,8 @@ _ANYTHING: Values = st.recursive(
 )
 _WORDS_OF = {
     "object": "properties required additionalProperties patternProperties propertyNames"
-    " minProperties maxProperties dependentRequired dependentSchemas",
-    "array": "items prefixItems contains minItems maxItems uniqueItems",
+    " minProperties maxProperties dependentRequired dependentSchemas unevaluatedProperties",
+    "array": "items prefixItems contains minItems maxItems uniqueItems unevaluatedItems",
     "string": "pattern format minLength maxLength",
     "number": "minimum maximum exclusiveMinimum exclusiveMaximum multipleOf",
 }
@@ -56,7 +56,7 @@ _WORDS_OF = {
 
 def like(schema: Any) -> Values:
     """Return values that a schema accepts; objects that name properties have no others."""
-    whole = Schema(schema)
+    whole = Schema(schema, "request")
     return _Maker(whole).like([whole.top], 0)
 
 
@@ -65,7 +65,7 @@ def unlike(schema: Any) -> Values:
 
     What is nearly right gets further into a service than what is plainly wrong.
     """
-    whole = Schema(schema)
+    whole = Schema(schema, "request", lenient=True)
     return _Maker(whole).unlike([whole.top], 0)
 
 
@@ -177,7 +177,7 @@ class _Maker:
         required = {name: known.pop(name) for name in dict.fromkeys(needed)}
         optional = {name: made for name, made in known.items() if not made.is_empty}
         named: Values = st.fixed_dictionaries(required, optional=optional)
-        is_map = not _names(way)
+        is_map = not _names(way) and not any(said(way, "properties"))
         lacking = max(0, least - len(required) - len(optional))
         if not lacking and not (is_map and depth < _DEEP):
             return named
@@ -226,7 +226,7 @@ class _Maker:
         made = [st.just(without(name)) for name in right if not self._fits(way, without(name))]
         if depth < _DEEPEST:
             made += map(wrong, dict.fromkeys([*_names(way), *right]))
-        if any(said(way, "additionalProperties", "propertyNames")):
+        if any(said(way, "additionalProperties", "unevaluatedProperties", "propertyNames")):
             made.append(st.text().flatmap(lambda name: having(name, _ANYTHING)))
         if (most := sizes(way, "Properties")[1]) < _LONG:
             some = next(iter(right.values()), None)
@@ -269,7 +269,9 @@ def _names(way: Shapes) -> list[str]:
     needs = [[name, *others] for table in said(way, "dependentRequired")
              for name, others in table.items()]  # fmt: skip
     listing = [*said(way, "properties", "required", "dependentSchemas"), *needs]
-    return list(dict.fromkeys(name for names in listing for name in names))
+    read_only = {name for table in said(way, "properties") for name, inner in table.items()
+                 if inner.get(ONLY_IN) == "response"}  # fmt: skip
+    return list(dict.fromkeys(name for each in listing for name in each if name not in read_only))
 
 
 def _properties(way: Shapes, name: str) -> list[Shape]:

@@ -14,13 +14,17 @@ from typing import Any
 from hypothesis import strategies as st
 
 from planc_runtime.plan.schema import divides
-from planc_vocabulary.schemas import Shape
+from planc_runtime.plan.schema_validator import LARGEST_FLOAT32
+from planc_vocabulary.schemas import FLOAT32, Shape
 
 Values = st.SearchStrategy[Any]
 Shapes = Sequence[Shape]
 """Schemas that all have to accept a value."""
 _LONG = 1000
 """Texts beyond this length are short ones, repeated: hypothesis makes no large values."""
+_CATEGORY = re.compile(r"\\p\{(\w+)\}")
+_CATEGORIES = {"Lu": "A-ZÄΩ", "Ll": "a-zéя", "L": "A-Za-zÄéя", "N": "0-9", "Z": " ", "P": "!,.;"}
+"""Some characters of common Unicode categories."""
 
 
 def said(shapes: Shapes, *words: str) -> list[Any]:
@@ -35,6 +39,9 @@ def sizes(shapes: Shapes, of: str) -> tuple[int, float]:
 def numbers(shapes: Shapes, *, whole: bool) -> Values:
     low = max(said(shapes, "minimum", "exclusiveMinimum"), default=None)
     high = min(said(shapes, "maximum", "exclusiveMaximum"), default=None)
+    if said(shapes, FLOAT32):
+        low = -LARGEST_FLOAT32 if low is None else max(low, -LARGEST_FLOAT32)
+        high = LARGEST_FLOAT32 if high is None else min(high, LARGEST_FLOAT32)
     if steps := said(shapes, "multipleOf"):
         found = _multiples([*steps, 1] if whole else steps, low, high)
         return found.filter(lambda value: all(all(divides(step, value)) for step in steps))
@@ -85,8 +92,29 @@ def _matching(pattern: str) -> Values:
     In Python `$` also stands before a last line break, and `\\d` is a digit of any script.
     """
     flags = 0 if "(?u" in pattern else re.ASCII
-    found: Values = st.from_regex(re.compile(pattern, flags))
+    try:
+        found: Values = st.from_regex(re.compile(_in_python(pattern), flags))
+    except re.error:
+        return st.text()
     return found.map(lambda text: text.removesuffix("\n") if "$" in pattern else text)
+
+
+def _in_python(pattern: str) -> str:
+    """Rewrite common syntax that only ECMA-262 has, so that it matches some of the same strings."""
+
+    def category(found: re.Match[str]) -> str:
+        name = found[1]
+        return _CATEGORIES.get(name) or _CATEGORIES.get(name[0], found[0])
+
+    def rewritten(found: re.Match[str]) -> str:
+        text = found[0]
+        if text[0] == "[":
+            return _CATEGORY.sub(category, re.sub(r"(\\[wds])-(?!\])", r"\1\\-", text))
+        if text.startswith("\\p"):
+            return f"[{_CATEGORY.sub(category, text)}]"
+        return "(?P<" if text == "(?<" else text
+
+    return re.sub(r"\\p\{\w+\}|\\.|\[(?:\\.|[^]\\])*\]|\(\?<(?![=!])", rewritten, pattern)
 
 
 @st.composite
@@ -169,5 +197,7 @@ _FORMATS: Mapping[str, Values] = {
     **dict.fromkeys(("byte", "base64"), st.binary().map(lambda it: base64.b64encode(it).decode())),
     "regex": _joined(_WORD, st.sampled_from(["", "*", "+", "?", "$"])),
     "json-pointer": st.just("") | _PATH,
+    "relative-json-pointer": _joined(st.integers(0, 9), _PATH),
+    "uri-template": _joined(_URI, st.sampled_from(["", "/{id}", "{?page}"])),
 }
 """Texts that have a format by anybody's rules."""

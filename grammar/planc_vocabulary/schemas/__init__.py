@@ -1,0 +1,40 @@
+"""JSON Schemas, normalized to the one form that the compiler and the runtime both read.
+
+Users write JSON Schema of any draft, OpenAPI's dialect, or the short forms of plans: the name of a
+type, or a record of required properties. The normal form is draft 2020-12 without annotations, in
+which every `$ref` points into the `$defs` at the top.
+"""
+
+from planc_vocabulary.schemas.reader import Document, part_of, spelled_out
+from planc_vocabulary.schemas.shapes import (
+    ANYTHING,
+    DEFINED,
+    DRAFT,
+    FLOAT32,
+    NOTHING,
+    ONLY_IN,
+    TEXT_FORMATS,
+    TYPES,
+    BadSchema,
+    Shape,
+    is_number,
+    listed,
+)
+
+__all__ = [
+    "ANYTHING",
+    "DEFINED",
+    "DRAFT",
+    "FLOAT32",
+    "NOTHING",
+    "ONLY_IN",
+    "TEXT_FORMATS",
+    "TYPES",
+    "BadSchema",
+    "Document",
+    "Shape",
+    "is_number",
+    "listed",
+    "part_of",
+    "spelled_out",
+]

@@ -1,0 +1,167 @@
+"""The keywords of schemas: which values each takes, and how older spellings are normalized."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from planc_vocabulary.schemas.patterns import matcher
+from planc_vocabulary.schemas.shapes import (
+    BY_NAME,
+    FLOAT32,
+    ONE,
+    ONLY_IN,
+    SEVERAL,
+    TEXT_FORMATS,
+    TYPES,
+    BadSchema,
+    Shape,
+    is_number,
+    listed,
+    words,
+)
+
+_RANGES = {
+    **{f"int{bits}": (-(2 ** (bits - 1)), 2 ** (bits - 1) - 1) for bits in (8, 16, 32, 64)},
+    **{f"uint{bits}": (0, 2**bits - 1) for bits in (8, 16, 32, 64)},
+}
+_FREE_FORMATS = words("password binary path double")
+"""Formats that every value of their type has."""
+
+_COUNTS = words(
+    "minLength maxLength minItems maxItems minProperties maxProperties minContains maxContains"
+)
+_BOUNDS = words("minimum maximum exclusiveMinimum exclusiveMaximum")
+ANNOTATIONS = words(
+    "title description default example examples deprecated readOnly writeOnly externalDocs xml"
+    " contentEncoding contentMediaType contentSchema $schema $id $comment $vocabulary"
+    " $anchor $dynamicAnchor $recursiveAnchor"
+    " $defs definitions components"
+)
+"""Words that accept everything; the last three hold what a `$ref` may lead to."""
+REFERENCES = ("$ref", "$dynamicRef", "$recursiveRef")
+KEYWORDS = (
+    ONE | SEVERAL | BY_NAME | _COUNTS | _BOUNDS | ANNOTATIONS
+    | words("type enum const required pattern format multipleOf uniqueItems nullable")
+    | words("dependencies dependentRequired discriminator")
+    | {*REFERENCES, ONLY_IN, FLOAT32}
+)  # fmt: skip
+_USUAL_NAMES = (ANNOTATIONS | words("dependencies discriminator contains")) - {"$defs"}
+"""Words that are as likely to be the names of a record's properties."""
+_TAKE_TYPES = words("type items additionalProperties enum const title description")
+"""Words that may stand before the name of a type; any other is a property there."""
+_TAKE_RECORDS = (_TAKE_TYPES | ONE | BY_NAME) | words(
+    "default example examples externalDocs xml contentSchema $defs definitions components"
+    " dependencies dependentRequired discriminator"
+)
+"""The same before a record."""
+
+
+def _items(value: Any) -> list[tuple[Any, Any]]:
+    return list(value.items()) if isinstance(value, Mapping) else []
+
+
+def is_record(schema: Shape) -> bool:
+    """Say whether a schema lists the properties of a record.
+
+    Some may be named like a word of JSON Schema: `{ title: "string", pages: "integer" }`.
+    """
+    names = {name for name in schema if not str(name).startswith("x-")}
+    if not names & KEYWORDS:
+        return True
+    if not all(isinstance(each, Mapping) or each in TYPES for each in schema.values()):
+        return False
+    misused = any(
+        name not in (_TAKE_TYPES if isinstance(schema[name], str) else _TAKE_RECORDS)
+        for name in names
+    )
+    return misused or names <= _USUAL_NAMES
+
+
+def modernized(said: dict[str, Any]) -> dict[str, Any]:
+    """Replace the keywords of earlier drafts with those of 2020-12."""
+    for bound, word in (("minimum", "exclusiveMinimum"), ("maximum", "exclusiveMaximum")):
+        if isinstance(said.get(word), bool) and said.pop(word) and bound in said:
+            said[word] = said.pop(bound)
+    further = said.pop("additionalItems", None)
+    if isinstance(said.get("items"), list):
+        said["prefixItems"] = said.pop("items")
+        if further is not None:
+            said["items"] = further
+    if said.get("type") == "file":  # Swagger 2.0
+        said["type"] = "string"
+    for name, needs in _items(said.pop("dependencies", None)):
+        word = "dependentRequired" if isinstance(needs, list) else "dependentSchemas"
+        said[word] = {**said.get(word, {}), name: needs}
+    return said
+
+
+def settle_format(shape: dict[str, Any]) -> str | None:
+    """Keep only formats of strings. Return the format if it is unknown and nothing replaces it."""
+    name: str | None = shape.get("format")
+    if name is None or name in TEXT_FORMATS:
+        return None
+    del shape["format"]
+    if name in _RANGES:
+        low, high = _RANGES[name]
+        shape["minimum"] = max(low, shape.get("minimum", low))
+        shape["maximum"] = min(high, shape.get("maximum", high))
+    elif name == "float":
+        shape[FLOAT32] = True
+    elif name not in _FREE_FORMATS and not {"pattern", "enum", "const"} & set(shape):
+        return name
+    return None
+
+
+def checked(word: str, value: Any) -> Any:
+    """Return the value of a keyword in the normal form; raises BadSchema for a wrong one."""
+    fits, wanted = _takes(word)
+    if not fits(value):
+        raise BadSchema(f"`{word}` of a schema is {wanted}, not {value!r}")
+    for pattern in [value] if word == "pattern" else value if "pattern" in word else ():
+        matcher(str(pattern))
+    if word == "discriminator":
+        return {"propertyName": value["propertyName"] if isinstance(value, Mapping) else value}
+    if word in ("required", "type") and isinstance(value, list | tuple):
+        return list(dict.fromkeys(value))
+    return int(value) if word in _COUNTS else value
+
+
+def _takes(word: str) -> tuple[Callable[[Any], bool], str]:
+    """Return what tells whether a word can have a value, and the same for people."""
+    if word in _COUNTS:
+        return lambda value: is_number(value) and value >= 0 and not value % 1, "a whole number"
+    if word in _BOUNDS:
+        return lambda value: is_number(value) and abs(value) < math.inf, "a number"
+    if word in SEVERAL or word == "enum":
+        return lambda value: isinstance(value, list | tuple), "a list"
+    if word in BY_NAME:
+        return lambda value: isinstance(value, Mapping), "a record"
+    return _TAKES.get(word, (lambda value: True, ""))
+
+
+def _are_names(value: Any) -> bool:
+    return isinstance(value, list | tuple) and all(isinstance(each, str) for each in value)
+
+
+_TAKES: dict[str, tuple[Callable[[Any], bool], str]] = {
+    "type": (
+        lambda value: all(each in TYPES for each in listed(value)),
+        f"one of {', '.join(TYPES)}",
+    ),
+    "required": (_are_names, "a list of names"),
+    "dependentRequired": (
+        lambda value: isinstance(value, Mapping) and all(map(_are_names, value.values())),
+        "a record of lists of names",
+    ),
+    "multipleOf": (lambda value: is_number(value) and 0 < value < math.inf, "a number above 0"),
+    "uniqueItems": (lambda value: isinstance(value, bool), "true or false"),
+    "discriminator": (
+        lambda value: isinstance(dict(_items(value)).get("propertyName", value), str),
+        "a record with a `propertyName`",
+    ),
+    **dict.fromkeys(
+        ("pattern", "format", *REFERENCES), (lambda value: isinstance(value, str), "a text")
+    ),
+}

@@ -1,0 +1,119 @@
+"""Validates values with the `jsonschema-rs` library, and words its errors for a plan's reader."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from functools import partial
+from typing import Any
+
+import jsonschema_rs
+
+from planc_runtime.errors import CannotRun
+from planc_runtime.plan.schema import divides, json_value
+from planc_runtime.plan.text_formats import NOT_STANDARD, has_format
+from planc_vocabulary.schemas import FLOAT32, NOTHING, TEXT_FORMATS, Shape, is_number
+from planc_vocabulary.schemas.patterns import matcher
+from planc_vocabulary.schemas.shapes import mapped
+
+LARGEST_FLOAT32 = 3.4028234663852886e38
+_PATTERN = "x-planc-pattern"
+"""The library's own `pattern` refuses expressions that JavaScript accepts, such as `[\\w-.]`."""
+_TYPES = {
+    bool: "boolean", int: "number", float: "number", str: "string", list: "array", dict: "object",
+    type(None): "null",
+}  # fmt: skip
+
+
+class Validator:
+    """Validates against one schema in the normal form."""
+
+    def __init__(self, shape: Shape, *, lenient: bool) -> None:
+        names = TEXT_FORMATS if lenient else NOT_STANDARD
+        keywords = {_PATTERN: _keyword(_pattern), "multipleOf": _keyword(_multiple)}
+        try:
+            self._validator = jsonschema_rs.Draft202012Validator(
+                json_value(_for_library(shape)),
+                formats={name: partial(has_format, name=name) for name in names},
+                validate_formats=True,
+                keywords=keywords if lenient else {**keywords, FLOAT32: _keyword(_float32)},
+                offline=True,
+            )
+        except ValueError as error:
+            raise CannotRun(f"the schema cannot be used: {str(error).splitlines()[0]}") from None
+
+    def accepts(self, value: Any) -> bool:
+        try:
+            return self._validator.is_valid(json_value(value))
+        except ValueError:
+            return False
+
+    def mismatches(self, value: Any) -> Iterator[str]:
+        try:
+            errors = list(self._validator.iter_errors(json_value(value)))
+        except (ValueError, RecursionError) as error:
+            yield f"it cannot be validated: {error}"
+            return
+        for each in errors:
+            yield from _sentences(each)
+
+
+def _for_library(shape: Shape) -> Any:
+    if shape == NOTHING:
+        return False
+    found = mapped(shape, lambda _, each: _for_library(each))
+    if "pattern" in found:
+        found[_PATTERN] = found.pop("pattern")
+    for word, same in (("anyOf", False), ("oneOf", False), ("allOf", True), ("prefixItems", True)):
+        if found.get(word) == []:
+            found[word] = [same]  # The metaschema refuses an empty list.
+    return found
+
+
+def _keyword(problem: Callable[[Any, Any], str | None]) -> Any:
+    """Return a keyword class of the library that reports what `problem(setting, value)` returns."""
+
+    class Keyword:
+        def __init__(self, parent: Any, setting: Any, path: Any) -> None:
+            self.setting = setting
+
+        def validate(self, value: Any) -> None:
+            if reason := problem(self.setting, value):
+                raise ValueError(f"is {value!r}, {reason}")
+
+    return Keyword
+
+
+def _pattern(pattern: str, value: Any) -> str | None:
+    broken = isinstance(value, str) and matcher(pattern)(value) is None
+    return f"which does not match {pattern!r}" if broken else None
+
+
+def _multiple(step: float, value: Any) -> str | None:
+    broken = is_number(value) and not any(divides(step, value))
+    return f"no multiple of {step!r}" if broken else None
+
+
+def _float32(_: Any, value: Any) -> str | None:
+    # Programs print the largest float with fewer digits, which rounds it up.
+    broken = is_number(value) and abs(value) > LARGEST_FLOAT32 * (1 + 2**-25)
+    return "which does not fit into a float of 32 bits" if broken else None
+
+
+def _sentences(error: jsonschema_rs.ValidationError) -> Iterator[str]:
+    steps = (f"[{each}]" if isinstance(each, int) else f".{each}" for each in error.instance_path)
+    where, kind, value = "it" + "".join(steps), error.kind, error.instance
+    kinds = jsonschema_rs.ValidationErrorKind
+    match kind:
+        case kinds.Type(types):
+            yield f"{where} is {_TYPES.get(type(value), 'number')}, not {' or '.join(types)}"
+        case kinds.Required(name):
+            yield f"{where} has no {name!r}"
+        case kinds.AdditionalProperties(names) | kinds.UnevaluatedProperties(names):
+            yield from (f"{where} has {name!r}, which is not expected" for name in names)
+        case kinds.AnyOf(branches) | kinds.OneOfNotValid(branches):
+            reasons = dict.fromkeys(next(_sentences(each[0])) for each in branches if each)
+            yield f"{where} fits none of `{kind.name}`: {'; '.join(reasons)}"
+        case kinds.Custom(_, message):
+            yield f"{where} {message}"
+        case _:
+            yield f"{where} is wrong: {error.message}"
