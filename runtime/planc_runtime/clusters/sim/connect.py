@@ -70,18 +70,23 @@ class Handshake:
         if answer is None:
             self.loop.kernel_at(max(retry, self.loop.now), self._send_syn, retry)
             return
-        listener = target.find("tcp", self.address, self.port)
+        flow = (network.seed, client.name, client.ports.next_ephemeral)
+        listener = target.ports.find("tcp", self.address, self.port, flow)
         if there.refuse:
             there.counts["refused"] += 1
-        if listener is None or there.refuse or not _serves(listener):
+        if listener is None or there.refuse:
             self._note(back, self.loop.now, answer, f"port {self.port} refuses")
             self._fail(answer, errno.ECONNREFUSED)
             return
         assert isinstance(listener, Listener)
+        if listener.is_full:
+            self.loop.kernel_at(max(retry, self.loop.now), self._send_syn, retry)
+            return
         near, far = self._pair(listener, target)
         far.last_arrival = answer
-        context = listener.context.copy()
-        self.loop.call_soon(accept, listener, far, context=context)
+        listener.queue[far] = None
+        if listener.factory is not None:
+            self.loop.call_soon(accept, listener, far, context=listener.context.copy())
         self.loop.at(answer, self._established, (near,), self.process.context, self.process)
 
     def _note(self, link: Link, sent: float, arrived: float | None, about: str) -> None:
@@ -94,10 +99,13 @@ class Handshake:
         there = network.link(machine.name, target.name)
         back = network.link(target.name, machine.name)
         source = "127.0.0.1" if self.address.startswith("127.") else machine.address
-        local, remote = (source, machine.ephemeral("tcp")), (self.address, self.port)
+        local, remote = (source, machine.ports.ephemeral("tcp")), (self.address, self.port)
         near = StreamTransport(network, self.process, there, back, SimSocket(local, remote))
         far = StreamTransport(network, listener.process, back, there, SimSocket(remote, local))
         near.peer, far.peer = far, near
+        if self.loop.behaviour.socket_states:
+            far.sock.inherit(listener.sock)
+            far.port = target.ports.accept(self.address, self.port, listener.reuse, self.loop.now)
         self.process.adopt(near)
         listener.process.adopt(far)
         return near, far
@@ -128,19 +136,15 @@ def _flight(link: Any, now: float) -> float | None:
     return now + float(link.latency(now, _HEADERS))
 
 
-def _serves(listener: object) -> bool:
-    return isinstance(listener, Listener) and listener.factory is not None
-
-
 def accept(listener: Listener, transport: StreamTransport) -> None:
     """Run in the server's process: give the connection its protocol."""
     loop = listener.process.loop
+    if transport not in listener.queue:
+        return
     if listener.process.machine.denies_descriptor():
         loop.call_later(ACCEPT_RETRY, accept, listener, transport)
         return
-    if listener.factory is None:
-        transport.abandon()
-        return
+    del listener.queue[transport]
     protocol = listener.factory()
     if listener.tls is not None:
         shaken: asyncio.Future[None] = loop.create_future()

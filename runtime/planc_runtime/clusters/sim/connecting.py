@@ -10,15 +10,24 @@ import ssl as tls_module
 from collections.abc import Callable, Iterable
 from contextvars import copy_context
 from typing import TYPE_CHECKING, Any
-from weakref import WeakKeyDictionary
+from weakref import WeakKeyDictionary, finalize
 
 from planc_runtime.clusters.sim import names
-from planc_runtime.clusters.sim.connect import Handshake, tls_protocol
+from planc_runtime.clusters.sim.connect import Handshake, accept, tls_protocol
 from planc_runtime.clusters.sim.datagrams import DatagramTransport
+from planc_runtime.clusters.sim.ports import Reuse
 from planc_runtime.clusters.sim.process import PROCESS, Process
-from planc_runtime.clusters.sim.sockets import Places, bind_error, normalized, server_of
+from planc_runtime.clusters.sim.sockets import (
+    Listener,
+    Places,
+    bind_error,
+    normalized,
+    reuse_of,
+    server_of,
+)
 
 if TYPE_CHECKING:
+    from planc_runtime.clusters.sim.behaviour import Behaviour
     from planc_runtime.clusters.sim.loop import SimLoop
     from planc_runtime.clusters.sim.network import Network
     from planc_runtime.clusters.sim.streams import StreamTransport
@@ -26,6 +35,8 @@ if TYPE_CHECKING:
     class _Base(asyncio.BaseEventLoop):
         network: Network
         controller: Process
+        behaviour: Behaviour
+        now: float
 else:
     _Base = object
 
@@ -37,6 +48,8 @@ class Connecting(_Base):
         super().__init__()
         self._connected: WeakKeyDictionary[Any, StreamTransport] = WeakKeyDictionary()
         """Connections made through a socket of the caller's, until they get a protocol."""
+        self._prebound: WeakKeyDictionary[Any, tuple[Listener, Any]] = WeakKeyDictionary()
+        """The ports that programs have bound with sockets of their own, and their finalizers."""
 
     def process(self) -> Process:
         """The process whose code runs now."""
@@ -82,6 +95,7 @@ class Connecting(_Base):
         """Connect as asyncio does; the addresses of a name are tried one after the other."""
         if sock is not None:
             transport = self._connected.pop(sock)
+            transport.sock.inherit(sock)
         elif host is None and port is None:
             raise ValueError("host and port was not specified and no sock specified")
         else:
@@ -130,6 +144,8 @@ class Connecting(_Base):
         sock: Any = None,
         backlog: int = 100,
         ssl: Any = None,
+        reuse_address: bool | None = None,
+        reuse_port: bool | None = None,
         ssl_handshake_timeout: float | None = None,
         ssl_shutdown_timeout: float | None = None,
         start_serving: bool = True,
@@ -140,30 +156,58 @@ class Connecting(_Base):
         if process.machine.denies_descriptor():
             raise OSError(errno.EMFILE, os.strerror(errno.EMFILE))
         if sock is not None:
-            hosts, port = [sock.getsockname()[0]], sock.getsockname()[1]
+            places = self._take_over(sock)
         else:
-            hosts = _hosts(host)
-        places = Places(process)
-        try:
-            for one in dict.fromkeys(hosts):
-                for *_, address in await self._own_addresses(one, port):
-                    port = places.listen(normalized(address[0]), address[1] or port or 0).port
-        except BaseException:
-            places.give_up()
-            raise
+            reuse = Reuse(reuse_address is None or reuse_address, bool(reuse_port))
+            places = self._bind(_hosts(host), port, reuse)
         timeouts = (ssl_handshake_timeout, ssl_shutdown_timeout)
         parts = {"factory": protocol_factory, "tls": ssl, "backlog": backlog}
         server = server_of(self, places.taken, tls_timeouts=timeouts, **parts)
-        for listener in places.taken:
-            listener.sock.owner = listener
         if start_serving:
-            server._start_serving()
+            try:
+                server._start_serving()
+            except OSError:
+                places.give_up()
+                raise
             await asyncio.sleep(0)
         return server
 
-    async def _own_addresses(self, host: str | None, port: Any) -> list[names.Info]:
-        flags = socket.AI_PASSIVE
-        return await self.getaddrinfo(host, port, type=socket.SOCK_STREAM, flags=flags)
+    def _bind(self, hosts: list[str | None], port: Any, reuse: Reuse) -> Places:
+        """Bind every address of the hosts, or none."""
+        process = self.process()
+        places = Places(process)
+        passive: Any = {"type": socket.SOCK_STREAM, "flags": socket.AI_PASSIVE}
+        try:
+            for host in hosts:
+                for info in names.resolve(self.network, process.machine, host, port, **passive):
+                    address = normalized(str(info[4][0]))
+                    if all(one.address != address for one in places.taken):
+                        port = places.bind(address, int(info[4][1] or port or 0), reuse).port
+        except BaseException:
+            places.give_up()
+            raise
+        return places
+
+    def bind_socket(self, sock: socket.socket, host: Any, port: int) -> Listener:
+        """Hold a port for a program's own socket, until that is closed or collected."""
+        listener = self._bind(_hosts(host), port, reuse_of(sock)).taken[0]
+        self._prebound[sock] = listener, finalize(sock, listener.close)
+        return listener
+
+    def listener_of(self, sock: socket.socket) -> Listener | None:
+        found = self._prebound.get(sock)
+        return None if found is None else found[0]
+
+    def _take_over(self, sock: socket.socket) -> Places:
+        """Return the port of a program's own socket, which now belongs to a server."""
+        if sock not in self._prebound:
+            host, port = sock.getsockname()[:2]
+            return self._bind([host], port, reuse_of(sock))
+        listener, finalizer = self._prebound[sock]
+        finalizer.detach()
+        listener.backing = sock
+        listener.sock.inherit(sock)
+        return Places(listener.process, [listener])
 
     def _start_serving(
         self, factory: Any, sock: Any, tls: Any, server: Any, backlog: int, *timeouts: float | None
@@ -173,6 +217,8 @@ class Connecting(_Base):
         listener.factory, listener.server, listener.tls = factory, server, tls
         listener.tls_timeouts = (timeouts[0], timeouts[1])
         listener.context = copy_context()
+        for transport in listener.queue:
+            self.call_soon(accept, listener, transport, context=copy_context())
 
     def _stop_serving(self, sock: Any) -> None:
         sock.owner.close()
@@ -186,6 +232,7 @@ class Connecting(_Base):
         remote_addr: Any = None,
         *,
         sock: Any = None,
+        reuse_port: bool | None = None,
         **_ignored: Any,
     ) -> tuple[Any, Any]:
         """Bind a UDP port of the running process; without a local address any port will do."""
@@ -194,11 +241,13 @@ class Connecting(_Base):
             local_addr = sock.getsockname()
         remote = await self._datagram_address(remote_addr) if remote_addr else None
         local = await self._datagram_address(local_addr) if local_addr else ("0.0.0.0", 0)
-        local = normalized(local[0]), local[1] or process.machine.ephemeral("udp")
+        local = normalized(local[0]), local[1] or process.machine.ports.ephemeral("udp")
         transport = DatagramTransport(self.network, process, local, remote, copy_context())
         if not process.machine.owns(local[0]):
             raise bind_error(errno.EADDRNOTAVAIL, *local)
-        if not process.machine.bind("udp", local[1], transport):
+        if self.behaviour.socket_states:
+            transport.reuse = Reuse(port=bool(reuse_port)) if sock is None else reuse_of(sock)
+        if not process.machine.ports.bind("udp", local[1], transport, self.now):
             raise bind_error(errno.EADDRINUSE, *local)
         protocol = protocol_factory()
         transport.attach(protocol)

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clusters.sim.link import Link
 from planc_runtime.clusters.sim.machine import Machine
+from planc_runtime.clusters.sim.ports import Reuse
 from planc_runtime.clusters.sim.process import Process
 from planc_runtime.clusters.sim.sockets import SimSocket
 
@@ -40,7 +41,8 @@ class Datagram:
 
     def arrive(self) -> None:
         """In the kernel of the target: hand it to whoever has the port."""
-        bound = self.target.find("udp", self.address, self.port)
+        flow = (self.sender.network.seed, self.source)
+        bound = self.target.ports.find("udp", self.address, self.port, flow)
         if isinstance(bound, DatagramTransport):
             if not bound.arrived(self.content, self.source):
                 self.incoming.counts["overflowed"] += 1
@@ -54,6 +56,9 @@ class Datagram:
 
 class DatagramTransport(asyncio.DatagramTransport):
     """A bound UDP port, connected to one remote address or to none."""
+
+    reuse = Reuse()
+    listening = False
 
     def __init__(
         self,
@@ -166,7 +171,7 @@ class DatagramTransport(asyncio.DatagramTransport):
 
     def release(self) -> None:
         self._closing = True
-        self.process.machine.unbind("udp", self.port, self)
+        self.process.machine.ports.unbind("udp", self.port, self)
 
     def get_protocol(self) -> asyncio.BaseProtocol:
         return self._protocol  # type: ignore[no-any-return]

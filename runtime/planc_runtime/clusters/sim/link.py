@@ -43,6 +43,8 @@ class Link:
         self.source = source
         self.target = target
         self.random = random.Random(f"{seed}/link/{source}/{target}")
+        self.boundaries = random.Random(f"{seed}/link/{source}/{target}/boundaries")
+        """Decides where reads end. It is a stream of its own, so that latencies stay the same."""
         self.counts: Counter[str] = Counter()
         """Packets: sent, cut off, dropped, delayed, held up, duplicated, reordered, corrupted; and
         connections refused."""

@@ -27,6 +27,7 @@ from planc_runtime.clusters.sim.trouble import Livelock, ProcessGone, name_of
 from planc_runtime.errors import NotSupported, PlancError
 
 if TYPE_CHECKING:
+    from planc_runtime.clusters.sim.behaviour import Behaviour
     from planc_runtime.clusters.sim.network import Network
 
 _NEVER_ASKED = " exception was never retrieved"
@@ -44,6 +45,7 @@ class SimLoop(Schedule, Tasking, Connecting, Inline, Generators, asyncio.BaseEve
     kernel: Process
     controller: Process
     network: Network
+    behaviour: Behaviour
 
     def __init__(self) -> None:
         super().__init__()

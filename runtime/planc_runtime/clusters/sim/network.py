@@ -75,7 +75,7 @@ class Network:
             arrival = sender.last_arrival
         sender.last_arrival = arrival
         receiver = sender.peer
-        self.loop.at(arrival, arrive, args, receiver.context, receiver.process)
+        self.loop.at(arrival, arrive, args, receiver.context, receiver.gate)
         return now, arrival
 
     # --- troubles -----------------------------------------------------------------------------
@@ -109,7 +109,7 @@ class Network:
         for arrive, args in stalled.segments:
             arrival = attempt + sender.link.latency(attempt, 0)
             sender.last_arrival = max(arrival, sender.last_arrival)
-            self.loop.at(sender.last_arrival, arrive, args, receiver.context, receiver.process)
+            self.loop.at(sender.last_arrival, arrive, args, receiver.context, receiver.gate)
 
         said = b"".join(args[0] for _, args in stalled.segments if args)
         if sender.noted and said:

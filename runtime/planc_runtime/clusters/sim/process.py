@@ -149,6 +149,9 @@ class Process:
         """Be gone at once: whatever was scheduled is dropped, the kernel closes what was open."""
         self.dead = self.blocked = True
         self.held.clear()
+        if self.loop.behaviour.socket_states:
+            # The kernel closes its sockets now, not when a blocking call would have returned.
+            self.busy_until = 0.0
         for resource in list(self.resources):
             resource.release()
         self.resources.clear()

@@ -118,6 +118,10 @@ class Schedule(_Base):
         """Schedule something that no process does and no gate holds back."""
         return self.at(due, callback, args, self.kernel.context, self.kernel)
 
+    def has_due(self) -> bool:
+        """Say whether other callbacks run at this instant."""
+        return bool(self._due)
+
     def timer_cancelled(self) -> None:
         self._cancelled += 1
         if self._cancelled > _PURGE_ABOVE and self._cancelled * 2 > len(self._timers):

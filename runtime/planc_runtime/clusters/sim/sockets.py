@@ -12,13 +12,17 @@ import errno
 import itertools
 import os
 import socket
+import struct
 from contextvars import Context
 from dataclasses import dataclass, field
-from typing import Any, Protocol
+from typing import TYPE_CHECKING, Any
 from weakref import WeakValueDictionary
 
-from planc_runtime.clusters.sim.machine import WILDCARDS
+from planc_runtime.clusters.sim.ports import WILDCARDS, Reuse
 from planc_runtime.clusters.sim.process import Process
+
+if TYPE_CHECKING:
+    from planc_runtime.clusters.sim.streams import StreamTransport
 
 FIRST_DESCRIPTOR = 1 << 24
 """Above any descriptor that the operating system gives."""
@@ -28,12 +32,11 @@ open_sockets: WeakValueDictionary[int, SimSocket] = WeakValueDictionary()
 
 Address = tuple[Any, ...]
 
-
-class Bound(Protocol):
-    """What holds a port of a machine."""
-
-    @property
-    def address(self) -> str: ...
+MAX_BACKLOG = 4096
+"""Linux's default for net.core.somaxconn."""
+_LINGER = (socket.SOL_SOCKET, socket.SO_LINGER)
+_LINGER_FIELDS = struct.Struct("ii")
+"""Whether close() lingers, and for how many seconds."""
 
 
 class SimSocket:
@@ -67,7 +70,7 @@ class SimSocket:
 
     def getpeername(self) -> Address:
         if self._remote is None:
-            raise OSError(errno.ENOTCONN, os.strerror(errno.ENOTCONN))
+            raise os_error(errno.ENOTCONN)
         return self._named(self._remote)
 
     def _named(self, address: tuple[str, int]) -> Address:
@@ -79,7 +82,34 @@ class SimSocket:
     def getsockopt(self, level: int, option: int, *size: int) -> Any:
         if (level, option) == (socket.SOL_SOCKET, socket.SO_TYPE):
             return int(self.type)
-        return self._options.get((level, option), 0)
+        value = self._options.get((level, option), 0)
+        if not size:
+            return value if isinstance(value, int) else struct.unpack_from("i", value)[0]
+        raw = struct.pack("i", value) if isinstance(value, int) else bytes(value)
+        return raw.ljust(size[0], b"\0")[: size[0]]
+
+    def inherit(self, other: SimSocket | socket.socket) -> None:
+        """Take over the options that matter from a listener, or from a program's own socket."""
+        if isinstance(other, SimSocket):
+            self._options.update(other._options)
+        else:
+            self._options[_LINGER] = other.getsockopt(*_LINGER, _LINGER_FIELDS.size)
+
+    @property
+    def resets_on_close(self) -> bool:
+        """Whether SO_LINGER is on with a time of zero."""
+        if _LINGER not in self._options:
+            return False
+        lingers, seconds = _LINGER_FIELDS.unpack(self.getsockopt(*_LINGER, _LINGER_FIELDS.size))
+        return bool(lingers) and seconds == 0
+
+    def shutdown(self, how: int) -> None:
+        if how not in (socket.SHUT_RD, socket.SHUT_WR, socket.SHUT_RDWR):
+            raise os_error(errno.EINVAL)
+        if self.type != socket.SOCK_STREAM:
+            self.getpeername()
+        else:
+            self.owner.shutdown(reading=how != socket.SHUT_WR, writing=how != socket.SHUT_RD)
 
     def setblocking(self, flag: bool) -> None:
         """Nothing blocks."""
@@ -91,7 +121,7 @@ class SimSocket:
         return 0.0
 
     def listen(self, backlog: int = 0) -> None:
-        """The loop begins to accept when its server does."""
+        self.owner.listen(backlog)
 
     def close(self) -> None:
         """A transport closes, not its socket."""
@@ -117,9 +147,46 @@ class Listener:
     server: Any = None
     tls: Any = None
     tls_timeouts: tuple[float | None, float | None] = (None, None)
+    reuse: Reuse = field(default_factory=Reuse)
+    listening: bool = False
+    backlog: int = MAX_BACKLOG
+    queue: dict[StreamTransport, None] = field(default_factory=dict)
+    """Connections that are established and not yet accepted."""
+    backing: socket.socket | None = None
+    """The program's own socket, once a server has taken it over."""
+
+    def listen(self, backlog: int) -> None:
+        ports, loop = self.process.machine.ports, self.process.loop
+        if not self.listening and not ports.is_free("tcp", self.port, self, loop.now):
+            raise os_error(errno.EADDRINUSE)
+        self.listening = True
+        if loop.behaviour.socket_states:
+            self.backlog = min(max(backlog, 0), MAX_BACKLOG)
+
+    @property
+    def is_full(self) -> bool:
+        """Whether a SYN is dropped. Linux queues one connection more than the backlog."""
+        return len(self.queue) > self.backlog and self.process.loop.behaviour.socket_states
+
+    def shutdown(self, *, reading: bool, writing: bool) -> None:
+        if not self.listening:
+            raise os_error(errno.ENOTCONN)
+        if reading:
+            self._stop_listening()
+
+    def _stop_listening(self) -> None:
+        self.listening = False
+        if self.process.loop.behaviour.socket_states:
+            waiting, self.queue = self.queue, {}
+            for transport in waiting:
+                transport.abandon(reset=True)
 
     def release(self) -> None:
-        self.process.machine.unbind("tcp", self.port, self)
+        self._stop_listening()
+        self.process.machine.ports.unbind("tcp", self.port, self)
+        backing, self.backing = self.backing, None
+        if backing is not None:
+            backing.close()
 
     def close(self) -> None:
         self.release()
@@ -133,24 +200,36 @@ class Places:
     process: Process
     taken: list[Listener] = field(default_factory=list)
 
-    def listen(self, address: str, port: int) -> Listener:
+    def bind(self, address: str, port: int, reuse: Reuse) -> Listener:
         """Take a port (0: any) for connections; raises OSError as bind() does."""
-        machine = self.process.machine
+        process, machine = self.process, self.process.machine
         if not machine.owns(address):
             raise bind_error(errno.EADDRNOTAVAIL, address, port)
-        port = port or machine.ephemeral("tcp")
-        listener = Listener(
-            self.process, address, port, self.process.context, SimSocket((address, port))
-        )
-        if not machine.bind("tcp", port, listener):
+        port = port or machine.ports.ephemeral("tcp")
+        listener = Listener(process, address, port, process.context, SimSocket((address, port)))
+        listener.sock.owner = listener
+        if process.loop.behaviour.socket_states:
+            listener.reuse = reuse
+            listener.sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, int(reuse.address))
+            listener.sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, int(reuse.port))
+        if not machine.ports.bind("tcp", port, listener, process.loop.now):
             raise bind_error(errno.EADDRINUSE, address, port)
-        self.process.adopt(listener)
+        process.adopt(listener)
         self.taken.append(listener)
         return listener
 
     def give_up(self) -> None:
         for listener in self.taken:
             listener.close()
+
+
+def os_error(number: int) -> OSError:
+    return OSError(number, os.strerror(number))
+
+
+def reuse_of(sock: socket.socket) -> Reuse:
+    options = (socket.SO_REUSEADDR, socket.SO_REUSEPORT)
+    return Reuse(*(bool(sock.getsockopt(socket.SOL_SOCKET, one)) for one in options))
 
 
 def bind_error(number: int, address: str, port: int) -> OSError:

@@ -3,13 +3,15 @@
 What a sender writes goes into the kernel's buffers as long as they have room (`WINDOW`) and waits
 in the transport beyond that, so that `drain()` blocks on a peer that does not read. An end that is
 closed, by its program or by the end of it, says FIN, or RST when something was left unread; data
-for an end that is closed already is answered with RST.
+for an end that is closed already is answered with RST. As with asyncio on Linux, a program
+learns of an RST when it next reads or writes.
 """
 
 from __future__ import annotations
 
 import asyncio
 import errno
+import socket
 import sys
 from asyncio.transports import _FlowControlMixin
 from collections import deque
@@ -18,8 +20,10 @@ from contextvars import Context
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clusters.sim.link import Stalled
+from planc_runtime.clusters.sim.ports import TIME_WAIT, Accepted
 from planc_runtime.clusters.sim.process import Process
-from planc_runtime.clusters.sim.sockets import SimSocket
+from planc_runtime.clusters.sim.segments import CHUNK, MSS, Segmenter, burst_size
+from planc_runtime.clusters.sim.sockets import SimSocket, os_error
 
 if TYPE_CHECKING:
     from planc_runtime.clusters.sim.callbacks import Callback
@@ -29,8 +33,6 @@ if TYPE_CHECKING:
 
 WINDOW = 262_144
 """Bytes that the two kernels hold for one direction of a connection."""
-CHUNK = 65_536
-"""The most that one read of the receiver gives."""
 _HEADERS = 66
 _COUNTS_TRANSPORTS = sys.version_info >= (3, 13)
 """Since then a server knows its connections, and before that only their number."""
@@ -41,6 +43,8 @@ class StreamTransport(_FlowControlMixin):
 
     _start_tls_compatible = True
     peer: StreamTransport
+    port: Accepted | None = None
+    """The hold of an accepted end on its listener's port."""
     _maybe_pause_protocol: Callable[[], None]
     _maybe_resume_protocol: Callable[[], None]
 
@@ -51,6 +55,9 @@ class StreamTransport(_FlowControlMixin):
         super().__init__({"socket": sock, **names}, process.loop)
         self.network = network
         self.process = process
+        self.gate = process
+        """Who has to be running for a segment to arrive: the kernel, once the process is gone."""
+        self.sock = sock
         self.link = link
         self.incoming = incoming
         self.context: Context = process.context
@@ -72,7 +79,16 @@ class StreamTransport(_FlowControlMixin):
         """Arrived and unread; an empty element is the peer's FIN."""
         self._closing = self._eof_written = self._fin_sent = self._lost = False
         self._trouble: Exception | None = None
+        self._fin_arrived = self._read_shut = self._at_eof = self._was_reset = False
+        self._error: OSError | None = None
+        """What the next write fails with."""
+        self._read_scheduled = False
+        behaviour = process.loop.behaviour
+        self._segmenter = Segmenter(incoming.boundaries) if behaviour.resegments else None
+        self._strict = behaviour.socket_states
         sock.owner = self
+        if self._strict:
+            sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
 
     def attach(self, protocol: asyncio.BaseProtocol, context: Context, server: Any = None) -> None:
         """Begin: `connection_made` is for the caller to call."""
@@ -84,9 +100,11 @@ class StreamTransport(_FlowControlMixin):
             self.process.loop.call_soon(self._connection_lost, self._trouble, context=context)
         self.resume_reading()
 
-    def abandon(self) -> None:
+    def abandon(self, *, reset: bool = False) -> None:
         """Close an end that no program has taken yet."""
         self.process.disown(self)
+        if reset:
+            self._send_reset()
         self.release()
 
     # --- writing ------------------------------------------------------------------------------
@@ -101,7 +119,9 @@ class StreamTransport(_FlowControlMixin):
             raise RuntimeError("Cannot call write() after write_eof()")
         if not data or self._closing or self.process.dead:
             return
-        if self._outbox or len(data) > CHUNK or self.in_flight >= WINDOW:
+        if self._error is not None:
+            self._force_close(self._error)
+        elif self._outbox or len(data) > CHUNK or self.in_flight >= WINDOW:
             self._outbox.append(memoryview(data))
             self._waiting += len(data)
             self._pump()
@@ -109,11 +129,17 @@ class StreamTransport(_FlowControlMixin):
         else:
             self._send(data)
 
-    def _send(self, data: bytes) -> None:
+    def _send(self, data: bytes, headers: int = _HEADERS) -> None:
         size = len(data)
+        if size > MSS and self.link.rate is not None and self._segmenter is not None:
+            burst = burst_size(self.link.rate)
+            if size > burst:
+                for start in range(0, size, burst):
+                    self._send(data[start : start + burst], 0 if start else headers)
+                return
         self.in_flight += size
         sent, arrived = self.network.send_segment(
-            self, self.peer.segment_arrived, (data,), size + _HEADERS
+            self, self.peer.segment_arrived, (data,), size + headers
         )
         if self.noted:
             if self._message is not None and self._message.sent == sent:
@@ -151,8 +177,27 @@ class StreamTransport(_FlowControlMixin):
     def write_eof(self) -> None:
         if not (self._closing or self._eof_written):
             self._eof_written = True
-            if not self._outbox:
+            if self._outbox:
+                return
+            if self._strict:
+                self.shutdown(reading=False, writing=True)
+            else:
                 self._send_fin()
+
+    def shutdown(self, *, reading: bool, writing: bool) -> None:
+        """Do what shutdown(2) does on the transport's socket."""
+        if self._lost:
+            raise os_error(errno.EBADF)
+        if self._disconnected:
+            raise os_error(errno.ENOTCONN)
+        if writing:
+            self._error = os_error(errno.EPIPE)
+            self._send_fin()
+            if self._outbox:
+                self._force_close(self._error)
+        if reading:
+            self._read_shut = True
+            self.process.loop.call_soon(self._read, context=self.context)
 
     def can_write_eof(self) -> bool:
         return True
@@ -168,7 +213,7 @@ class StreamTransport(_FlowControlMixin):
     def resume_reading(self) -> None:
         if not self._reading and not self._closing:
             self._reading = True
-            if self._inbox:
+            if self._inbox or self._was_reset or self._read_shut:
                 self.process.loop.call_soon(self._read, context=self.context)
 
     def is_reading(self) -> bool:
@@ -177,23 +222,65 @@ class StreamTransport(_FlowControlMixin):
     @property
     def readable(self) -> bool:
         """What `poll` would say: data, an end, or an error is there."""
-        return bool(self._inbox) or self._lost
+        return bool(self._inbox) or self._lost or self._was_reset
 
     def segment_arrived(self, data: bytes) -> None:
         """Take data, or the peer's FIN when it is empty, from the network."""
-        if self._closing or self.process.dead:
-            if data:
+        if not data:
+            self._fin_arrived = True
+            self._enter_time_wait()
+        if self._closing or self._was_reset or self.process.dead:
+            if data and not (self._strict and self._was_reset):
                 self._send_reset()
-            return
-        if self._inbox or not self._reading:
+        elif self._read_shut and self._fin_sent and data:
+            self._send_reset()
+            self._read()
+        elif self._segmenter is not None and self._may_merge(data):
+            self._inbox.append(data)
+            if not self._read_scheduled:
+                self._read_scheduled = True
+                self.process.loop.call_soon(self._scheduled_read, context=self.context)
+        elif self._inbox or not self._reading or self._read_shut or len(data) > MSS:
             self._inbox.append(data)
             self._read()
         else:
             self._hand_over(data)
 
+    def _may_merge(self, data: bytes) -> bool:
+        """Say whether the program could read a segment together with others of this instant."""
+        if self._read_scheduled:
+            return True
+        process = self.process
+        return self.peer.in_flight > len(data) and bool(process.held or process.loop.has_due())
+
+    def _scheduled_read(self) -> None:
+        self._read_scheduled = False
+        self._read()
+
     def _read(self) -> None:
-        while self._inbox and self._reading and not self._closing:
-            self._hand_over(self._inbox.popleft())
+        inbox = self._inbox
+        while self._reading and not (self._closing or self._at_eof or self._read_scheduled):
+            if inbox and inbox[0] and self._segmenter is not None:
+                self._hand_over(self._segmenter.take(inbox))
+                if inbox:
+                    self._read_later()
+            elif inbox:
+                self._hand_over(inbox.popleft())
+            elif self._was_reset:
+                self._force_close(self._error)
+            elif self._read_shut:
+                self._hand_over(b"")
+            else:
+                break
+
+    def _read_later(self) -> None:
+        """Read on at this instant, after the program has dealt with what it has got.
+
+        The callback is no bound method, since a cut takes those for segments in flight.
+        """
+        self._read_scheduled = True
+        loop = self.process.loop
+        loop.at(loop.now, StreamTransport._scheduled_read, (self,), self.context, self.process)
 
     def _hand_over(self, data: bytes) -> None:
         """Let the protocol have what was read; an empty `data` is the peer's FIN."""
@@ -207,8 +294,10 @@ class StreamTransport(_FlowControlMixin):
                     self._fill(self._protocol, data)
                 else:
                     self._protocol.data_received(data)
-            elif not self._protocol.eof_received():
-                self.close()
+            else:
+                self._at_eof = True
+                if not self._protocol.eof_received():
+                    self.close()
         except Exception as trouble:
             self._fail(trouble)
 
@@ -259,35 +348,66 @@ class StreamTransport(_FlowControlMixin):
         unread = any(self._inbox) or self.peer.in_flight > 0
         self._closing = self._lost = True
         self._outbox.clear()
-        if unread:
-            self._send_reset()
-        else:
-            self._send_fin()
+        if self._strict:
+            self.gate = self.process.loop.kernel
+            self.context = self.gate.context
+        self._close_kernel(unread)
 
     def is_closing(self) -> bool:
         return self._closing
 
-    def _close_kernel(self) -> None:
-        if any(self._inbox):
+    @property
+    def _disconnected(self) -> bool:
+        return self._was_reset or (self._fin_sent and self._fin_arrived)
+
+    def _close_kernel(self, unread: bool = False) -> None:
+        if self._strict and self._disconnected:
+            return
+        if unread or any(self._inbox) or (self._strict and self.sock.resets_on_close):
             self._send_reset()
         else:
             self._send_fin()
+            self._enter_time_wait()
 
     def _send_fin(self) -> None:
         if not self._fin_sent:
             self._fin_sent = True
+            if self._fin_arrived:
+                self._free_port()
             self.network.send_segment(self, self.peer.segment_arrived, (b"",), _HEADERS)
 
+    def _enter_time_wait(self) -> None:
+        """Start the last minute of the hold on the port, if this end has closed first."""
+        if self.port is not None and self._fin_sent:
+            self.port.until = self.process.loop.now + TIME_WAIT
+
+    def _free_port(self) -> None:
+        if self.port is not None:
+            self.port.until, self.port = 0.0, None
+
     def _send_reset(self) -> None:
-        self._fin_sent = True
+        self._note_reset()
         self.network.send_segment(self, self.peer.reset_arrived, (), _HEADERS)
 
+    def _note_reset(self) -> None:
+        if self._strict and not self._was_reset:
+            # Linux reports EPIPE where the peer had sent its FIN before.
+            self._error = os_error(errno.EPIPE if self._fin_arrived else errno.ECONNRESET)
+            self._was_reset = True
+            self._free_port()
+        self._fin_sent = True
+
     def reset_arrived(self) -> None:
-        if not self._lost and not self.process.dead:
-            self._closing = self._fin_sent = True
-            self._inbox.clear()
-            self._outbox.clear()
-            self._lose(ConnectionResetError(errno.ECONNRESET, "Connection reset by peer"))
+        self._note_reset()
+        if self._lost or self.process.dead:
+            return
+        if self._strict and not self._outbox:
+            self._read()
+            return
+        self._closing = True
+        self._inbox.clear()
+        self._outbox.clear()
+        self._lose(self._error or os_error(errno.ECONNRESET))
 
     def withdrawn(self, timer: Callback) -> None:
         """A cut has taken this segment out of flight: the peer will repeat it after the heal."""

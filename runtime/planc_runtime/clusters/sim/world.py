@@ -8,6 +8,7 @@ import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
+from planc_runtime.clusters.sim.behaviour import Behaviour
 from planc_runtime.clusters.sim.leases import SimLease
 from planc_runtime.clusters.sim.life import Life
 from planc_runtime.clusters.sim.loop import SimLoop
@@ -35,6 +36,7 @@ class SimWorld(Troubles):
     def __init__(self, settings: Settings, loop: SimLoop) -> None:
         self.settings = settings
         self.loop = loop
+        loop.behaviour = Behaviour.of(settings.simulator)
         self.seed = f"{settings.seed}"
         self.network = loop.network = Network(loop, self.seed)
         self.lives: list[Life] = []
@@ -53,7 +55,7 @@ class SimWorld(Troubles):
     def remarks(self) -> Sequence[str]:
         for life in self.lives:
             self.loop.background.tell(life, self.now())
-        return self.loop.background.told
+        return [*self.loop.background.told, *self.loop.behaviour.remarks]
 
     @property
     def refused(self) -> Sequence[NotSupported]:
@@ -78,7 +80,7 @@ class SimWorld(Troubles):
         placement = Placement(
             name=name,
             address=machine.address,
-            ports={key: port or machine.ephemeral("tcp") for key, port in ports.items()},
+            ports={key: port or machine.ports.ephemeral("tcp") for key, port in ports.items()},
             data=directory / "data" / name,
             log=directory / "logs" / f"{name}.log",
         )

@@ -15,6 +15,7 @@ from planc_runtime.clusters.sim.node import SimNode
 from planc_runtime.clusters.sim.world import SimWorld
 from planc_runtime.protocols.backend import Settings
 from planc_runtime.protocols.node import Launch, NodeInfo, StopPolicy
+from planc_vocabulary.simulator import CURRENT
 
 T = TypeVar("T")
 
@@ -48,7 +49,7 @@ class Stage:
         (self.programs / f"{name}.py").write_text(textwrap.dedent(source))
         return f"{name}:main"
 
-    def run(self, scenario: Callable[[], Awaitable[T]], seed: int = 7) -> T:
+    def run(self, scenario: Callable[[], Awaitable[T]], seed: int = 7, simulator: int = CURRENT) -> T:
         """Run a scenario in a world of its own."""
         self.runs += 1
 
@@ -57,7 +58,7 @@ class Stage:
             return await scenario()
 
         directory = self.folder / f"run{self.runs}"
-        return SimBackend().execute(Settings(seed, directory), main)
+        return SimBackend().execute(Settings(seed, directory, simulator=simulator), main)
 
     def node(self, name: str) -> SimNode:
         if name not in self.world.network.machines:

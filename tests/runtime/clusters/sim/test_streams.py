@@ -154,8 +154,9 @@ def test_writing_to_a_closed_connection_is_answered_with_a_reset(stage: Any) -> 
         assert await reader.read() == b""
         writer.write(b"too late")
         await asyncio.sleep(0.1)
-        with pytest.raises(ConnectionResetError):
-            await writer.drain()
+        writer.write(b"the reset has arrived")
+        with pytest.raises(BrokenPipeError):
+            await writer.wait_closed()
 
     stage.run(scenario)
 

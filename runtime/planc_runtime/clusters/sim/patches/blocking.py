@@ -63,13 +63,16 @@ class Blocking:
 
     def shutdown(self, process: Process, sock: socket.socket, how: int) -> None:
         _, writer = self._of(sock)
-        if how != socket.SHUT_RD:
+        if process.loop.behaviour.socket_states:
+            writer.get_extra_info("socket").shutdown(how)
+        elif how != socket.SHUT_RD:
             process.loop.call_soon(writer.write_eof, context=process.context.copy())
 
     def close(self, process: Process, sock: socket.socket) -> None:
         """Close the connection behind a socket, if there is one."""
         if sock in self._streams and not process.dead:
             _, writer = self._streams.pop(sock)
+            writer.get_extra_info("socket").inherit(sock)
             process.loop.call_soon(writer.close, context=process.context.copy())
 
     def name(self, sock: socket.socket, which: str) -> Any:

@@ -1,13 +1,12 @@
 """Real sockets, which simulated code may make and bind; polling of simulated ones.
 
-Libraries make a socket only to pass it to asyncio (`sock=`). Such a socket remembers the address it
-was bound to; nothing is bound on the real machine.
+Libraries make a socket only to pass it to asyncio (`sock=`). Such a socket holds a port of
+the simulated machine; nothing is bound on the real one.
 """
 
 from __future__ import annotations
 
 import errno
-import os
 import select
 import socket
 from typing import Any
@@ -16,11 +15,14 @@ from weakref import WeakKeyDictionary
 from planc_runtime.clusters.sim import names
 from planc_runtime.clusters.sim.patches.blocking import HELP, Blocking, refuse_tls
 from planc_runtime.clusters.sim.patches.patching import Patches, per_process
+from planc_runtime.clusters.sim.ports import WILDCARDS
 from planc_runtime.clusters.sim.process import PROCESS, Process
 from planc_runtime.clusters.sim.refusing import refusing
-from planc_runtime.clusters.sim.sockets import FIRST_DESCRIPTOR, open_sockets
+from planc_runtime.clusters.sim.sockets import FIRST_DESCRIPTOR, open_sockets, os_error
 
 _ASYNC_ONLY = ("connect_ex", "accept", "sendto", "recvfrom")
+_BACKLOG = 128
+"""The default of `socket.listen`."""
 
 
 def apply(patches: Patches) -> None:
@@ -29,29 +31,50 @@ def apply(patches: Patches) -> None:
 
     def bind(process: Process, sock: socket.socket, address: Any) -> None:
         host, port = address[:2]
-        bound[sock] = (host or "0.0.0.0", port or process.machine.ephemeral("tcp"))
+        if process.loop.behaviour.socket_states and sock.type == socket.SOCK_STREAM:
+            if sock in bound:
+                raise os_error(errno.EINVAL)
+            listener = process.loop.bind_socket(sock, host, port)
+            host, port = host if host in WILDCARDS else listener.address, listener.port
+        bound[sock] = (host or "0.0.0.0", port or process.machine.ports.ephemeral("tcp"))
+
+    def listen(process: Process, sock: socket.socket, backlog: int = _BACKLOG) -> None:
+        if process.loop.behaviour.socket_states and sock not in bound:
+            bind(process, sock, ("", 0))
+        if (listener := process.loop.listener_of(sock)) is not None:
+            listener.listen(backlog)
+
+    def shutdown(process: Process, sock: socket.socket, how: int) -> None:
+        listener = process.loop.listener_of(sock)
+        if listener is not None and listener.listening:
+            listener.sock.shutdown(how)
+        else:
+            blocking.shutdown(process, sock, how)
 
     def getsockname(process: Process, sock: socket.socket) -> Any:
         return blocking.name(sock, "sockname") or bound.get(sock, ("0.0.0.0", 0))
 
     def getpeername(process: Process, sock: socket.socket) -> Any:
         if (name := blocking.name(sock, "peername")) is None:
-            raise OSError(errno.ENOTCONN, os.strerror(errno.ENOTCONN))
+            raise os_error(errno.ENOTCONN)
         return name
 
     _method(patches, "bind", bind)
     _method(patches, "getsockname", getsockname)
-    _method(patches, "listen", lambda process, sock, backlog=0: None)
+    _method(patches, "listen", listen)
+    _method(patches, "shutdown", shutdown)
     _method(patches, "getpeername", getpeername)
     for name in _ASYNC_ONLY:
         _method(patches, name, refusing(f"call {name}() of a blocking socket", HELP))
-    for name in ("connect", "recv", "recv_into", "send", "sendall", "shutdown"):
+    for name in ("connect", "recv", "recv_into", "send", "sendall"):
         _method(patches, name, getattr(blocking, name))
     close = vars(socket.socket)["_real_close"]
 
     def real_close(sock: socket.socket, *args: Any) -> None:
         if (process := PROCESS.get()) is not None:
             blocking.close(process, sock)
+            if (listener := process.loop.listener_of(sock)) is not None:
+                listener.close()
         close(sock, *args)
 
     patches.set(socket.socket, "_real_close", real_close)

@@ -1,0 +1,44 @@
+"""What differs between the versions of the simulator.
+
+Saved findings pin a seed. A change that alters what a seed does to a working service therefore
+needs a new version and a switch here; the older versions keep their behaviour.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from planc_runtime.errors import CannotRun
+from planc_vocabulary.simulator import CURRENT, VERSIONS
+
+
+@dataclass(frozen=True, slots=True)
+class Behaviour:
+    version: int
+    resegments: bool
+    """TCP splits large writes and merges those that arrive together."""
+    socket_states: bool
+    """Sockets have a backlog, TIME_WAIT, SO_LINGER, port sharing and Linux's errors."""
+    strict_files: bool
+    """A failed fsync drops dirty pages, and disk faults reach every call that writes or syncs."""
+    blocking_retries: bool
+    """Faults can end while a node's event loop is blocked in a retry loop."""
+
+    @classmethod
+    def of(cls, version: int) -> Behaviour:
+        """Raise CannotRun for a version that this release does not have."""
+        if version not in VERSIONS:
+            raise CannotRun(
+                f"there is no simulator {version}: the latest is {CURRENT}", help="update planc"
+            )
+        second = version >= 2
+        return cls(version, second, second, second, second)
+
+    @property
+    def remarks(self) -> list[str]:
+        if self.version == CURRENT:
+            return []
+        return [
+            f"this ran on simulator {self.version}, which keeps saved seeds reproducible but finds"
+            f" fewer bugs in sockets and files; write `simulator {CURRENT}` for the current one"
+        ]
