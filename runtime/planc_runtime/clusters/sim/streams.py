@@ -213,7 +213,9 @@ class StreamTransport(_FlowControlMixin):
     def resume_reading(self) -> None:
         if not self._reading and not self._closing:
             self._reading = True
-            if self._inbox or self._was_reset or self._read_shut:
+            # asyncio polls the socket again, and so sees its end once more.
+            again, self._at_eof = self._at_eof and self._strict, False
+            if self._inbox or again or self._was_reset or self._read_shut:
                 self.process.loop.call_soon(self._read, context=self.context)
 
     def is_reading(self) -> bool:
@@ -226,7 +228,7 @@ class StreamTransport(_FlowControlMixin):
 
     def segment_arrived(self, data: bytes) -> None:
         """Take data, or the peer's FIN when it is empty, from the network."""
-        if not data:
+        if not (data or self._was_reset):
             self._fin_arrived = True
             self._enter_time_wait()
         if self._closing or self._was_reset or self.process.dead:
@@ -266,9 +268,9 @@ class StreamTransport(_FlowControlMixin):
                     self._read_later()
             elif inbox:
                 self._hand_over(inbox.popleft())
-            elif self._was_reset:
+            elif self._was_reset and not self._fin_arrived:
                 self._force_close(self._error)
-            elif self._read_shut:
+            elif self._read_shut or (self._strict and self._fin_arrived):
                 self._hand_over(b"")
             else:
                 break

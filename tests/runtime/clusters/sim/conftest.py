@@ -49,7 +49,9 @@ class Stage:
         (self.programs / f"{name}.py").write_text(textwrap.dedent(source))
         return f"{name}:main"
 
-    def run(self, scenario: Callable[[], Awaitable[T]], seed: int = 7, simulator: int = CURRENT) -> T:
+    def run(
+        self, scenario: Callable[[], Awaitable[T]], seed: int = 7, simulator: int = CURRENT
+    ) -> T:
         """Run a scenario in a world of its own."""
         self.runs += 1
 
