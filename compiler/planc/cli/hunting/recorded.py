@@ -12,7 +12,7 @@ from planc.cli.hunting.starts import Start
 from planc.cli.hunting.strikes import Strike
 from planc.cli.hunting.visited import events_in
 from planc.cli.hunting.writing import Case
-from planc_vocabulary.simulator import FIRST
+from planc_vocabulary.simulator import CURRENT
 
 _CALL = r"\w+\((?:[^()]|\([^()]*\))*\)"
 _DRAWN = re.compile(rf"\bany \d+ of (?:{_CALL}|[\w.]+)|\b(?!leader\b){_CALL}")
@@ -41,7 +41,7 @@ def recorded(start: Start, folder: Path, seed: int, bug: str | None) -> Case | N
         seed=seed,
         promises=start.promises,
         bug=bug,
-        simulator=summary.get("simulator") or FIRST,
+        simulator=summary.get("simulator") or CURRENT,
     )
 
 
