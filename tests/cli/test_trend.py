@@ -90,10 +90,18 @@ def test_noise_is_no_trend(runs: Runs) -> None:
         assert runs.add(values, backend="local").state is State.PASSED
 
 
-def test_one_slow_run_is_named_and_proves_nothing(runs: Runs) -> None:
-    gate = runs.add([1] * 10 + [9])
-    assert gate.state is State.PASSED
-    assert "never lost: p99 latency < 1s: 9 times what it was before in this" in gate.details[0]
+@pytest.mark.parametrize(
+    ("newest", "better"),
+    [([4.6], "lower"), ([4.6] * 2, "lower"), ([1.2], "lower"), ([0.8], "higher")],
+)
+def test_the_first_slow_run_does_not_pass(runs: Runs, newest: list[float], better: str) -> None:
+    gate = runs.add([1] * 10 + newest, better=better)
+    assert gate.state is State.UNKNOWN
+    assert f"p99 latency < 1s: {newest[0]} times what it was before in this run" in gate.details[0]
+
+
+def test_a_slow_run_is_forgotten_when_the_next_one_is_fast(runs: Runs) -> None:
+    assert runs.add([1] * 10 + [4.6, 1]).state is State.PASSED
 
 
 def test_a_looser_limit_hides_nothing(runs: Runs) -> None:

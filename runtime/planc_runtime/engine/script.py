@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import math
 from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 from functools import partial
@@ -20,10 +21,11 @@ from planc_runtime.engine.nodes.texts import filled, number
 from planc_runtime.engine.search import Search
 from planc_runtime.engine.steps import Steps
 from planc_runtime.engine.unsent import why_unsent
-from planc_runtime.engine.verdicts.concerns import concern_of
+from planc_runtime.engine.verdicts.concerns import concern_of, is_guarantee
 from planc_runtime.engine.verdicts.judge import judge
 from planc_runtime.engine.waits import not_in_time
 from planc_runtime.errors import Inconclusive, StepFailed
+from planc_runtime.history.summary import ExpectationSummary
 from planc_runtime.history.verdict import Concern
 from planc_runtime.history.windows import Window
 from planc_runtime.plan import declarations
@@ -57,6 +59,8 @@ class Script:
         self._steps = Steps(stage)
         self._monitors: list[tuple[Monitor, asyncio.Task[None]]] = []
         self._performer = stage.performer()
+        self._thresholds: list[ExpectationSummary] = []
+        """The expectations that `find largest` may exceed without failing the scenario."""
         stage.step_taker = self.take
         stage.step_asker = partial(ending_of, self._steps, stage=stage)
 
@@ -167,7 +171,7 @@ class Script:
         return items
 
     def find_largest(self, name: str, values: Any, unit: str = "") -> AsyncIterator[Expr]:
-        return Search(self._stage, here(), name, values, unit)
+        return Search(self._stage, here(), name, values, unit, self._thresholds)
 
     def generated(
         self,
@@ -302,6 +306,8 @@ class Script:
         words = f"expect {describe(expectation)}"
         words = words if window is None else f"{words} {window}"
         self._stage.judged(spot, words, verdict, concern_of(expectation))
+        if self._stage.since > -math.inf and not is_guarantee(expectation):
+            self._thresholds.append(self._stage.summary.expectations[-1])
 
     def _watch(self, monitor: Monitor) -> None:
         self._monitors.append((monitor, asyncio.create_task(monitor.watch())))

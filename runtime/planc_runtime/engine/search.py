@@ -3,6 +3,8 @@
 Values are tried by halving, one after the other on the same nodes; each is measured from when it
 began. What its expectations say is taken out of the scenario's own and decides where to look next.
 The search itself is one expectation, which carries all that was tried as data.
+
+A safety violation is no threshold: it stays among the scenario's expectations and ends the search.
 """
 
 from __future__ import annotations
@@ -12,6 +14,7 @@ from collections.abc import AsyncIterator, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
+from planc_runtime.engine.backlog import drain
 from planc_runtime.engine.verdicts.doubts import slow_generators
 from planc_runtime.errors import StepFailed
 from planc_runtime.history.summary import ExpectationSummary
@@ -42,7 +45,16 @@ class Tried:
 class Search(AsyncIterator[Expr]):
     """Gives the next value to try until it is known which is the largest."""
 
-    def __init__(self, stage: Stage, spot: Spot, name: str, values: Any, unit: str) -> None:
+    def __init__(
+        self,
+        stage: Stage,
+        spot: Spot,
+        name: str,
+        values: Any,
+        unit: str,
+        thresholds: list[ExpectationSummary],
+    ) -> None:
+        self._thresholds = thresholds
         self._stage = stage
         self._spot = spot
         self._name = name
@@ -57,16 +69,24 @@ class Search(AsyncIterator[Expr]):
         self._trying: int | None = None
         self._first = 0
         """The place among the scenario's expectations where those of this value begin."""
+        self._first_workload = 0
+        self._backlog = ""
+        """Why this value may be measured on the backlog of the previous one."""
 
     def __aiter__(self) -> AsyncIterator[Expr]:
         return self
 
     async def __anext__(self) -> Expr:
-        if self._trying is not None:
-            self._judge(self._trying)
+        stage, began = self._stage, self._stage.since
+        if self._trying is not None and self._judge(self._trying):
+            raise StopAsyncIteration
         if self._beyond - self._holds == 1:
             self._conclude()
             raise StopAsyncIteration
+        if self._trying is not None:
+            workloads = list(dict.fromkeys(stage.workloads[self._first_workload :]))
+            self._backlog = await drain(workloads, began, stage)
+        self._first_workload = len(stage.workloads)
         self._trying = (self._holds + self._beyond) // 2
         value = self._values[self._trying]
         self._first = len(self._stage.summary.expectations)
@@ -75,8 +95,8 @@ class Search(AsyncIterator[Expr]):
         self._stage.tell("step", line=line, text=f"{self._name} = {self._shown(value)}")
         return Known(value, self._name)
 
-    def _judge(self, place: int) -> None:
-        """Decide by what was expected since whether a value holds, and where to look next."""
+    def _judge(self, place: int) -> bool:
+        """Decide whether a value holds and where to look next; say whether safety was violated."""
         stage = self._stage
         expectations = stage.summary.expectations
         said = expectations[self._first :]
@@ -85,12 +105,27 @@ class Search(AsyncIterator[Expr]):
         for block in stage.measured_blocks:
             block.judged = True
         stage.since = -math.inf
+        thresholds = set(map(id, self._thresholds))
+        self._thresholds.clear()
+        violations = [
+            each
+            for each in said
+            if each.result is Result.FAILED
+            and each.concern is Concern.SAFETY
+            and id(each) not in thresholds
+        ]
+        for each in violations:
+            each.measured = f"at {self._name} = {self._shown(self._values[place])}: {each.measured}"
+        expectations += violations
         result, because = _result(said, late)
+        if result is Result.FAILED and self._backlog:
+            result, because = Result.INCONCLUSIVE, f"{because}, but {self._backlog}"
         self._tried[place] = Tried(self._values[place], result, because, said)
         if result is Result.PASSED:
             self._holds = place
         else:
             self._beyond = place
+        return bool(violations)
 
     def _conclude(self) -> None:
         beyond = self._tried.get(self._beyond)

@@ -262,9 +262,9 @@ def send_lag(of: Any = None, on: Workload | None = None, window: Window | None =
     return Measure("send lag", None, of, on, window)
 
 
-def recovery(on: Workload | None = None, window: Window | None = None) -> Expr:
+def recovery(on: Workload | None = None, window: Window | None = None, of: Any = None) -> Expr:
     """Measure the longest time without service that a fault caused, in seconds."""
-    return Measure("recovery", None, None, on, window)
+    return Measure("recovery", None, of, on, window)
 
 
 def share_of_requests(on: Workload | None = None, window: Window | None = None) -> Expr:

@@ -281,3 +281,11 @@ class HasProbes(Protocol):
     """What can be measured of a running node: {"memory": bytes, "files": open descriptors, ...}."""
 
     async def probe(self, node: str) -> dict[str, Any]: ...
+
+
+@runtime_checkable
+class MeasuresCpuWait(Protocol):
+    """A world whose nodes share CPUs with other processes."""
+
+    def cpu_wait(self) -> float:
+        """Return the seconds since the previous call in which nodes waited for other work."""

@@ -54,6 +54,8 @@ class Course(Comparison):
     """What this run measured."""
     lately: float | None = None
     """The best of the last three runs, in times the worst of those before the last five."""
+    jump: float | None = None
+    """How far the newest runs lie beyond the spread of all earlier ones, as a ratio."""
     since_first: Comparison | None = None
     """Beside the first runs, once those are not all that came before."""
 
@@ -80,6 +82,7 @@ def course(plan: str, series: Series) -> Course:
         now=median(point.value for point in now),
         last=of.value,
         lately=_lately(before, now, of.better) if len(points) >= NEEDED else None,
+        jump=_jump(points, of.better) if len(points) >= NEEDED else None,
         since_first=_compared(series.first, now, of.unit) if len(before) > RECENT else None,
         **dict(_compared(before, now, of.unit) if len(points) >= NEEDED else Comparison()),
     )
@@ -89,6 +92,22 @@ def _lately(before: Sequence[Point], now: Sequence[Point], better: str) -> float
     best, worst = (max, min) if better == "higher" else (min, max)
     then = worst(point.value for point in before)
     return best(point.value for point in now[-_IN_A_ROW:]) / then if then else None
+
+
+def _jump(points: Sequence[Point], better: str) -> float | None:
+    """Return the worst step among the newest runs, which are too few for the comparison of ranks.
+
+    A step must have lasted until this run. It is measured from the worst earlier value, moved
+    outward by the earlier spread, so that noise is no step and a steady series shows every step.
+    """
+    best, worst = (max, min) if better == "higher" else (min, max)
+    steps = []
+    for newest in range(1, RECENT):
+        earlier = [point.value for point in points[:-newest]][-2 * RECENT :]
+        now = best(point.value for point in points[-newest:])
+        if min(earlier) > 0:
+            steps.append(now / worst(earlier) * best(earlier) / worst(earlier))
+    return worst(steps, default=None)
 
 
 def _comparable(points: Sequence[Point]) -> Sequence[Point]:

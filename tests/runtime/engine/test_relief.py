@@ -10,6 +10,7 @@ import pytest
 
 from planc_runtime.engine import stage as stages
 from planc_runtime.engine.verdicts.relief import STILL, Lens
+from planc_runtime.engine.watching.cpu_waits import Period
 from planc_runtime.engine.watching.strain import PERIOD, Strain
 from planc_runtime.history import Outcome, Timeline
 from planc_runtime.history.summary import ScenarioVerdict
@@ -30,6 +31,7 @@ def breathless(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(stages, "Strain", Always)
 
 
+TWO_LEADERS = "await s.eventually(planc.count(planc.leaders(store)) == 2, within=1.0)"
 ASKED = """
 async with s.run(load, seconds=4.0): pass
 await s.expect({})
@@ -167,3 +169,29 @@ async def watched(step: float, busy: float) -> list[tuple[float, float]]:
     await enough.wait()
     await strain.close()
     return strain.spans
+
+
+@pytest.mark.parametrize(
+    ("waited", "step", "verdict"),
+    [
+        (0.003, ASKED.format('planc.latency("p50") < 0.0001'), "inconclusive"),
+        (0.00005, ASKED.format('planc.latency("p50") < 0.0001'), "failed"),
+        (0.06, ASKED.format("planc.throughput() >= 100.0"), "inconclusive"),
+        (0.003, ASKED.format("planc.throughput() >= 100.0"), "failed"),
+        (0.06, ASKED.format('planc.latency("p50") > 0.0001'), "passed"),
+        (0.06, TWO_LEADERS, "inconclusive"),
+        (0.003, TWO_LEADERS, "failed"),
+    ],
+)
+def test_a_wait_for_a_cpu_excuses_only_what_it_explains(
+    play: Any, monkeypatch: pytest.MonkeyPatch, waited: float, step: str, verdict: str
+) -> None:
+    class Contended(Strain):
+        def __init__(self, clock: Any) -> None:
+            super().__init__(clock)
+            self.nodes.periods = [Period(n / 10, (n + 1) / 10, waited) for n in range(100)]
+
+    monkeypatch.setattr(stages, "Strain", Contended)
+    summary = play(step)
+    assert summary.verdict == verdict, summary.because
+    assert ("the nodes waited for a CPU" in summary.because) == (verdict == "inconclusive")

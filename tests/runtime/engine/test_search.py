@@ -6,6 +6,8 @@ from typing import Any
 
 import pytest
 
+import planc_runtime.api as planc
+from planc_runtime.engine.verdicts.concerns import is_guarantee
 from planc_runtime.history.summary import ScenarioSummary
 from planc_runtime.report.collect import read_plan
 from planc_runtime.report.tables import tables
@@ -63,3 +65,57 @@ async for rate in s.find_largest("rate", [10.0, 20.0, 40.0, 80.0, 160.0], unit="
     [table] = tables(read_plan(plan.parent, plan))
     lines = [[*line.params, line.row.verdict] for line in table.lines]
     assert lines == [["40/s", "passed"], ["80/s", "failed"]]
+
+
+def test_a_safety_violation_in_a_trial_fails_the_scenario(play: Any) -> None:
+    summary = play(
+        """
+async for n in s.find_largest("n", [1, 2, 3]):
+    async with s.run(load, seconds=1.0):
+        pass
+    await s.expect(n <= 2)
+    if await s.when(n == 3):
+        await s.expect(planc.goodput() == 0)
+"""
+    )
+    assert summary.verdict == "failed"
+    [violation] = summary.expectations
+    assert violation.measured.startswith("at n = 3: goodput was ")
+
+
+@pytest.mark.parametrize(
+    ("expectation", "expected"),
+    [
+        (planc.history().is_("linearizable"), True),
+        (planc.no_acknowledged_write_is_lost(), True),
+        (planc.no_log_line_matches("panic"), True),
+        (planc.count(planc.history()) > 0, True),
+        (planc.history().is_not("linearizable"), False),
+        (planc.latency("p99") < 1, False),
+        (planc.throughput() < 70, False),
+    ],
+)
+def test_guarantees_are_distinguished_from_thresholds(expectation: Any, expected: bool) -> None:
+    assert is_guarantee(expectation) is expected
+
+
+AFTER_OVERLOAD = """
+async for n in s.find_largest("n", [1, 2, 3]):
+    if await s.when(n == 2):
+        await s.do(planc.{fault}(planc.nodes_of(store)))
+    async with s.run(load, seconds=2.0):
+        pass
+    await s.expect(planc.availability() >= 0.99)
+"""
+
+
+def test_a_trial_is_not_blamed_for_a_backlog_that_never_drained(play: Any) -> None:
+    summary = play(
+        "async with s.run(load, seconds=1.0): pass" + AFTER_OVERLOAD.format(fault="pause")
+    )
+    assert summary.verdict == "inconclusive"
+    assert "had not recovered from the previous trial after 30 s" in summary.because
+
+
+def test_a_service_that_never_served_has_no_backlog(play: Any) -> None:
+    assert play(AFTER_OVERLOAD.format(fault="crash")).verdict == "failed"

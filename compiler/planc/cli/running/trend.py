@@ -43,8 +43,10 @@ def trend(reports: Path, share: float) -> Gate:
     if unsure := list(_lines(told, lambda each: _is_doubtful(each, share))):
         measured = f"{len(unsure)} {of} may be worse, which is not certain{more}"
         return Gate("trend", State.UNKNOWN, measured, wanted, [*unsure, *new])
-    notes = [*_outliers(told, share), *new]
-    return Gate("trend", State.PASSED, f"none {of} certainly worse{more}", wanted, notes)
+    if sudden := list(_sudden(told, share)):
+        measured = f"{len(sudden)} {of} worse in this run, which more runs must confirm{more}"
+        return Gate("trend", State.UNKNOWN, measured, wanted, [*sudden, _ACCEPT, *new])
+    return Gate("trend", State.PASSED, f"none {of} certainly worse{more}", wanted, new)
 
 
 def _courses(reports: Path) -> tuple[list[Told], str]:
@@ -87,13 +89,25 @@ def _lines(courses: Sequence[Told], is_bad: Callable[[Told], bool]) -> Iterator[
             yield _line(course | first, "in its first five runs")
 
 
-def _outliers(courses: Sequence[Told], share: float) -> Iterator[str]:
-    """Name what this run alone makes look far worse: it proves nothing, but may be the first."""
+def _sudden(courses: Sequence[Told], share: float) -> Iterator[str]:
+    """Name the measures that this run made worse. One run is no proof, but it must not pass."""
     for course in courses:
-        if course.get("before"):
-            alone = course | {"ratio": course["last"] / course["before"], "change": ""}
-            if _is_alarming(alone, share):
-                yield f"{_line(alone | {'by_seed': False}, 'before')} in this run; more will tell"
+        before, last = course.get("before"), course["last"]
+        if before is None or last == before:
+            continue
+        alone = course | {
+            "ratio": last / before if before else None,
+            "change": "",
+            "by_seed": False,
+        }
+        jump = course.get("jump")
+        if jump is None:
+            is_worse = _is_alarming(alone, share)
+        else:
+            beyond = jump < 1 - share if course["better"] == "higher" else jump > 1 + share
+            is_worse = beyond or _is_alarming(alone, share)
+        if is_worse:
+            yield f"{_line(alone, 'before')} in this run"
 
 
 def _line(course: Told, when: str) -> str:

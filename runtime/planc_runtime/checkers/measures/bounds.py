@@ -32,7 +32,7 @@ class Bounds(NamedTuple):
 
 
 def decide(left: Bounds, symbol: str, right: Bounds) -> Result:
-    """Compare two intervals with `<`, `<=`, `>`, `>=`, `==` or `!=`; raises ValueError otherwise."""
+    """Compare two intervals with <, <=, >, >=, == or !=; raises ValueError for other symbols."""
     equal = left.is_exact and left == right
     disjoint = left.high < right.low or right.high < left.low
     match symbol:

@@ -26,6 +26,7 @@ from planc_runtime.clusters.docker import shim
 from planc_runtime.clusters.lab import rungs
 from planc_runtime.clusters.lab.station import ROOT, Reply, Station
 from planc_runtime.clusters.local import proc
+from planc_runtime.clusters.local.cpu_wait import CpuWaitMeter
 from planc_runtime.clusters.local.warden import system
 from planc_runtime.clusters.machine import trial
 from planc_runtime.clusters.machine.machine import Machine, State
@@ -43,6 +44,7 @@ class ContainerStation(Station):
     def __init__(self, channel: socket.socket, names: str, selector: selectors.BaseSelector):
         super().__init__(channel, names)
         self._selector = selector
+        self._cpu_meter = CpuWaitMeter()
         self._machines: dict[int, Machine] = {}
         """By the number of a container's first process."""
 
@@ -102,6 +104,9 @@ class ContainerStation(Station):
         machine.end()
         machine.close()
         return machine.syncs(), []
+
+    def _do_cpu_wait(self, pids: list[int]) -> Reply:
+        return {"seconds": self._cpu_meter.read(pids)}, []
 
     def _do_measure(self, pid: int) -> Reply:
         pids = [process.pid for process in proc.descendants(pid)]

@@ -173,6 +173,11 @@ class DockerWorld:
         found: dict[str, Any] = self.network.line.ask("measure", pid=life.pid if life else -1)
         return found
 
+    def cpu_wait(self) -> float:
+        """See `MeasuresCpuWait`."""
+        pids = [node.life.pid for node in self._nodes.values() if node.life and node.life.pid]
+        return float(self.network.line.ask("cpu_wait", pids=pids)["seconds"])
+
     def _require(self, node: str, *wanted: str) -> None:
         """Raise NotSupported unless a node's program was begun with its calls watched."""
         container = self._nodes[node].container

@@ -17,6 +17,7 @@ from planc_runtime.clusters.damage import proof
 from planc_runtime.clusters.lab.network import LabNetwork
 from planc_runtime.clusters.local import measuring, pausing, proc
 from planc_runtime.clusters.local.control import Control
+from planc_runtime.clusters.local.cpu_wait import CpuWaitMeter
 from planc_runtime.clusters.local.errands import Errands, RunningErrand
 from planc_runtime.clusters.local.networks import Network, open_network
 from planc_runtime.clusters.local.node import LocalNode
@@ -67,6 +68,7 @@ class LocalWorld:
         self._control = control
         self._machines = Machines(control, settings.seed)
         self._errands = Errands(control, settings.directory)
+        self._cpu_meter = CpuWaitMeter()
         self._nodes: dict[str, LocalNode] = {}
         self._data = _named_shortly(settings)
         self._loop = asyncio.get_running_loop()
@@ -204,6 +206,12 @@ class LocalWorld:
             "processes": len(pids),
             "threads": sum(map(proc.thread_count, pids)),
         }
+
+    def cpu_wait(self) -> float:
+        """See `MeasuresCpuWait`."""
+        starts = [node.life.started for node in self._nodes.values() if node.life is not None]
+        running = (s for s in starts if s.done() and not s.cancelled() and s.exception() is None)
+        return self._cpu_meter.read(started.result().keeper for started in running)
 
     def listeners(self, node: str) -> list[str]:
         """See `TellsListeners`."""

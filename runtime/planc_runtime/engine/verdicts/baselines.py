@@ -108,7 +108,7 @@ def not_slower(wanted: NotSlower, window: Window | None, stage: Stage, lens: Len
     else:
         verdict = within_one_run(question, before, after)
     if doubt and verdict.result is Result.PASSED:
-        text = f"can't tell: {verdict.measured}, but {doubt}"
+        text = f"{verdict.measured}, but {doubt}"
         return replace(verdict, result=Result.INCONCLUSIVE, measured=text)
     return verdict
 
@@ -213,13 +213,11 @@ def _against_kept_runs(
     now = question.blocks(after, length)
     bounds = question.intervals(after, length)
     if not now:
-        return Verdict(
-            Result.INCONCLUSIVE, "can't tell: no block could be measured", question.wanted
-        )
+        return Verdict(Result.INCONCLUSIVE, "no block could be measured", question.wanted)
     if not runs.enough:
         if doubt or not all(each.is_exact for each in bounds):
             why = doubt or question.whole(after).reason or "some requests were not served"
-            reason = f"can't tell: this run is not kept as a baseline, because {why}"
+            reason = f"this run is not kept as a baseline, because {why}"
             return Verdict(Result.INCONCLUSIVE, reason, question.wanted)
         return _collect(question, after, kept, Runs(length, (*runs.values, tuple(now))))
     ratios = [

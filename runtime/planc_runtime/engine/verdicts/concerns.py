@@ -11,7 +11,16 @@ from typing import Any
 
 from planc_runtime.errors import StepFailed
 from planc_runtime.history.verdict import Concern
-from planc_runtime.plan.expectations import Measure, Near, NotSlower
+from planc_runtime.plan.expectations import (
+    AcknowledgedWrites,
+    HistoryIs,
+    HistoryOf,
+    IllegalRefused,
+    Measure,
+    Near,
+    NoLogLine,
+    NotSlower,
+)
 from planc_runtime.plan.expr import Binary, Expr
 
 SERVED = frozenset(
@@ -41,6 +50,23 @@ def concern_of(expectation: Any) -> Concern:
         case Expr() if any(concern_of(p) is Concern.SERVICE for p in expectation.parts()):
             return Concern.SERVICE
     return Concern.SAFETY
+
+
+def is_guarantee(expectation: Any) -> bool:
+    """Say whether a failure of an expectation is a safety violation at any load or size.
+
+    Measures and plain conditions are thresholds instead: `find largest` looks for where they fail.
+    """
+    match expectation:
+        case HistoryIs(holds=holds):
+            return holds
+        case AcknowledgedWrites(lost=lost):
+            return not lost
+        case HistoryOf() | NoLogLine() | IllegalRefused():
+            return True
+        case Binary(symbol="==") if refuses_service(expectation):
+            return True
+    return isinstance(expectation, Expr) and any(map(is_guarantee, expectation.parts()))
 
 
 def refuses_service(wanted: Binary) -> bool:

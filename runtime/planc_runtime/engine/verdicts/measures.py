@@ -184,7 +184,7 @@ def _verdict(
                 f", and may be anything from {show(low, found.unit)} to {show(high, found.unit)}"
             )
         reasons = dict.fromkeys(filter(None, (found.reason if low < high else "", limit_reason)))
-        text = f"can't tell: {text}: {'; '.join(reasons)}"
+        text = f"{text}: {'; '.join(reasons)}"
     return Verdict(result, text, words, found.evidence, data)
 
 

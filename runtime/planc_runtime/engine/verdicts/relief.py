@@ -4,6 +4,9 @@ What a load got is measured twice: as it was recorded, and on a clock that almos
 planc itself had no time to spare (`engine.watching.strain`). On that clock answers are not late
 because nobody read them, and operations did not time out because nobody sent them. Where the two
 come to different verdicts, nobody can tell what the system would have done.
+
+A failure is measured once more without the time in which the nodes waited for a CPU
+(`engine.watching.cpu_waits`). It stands only if it is a failure then as well.
 """
 
 from __future__ import annotations
@@ -15,6 +18,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from planc_runtime.engine.verdicts.periods import timeline_of
+from planc_runtime.engine.watching.cpu_waits import CpuWaits
 from planc_runtime.engine.watching.strain import MOSTLY
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
@@ -95,11 +99,46 @@ class Lens:
         return self.breathless.touches(operation.completed - WORKED_OFF, operation.completed)
 
 
+class _UncontendedLens(Lens):
+    """The run as it might have been, at best, if the nodes had never waited for a CPU."""
+
+    def __init__(self, breathless: Iterable[tuple[float, float]], waits: CpuWaits) -> None:
+        self._overloaded = Lens([*breathless, *waits.starved])
+        self._waits = waits
+        lost = ((end - waited, end) for _, end, waited in waits.periods)
+        super().__init__([*self._overloaded.breathless.spans, *lost])
+
+    def is_ours(self, operation: Operation) -> bool:
+        return self._overloaded.is_ours(operation)
+
+    def _seen(self, operation: Operation) -> Operation:
+        seen = super()._seen(operation)
+        if operation.completed is not None and seen.completed is not None:
+            # When the nodes waited within a period is unknown. It may all have hit this request.
+            waited = self._waits.around(operation.intended, operation.completed)
+            best = seen.intended + operation.completed - operation.intended - STILL * waited
+            seen.completed = min(seen.completed, best)
+            seen.invoked = min(seen.invoked, seen.completed)
+        return seen
+
+
 AS_RECORDED = Lens()
 
 
 def judged_twice(judge: Callable[[Lens], Verdict], stage: Stage) -> Verdict:
-    """Return a verdict on what a load got, or that planc itself may be to blame for it."""
+    """Return a verdict on what a load got, or that the test's conditions may be to blame."""
+    verdict, waits = _unless_overloaded(judge, stage), stage.strain.nodes
+    if verdict.result is not Result.FAILED or not waits.periods:
+        return verdict
+    if judge(_UncontendedLens(stage.strain.spans, waits)).result is Result.FAILED:
+        return verdict
+    load = timeline_of(None, stage)
+    measured = f"{verdict.measured}, but {waits.report(load.start, load.end)}"
+    return replace(verdict, result=Result.INCONCLUSIVE, measured=measured)
+
+
+def _unless_overloaded(judge: Callable[[Lens], Verdict], stage: Stage) -> Verdict:
+    """Return the verdict, unless it changes without the time in which planc was overloaded."""
     first = judge(AS_RECORDED)
     if first.result is Result.INCONCLUSIVE or not stage.strain.spans:
         return first

@@ -29,7 +29,7 @@ def unless_silent(verdict: Verdict, history: History, window: Window, stage: Sta
         return verdict
     if not _timeline(stage).lacks_responses(with_absences(history.operations), window):
         return verdict
-    return Verdict(Result.INCONCLUSIVE, f"can't tell: {NO_RESPONSE.format(window)}", verdict.wanted)
+    return Verdict(Result.INCONCLUSIVE, NO_RESPONSE.format(window), verdict.wanted)
 
 
 async def condition_in_window(
@@ -51,7 +51,7 @@ async def condition_in_window(
     inside = timeline.select(stage.history, window)
     if not is_open and _reads_nodes(condition):
         advice = "check it inside the block, as in `at 3s expect ...` or `at 3s stays for 2s ...`"
-        reason = f"can't tell: the nodes can only be checked now, which is not {window}; {advice}"
+        reason = f"the nodes can only be checked now, which is not {window}; {advice}"
         return Verdict(Result.INCONCLUSIVE, reason, wanted)
     if not any(isinstance(part, HistoryOf) for part in _parts(condition)):
         verdict = await check_now()

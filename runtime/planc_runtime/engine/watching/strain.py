@@ -14,7 +14,9 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
+from planc_runtime.engine.watching.cpu_waits import CpuWaits
 from planc_runtime.history.windows import Intervals
+from planc_runtime.protocols.backend import MeasuresCpuWait
 
 PERIOD = 0.05
 """Seconds between two looks at the loop."""
@@ -24,6 +26,8 @@ LATE = 0.005
 """Seconds by which timers are late on an idle machine as well."""
 MOSTLY = 0.5
 """The share of a time from which on it is planc's want of time that counts, and not the system."""
+SLOWED = 0.25
+"""The share of a time that nodes must have waited for a CPU to excuse a missed deadline."""
 _SCHEDULED = Path("/proc/thread-self/schedstat")
 
 
@@ -33,7 +37,9 @@ class Strain:
     def __init__(self, clock: Callable[[], float], busy: Callable[[], float] | None = None) -> None:
         self._clock = clock
         self._busy = busy or busy_thread
-        self._task: asyncio.Task[None] | None = None
+        self._tasks: list[asyncio.Task[None]] = []
+        self.nodes = CpuWaits()
+        """When the nodes, rather than planc, were short of CPU time."""
         self.spans: list[tuple[float, float]] = []
         self.told: Callable[[float, float], None] = lambda start, end: None
         """Called with each span."""
@@ -48,16 +54,22 @@ class Strain:
         """
         now = self._clock()
         share = Intervals.union(self.spans).within(since, now).duration / max(now - since, PERIOD)
-        if share <= MOSTLY:
-            return ""
-        return f"but {self.whose} had no time to spare in {share:.0%} of that time"
+        if share > MOSTLY:
+            return f"but {self.whose} had no time to spare in {share:.0%} of that time"
+        if self.nodes.around(since, now) > SLOWED * max(now - since, PERIOD):
+            return f"but {self.nodes.report(since, now)}"
+        return ""
 
     @property
     def whose(self) -> str:
         return "planc itself, with the plan's own Python," if self.of_authors else "planc itself"
 
-    def begin(self) -> None:
-        self._task = asyncio.create_task(self._watch(), name="strain")
+    def begin(self, world: object = None) -> None:
+        """Watch this event loop, and the nodes of a world that can measure their wait for a CPU."""
+        self._tasks.append(asyncio.create_task(self._watch(), name="strain"))
+        if isinstance(world, MeasuresCpuWait):
+            watch = self.nodes.watch(self._clock, world.cpu_wait)
+            self._tasks.append(asyncio.create_task(watch, name="cpu waits"))
 
     def add(self, start: float, end: float) -> None:
         """Add a span of the author's Python, on the clock of the event loop."""
@@ -66,9 +78,9 @@ class Strain:
         self.of_authors = True
 
     async def close(self) -> None:
-        if self._task is not None:
-            self._task.cancel()
-            await asyncio.gather(self._task, return_exceptions=True)
+        for task in self._tasks:
+            task.cancel()
+        await asyncio.gather(*self._tasks, return_exceptions=True)
 
     async def _watch(self) -> None:
         began, busy = self._clock(), self._busy()

@@ -1,0 +1,65 @@
+"""When the nodes waited for a CPU, which may explain a time bound that they missed."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from bisect import bisect_left, bisect_right
+from collections.abc import Callable
+from typing import NamedTuple
+
+from planc_runtime.errors import PlancError
+
+PERIOD = 0.1
+"""The least number of seconds between two readings."""
+_COST = 0.01
+"""The share of one CPU that the readings may take; they get rarer with the number of threads."""
+STARVED = 0.5
+"""The share of a period in which nodes must have waited for the whole period to be discounted."""
+_NEGLIGIBLE = 0.01
+"""The share that nodes wait on an idle machine as well."""
+ADVICE = "run it on a less busy machine, or with fewer scenarios in parallel"
+
+
+class Period(NamedTuple):
+    start: float
+    end: float
+    waited: float
+
+
+class CpuWaits:
+    """The periods in which the nodes waited, in order, on the world's clock."""
+
+    def __init__(self) -> None:
+        self.periods: list[Period] = []
+
+    async def watch(self, clock: Callable[[], float], read: Callable[[], float]) -> None:
+        """Take readings until cancelled; `read` returns the wait since it was last called."""
+        began = clock()
+        while True:
+            cpu = time.thread_time()
+            try:
+                waited = read()
+            except (PlancError, OSError):
+                return  # The backend is gone, which the scenario reports by itself.
+            now = clock()
+            if waited > _NEGLIGIBLE * (now - began):
+                self.periods.append(Period(began, now, min(waited, now - began)))
+            began = now
+            await asyncio.sleep(max(PERIOD, (time.thread_time() - cpu) / _COST))
+
+    @property
+    def starved(self) -> list[tuple[float, float]]:
+        """The periods that nodes mostly spent waiting. Queues that build up then are no fault."""
+        return [(a, b) for a, b, waited in self.periods if waited >= STARVED * (b - a)]
+
+    def around(self, start: float, end: float) -> float:
+        """Return the most that nodes can have waited between two moments."""
+        first = bisect_right(self.periods, start, key=lambda period: period.end)
+        last = bisect_left(self.periods, end, key=lambda period: period.start)
+        return min(end - start, sum(period.waited for period in self.periods[first:last]))
+
+    def report(self, start: float, end: float) -> str:
+        """Describe the wait between two moments, and what to change."""
+        share = self.around(start, end) / max(end - start, PERIOD)
+        return f"the nodes waited for a CPU in {share:.0%} of that time; {ADVICE}"
