@@ -134,7 +134,7 @@ async def set_up(stage: Stage) -> None:
     stage.gauges.begin()
     if isinstance(stage.world, RunsErrands):
         # Where time is real; in a simulation it stands still while planc is at work.
-        stage.strain.begin()
+        stage.strain.begin(stage.world)
 
 
 async def drive(stage: Stage, script: Script, parameters: Mapping[str, Any]) -> None:
