@@ -56,7 +56,9 @@ def test_what_a_rung_lacks_is_named_with_what_would_lift_it(
 def test_other_backends_ask_no_machine(planc: Planc, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(machine, "MODULE", "no_such_module")
 
-    assert planc("check", "--on", "sim").status == 0
+    on_sim = planc("check", "--on", "sim")
+    assert on_sim.status == 1
+    assert "`sim` cannot run the program of the service `sleeper`" in on_sim.out
     assert planc("check").status == 0
 
 

@@ -15,6 +15,7 @@ from planc.analysis.clusters import cluster
 from planc.analysis.expressions import Expressions
 from planc.analysis.modules import Modules
 from planc.analysis.places import Place
+from planc.analysis.preflight import check_declarations, check_plan
 from planc.analysis.project import Project, SourceTree
 from planc.analysis.scenarios import allowed, scenario, seed, severity, simulator, stands, written
 from planc.analysis.schedules import schedule
@@ -23,7 +24,7 @@ from planc.analysis.services import service
 from planc.analysis.stand_ins import machine, mock
 from planc.analysis.statements import Statements
 from planc.analysis.symbols import Declared, FileSymbols, Symbol
-from planc.analysis.usage import mentioned, needed
+from planc.analysis.usage import bare_nodes, mentioned, needed
 from planc.analysis.workloads import workload
 from planc.diagnostics import Severity
 from planc.source.span import Span
@@ -44,6 +45,8 @@ class Analyzer:
         self.registry: dict[str, Symbol] = {}
         self.of = Expressions(self.problems, self.registry, Modules(project))
         self.files: dict[str, FileSymbols] = {}
+        self.checked: set[str] = set()
+        """The files whose declarations have been checked against the limits."""
 
     def plan(self, path: str) -> m.Plan | None:
         """Analyse the plan at `path` and every library it uses; None for what is no plan."""
@@ -54,7 +57,10 @@ class Analyzer:
         self.check_header(file)
         header = file.tree.header
         if header is not None and header.kind == "plan":
-            return self.assemble(file, header, symbols)
+            plan = self.assemble(file, header, symbols)
+            if self.is_sound(file):
+                check_plan(self.problems, plan, self.of.names.model)
+            return plan
         if header is None:
             # It may be half-written; what is wrong with the scenarios is told all the same.
             self.scenarios(file, symbols)
@@ -123,6 +129,14 @@ class Analyzer:
         symbols = self.symbols(file)
         for symbol in list(symbols.symbols.values()):
             _ = symbol.model
+        if file.path not in self.checked and self.is_sound(file):
+            self.checked.add(file.path)
+            own = [symbol.key for symbol in symbols.symbols.values()]
+            check_declarations(self.problems, file.path, own, self.of.names.model)
+
+    def is_sound(self, file: SourceTree) -> bool:
+        """Return whether a file and its libraries are free of errors so far."""
+        return not self.problems.has_errors(each.path for each in file.reach())
 
     def declaration(self, symbol: Symbol) -> m.Declaration | None:
         """Analyse one declaration."""
@@ -157,6 +171,7 @@ class Analyzer:
             )
             return None
         value = self.of.analyse(node.value, Scope(symbol.file))
+        self.of.names.sizes[symbol.key] = self.of.names.size(value, Scope(symbol.file))
         return m.Let(span=node.span, key=symbol.key, name=symbol.name, value=value)
 
     def fault(self, symbol: Symbol, node: n.FaultDeclaration) -> m.Fault:
@@ -164,10 +179,7 @@ class Analyzer:
         body.unique(node.parameters, f"{body.what} has the parameter")
         names = {each.id: Local("parameter", "any", each.span) for each in node.parameters}
         scope = Scope(symbol.file, dict(names))
-        for key in mentioned(node, symbol.file):
-            model = self.of.names.model(key)
-            for name in model.node_names if isinstance(model, m.Cluster) else ():
-                scope.nodes = {**scope.nodes, name: [*scope.nodes.get(name, []), key]}
+        scope.nodes = bare_nodes(mentioned(node, symbol.file), symbol.file, self.registry)
         place = Place("action", timed=True, block=body.what)
         made = Statements(self.of).block(node.body, scope, place)
         if not node.body:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from itertools import islice
+
 from planc import model as m
 from planc.analysis import numbers
 from planc.analysis.after_ready import after_ready
@@ -10,8 +12,7 @@ from planc.analysis.expressions import Expressions
 from planc.analysis.scope import Scope
 from planc.source.span import Span
 from planc.syntax import nodes as n
-
-MOST_NODES = 10_000
+from planc_vocabulary.limits import NODES
 
 
 def cluster(of: Expressions, node: n.Cluster, key: str, scope: Scope, *, own: bool) -> m.Cluster:
@@ -30,6 +31,8 @@ class _Cluster:
         self.body = Body(of, f"the cluster `{node.name.id}`", node.body)
         self.names: dict[str, Span] = {}
         self.services: dict[str, str] = {}
+        self.numbered = 0
+        """How many nodes without a label there are so far."""
         self.counted = not self.body.broken
         if self.body.broken:
             of.names.unsure.add("n")
@@ -73,10 +76,10 @@ class _Cluster:
             # How many was a mistake: the nodes' names are not to be called unknown as well.
             self.of.names.unsure.add(line.label.id if line.label else "n")
         service = self.of.names.declared(line.service, self.scope, "service")
-        before = set(self.names)
+        before = len(self.names)
         self.name_nodes(line, count)
         key = service.key if service else ""
-        self.services |= {name: key for name in self.names if name not in before}
+        self.services |= dict.fromkeys(islice(reversed(self.names), len(self.names) - before), key)
         if service is None:
             self.counted = False
             return None
@@ -92,7 +95,7 @@ class _Cluster:
     def count(self, node: n.Expr) -> m.Expression:
         """Read how many nodes; a cluster of a whole file cannot depend on a scenario."""
         what = "the number of nodes"
-        found = self.of.amount(node, self.scope, "number", what, least=1, most=MOST_NODES)
+        found = self.of.amount(node, self.scope, "number", what, least=1, most=NODES.most)
         if not numbers.known(found) and not self.own and found.type != "any":
             self.problems.report(
                 "not-constant", node.span, f"{what} must be known when the plan is compiled"
@@ -105,18 +108,19 @@ class _Cluster:
     def name_nodes(self, line: n.Nodes, count: m.Expression) -> None:
         """Give n1..nK, or gw1..gwK by its label; a single labelled node is called `gw`."""
         number = self.largest(count)
-        if number is None or not 0 < number <= MOST_NODES:
+        if number is None or not 0 < number <= NODES.most or len(self.names) > NODES.most:
             self.counted = False
             return
         many = int(number)
         label = line.label.id if line.label else "n"
-        first = sum(1 for name in self.names if name.startswith("n")) if not line.label else 0
+        first = 0 if line.label else self.numbered
+        self.numbered += 0 if line.label else many
         if line.label and many == 1:
             self.take(label, line)
             return
         names = [f"{label}{index}" for index in range(first + 1, first + many + 1)]
         taken = [name for name in names if name in self.names]
-        for name in [*taken[:1], *(name for name in names if name not in taken)]:
+        for name in [*taken[:1], *(name for name in names if name not in self.names)]:
             self.take(name, line)
 
     def largest(self, count: m.Expression) -> float | None:

@@ -123,7 +123,7 @@ class Expressions(Requirements):
     def peers(
         self, node: n.PeersText, template: n.Text, separator: str, scope: Scope
     ) -> m.Expression:
-        if scope.find("node") is None:
+        if scope.find("node") is None or scope.find("param") is None:
             self.problems.report(
                 "peers-outside-service",
                 node.span,

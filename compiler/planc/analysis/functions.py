@@ -11,6 +11,8 @@ from planc.analysis.problems import Problems
 from planc.analysis.schema_files import schema_file
 from planc.analysis.scope import Scope
 from planc.analysis.types import fits, named
+from planc.analysis.usage import OTHERS
+from planc.diagnostics import Severity
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.vocabulary import FUNCTIONS, FunctionWord
@@ -105,9 +107,17 @@ class Functions:
         """Read the name of a port, which is no variable; check it where the cluster is known."""
         if not isinstance(node, n.Name):
             return self.of.text(node, scope, "the name of a port")
+        local = scope.find(node.id)
         ports = [
             port for service in self.of.names.services(target) for port in service.port_names()
         ]
+        if (
+            local is not None
+            and local.means in ("loop", "column")
+            and ports
+            and node.id not in ports
+        ):
+            return self.of.text(node, scope, "the name of a port")
         if self.of.names.services(target) and node.id not in ports:
             self.problems.unknown(
                 "unknown-port", node.span, f"there is no port `{node.id}`", node.id, ports
@@ -186,8 +196,22 @@ class Functions:
             case n.ZoneOf(zone=zone, of=of):
                 return self.zone(span, zone, self.nodes(of, scope))
             case n.Others():
-                return m.Apply(span=span, type="nodes", function="others")
+                return self.others(span, scope)
         raise TypeError(f"not an expression: {type(node).__name__}")
+
+    def others(self, span: Span, scope: Scope) -> m.Expression:
+        """Resolve `others`: the word in a fault with sides, elsewhere a name if there is one."""
+        if scope.declares(OTHERS):
+            if not any(each.has_sides for each in scope.chain()):
+                return self.of.names.name(n.Name(span, OTHERS), scope)
+            self.problems.report(
+                "name-is-a-word",
+                span,
+                "`others` means the nodes on no other side here, not what the plan calls `others`",
+                help="rename what the plan calls `others`",
+                severity=Severity.WARNING,
+            )
+        return m.Apply(span=span, type="nodes", function=OTHERS)
 
     def nodes(self, node: n.Expr, scope: Scope) -> m.Expression:
         """Analyse an expression that must be nodes; a list of nodes is a group of them."""

@@ -13,6 +13,7 @@ from planc.analysis.symbols import FileSymbols, Symbol
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.vocabulary.expectations import MEASURES
+from planc_vocabulary.limits import CONSTANT_SIZE
 
 if TYPE_CHECKING:
     from planc.analysis.expressions import Expressions
@@ -31,6 +32,8 @@ class Names:
         self.registry = registry
         self.unsure: set[str] = set()
         """What nodes are called of which nobody knows how many there are: `n`, or a label."""
+        self.sizes: dict[str, int] = {}
+        """The size of each `let` of a file, by its key."""
 
     def name(self, node: n.Name, scope: Scope) -> m.Expression:
         local = scope.find(node.id)
@@ -51,17 +54,47 @@ class Names:
             return
         if node.id.rstrip("0123456789") in self.unsure:
             return
+        message = f"there is no {what} `{node.id}` here"
+        if owner := self.owner_of(node.id, scope):
+            help = f"a node is known by its name where its cluster is used: `{owner}.{node.id}`"
+            self.problems.report("unknown-name", node.span, message, help=help)
+            return
         self.problems.unknown(
             "unknown-name",
             node.span,
-            f"there is no {what} `{node.id}` here",
+            message,
             node.id,
-            scope.known(),
+            [each for each in scope.known() if not _is_another_node(node.id, each, scope)],
             also=_MEASURED,
             help="a node is known by its name in scenarios that use its cluster"
             if _NODE_NAME.fullmatch(node.id)
             else "",
         )
+
+    def owner_of(self, name: str, scope: Scope) -> str | None:
+        """Return the name of a cluster of the file that has a node with this name."""
+        for cluster in scope.file.of_kind("cluster"):
+            symbol = scope.file.find(cluster)
+            model = symbol.model if symbol is not None and not symbol.busy else None
+            if isinstance(model, m.Cluster) and name in model.node_names:
+                return cluster
+        return None
+
+    def size(self, value: m.Expression, scope: Scope) -> int:
+        """Return the characters and items of a value, and report a value that has too many."""
+        size = 0
+        for part in m.walk(value):
+            size += 1
+            if isinstance(part, m.Reference):
+                local = None if part.key else scope.find(part.name)
+                size += local.size if local else self.sizes.get(part.key, 0)
+            elif isinstance(part, m.Constant | m.Template):
+                pieces = part.parts if isinstance(part, m.Template) else (part.value,)
+                size += sum(len(piece) for piece in pieces if isinstance(piece, str))
+        if message := CONSTANT_SIZE.violation(size):
+            self.problems.report("limit-exceeded", value.span, message, help=CONSTANT_SIZE.fix)
+            return 1
+        return size
 
     def node(self, node: n.Name, owners: list[str], scope: Scope) -> m.Expression:
         """Resolve the name of a node that stands without its cluster."""
@@ -178,6 +211,9 @@ class Names:
         match target:
             case m.NodeReference():
                 return self.service_of(target)
+            case m.Apply(function="group", arguments=arguments):
+                each = [self.services(argument) for argument in arguments]
+                return [service for found in each for service in found] if all(each) else []
             case m.Apply(arguments=(*_, last)) if target.type == "nodes":
                 return self.services(last)
         cluster = self.cluster(target)
@@ -211,6 +247,15 @@ _MEANS: dict[str, m.Means] = {
     kind: kind
     for kind in ("cluster", "client", "workload", "service", "mock", "machine", "schedule")
 }
+
+
+def _is_another_node(word: str, known: str, scope: Scope) -> bool:
+    """Return whether `known` is a node that `word` is no misspelling of, as `lb` and `db` are.
+
+    Suggesting it would send a fault to the wrong node.
+    """
+    numbered = word != known and word.rstrip("0123456789") == known.rstrip("0123456789")
+    return bool(scope.owners(known)) and (numbered or len(word) <= 3)
 
 
 def _nearest_of_kind(file: FileSymbols, kind: str) -> str:

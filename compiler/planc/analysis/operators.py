@@ -16,6 +16,8 @@ if TYPE_CHECKING:
     from planc.analysis.expressions import Expressions
 
 COMPARISONS = ("==", "!=", "<", "<=", ">", ">=")
+_LONGEST_FOLDED = 4096
+"""Longer texts are joined when the test runs, so that doubling one costs the compiler nothing."""
 _PRODUCTS = {
     frozenset({"rate", "duration"}): "number",
     frozenset({"bandwidth", "duration"}): "number",
@@ -248,7 +250,8 @@ def _folded(
         if isinstance(value, int | float) and not numbers.is_sane(value):
             of.problems.report("number-too-large", node.span, "the result is too large")
             return of.anything(node.span)
-        return m.Constant(span=node.span, type=type_name, value=value)
+        if not isinstance(value, str) or len(value) <= _LONGEST_FOLDED:
+            return m.Constant(span=node.span, type=type_name, value=value)
     return m.Operator(span=node.span, type=type_name, op=node.op, operands=(left, right))
 
 

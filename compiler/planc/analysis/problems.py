@@ -115,6 +115,13 @@ class Problems:
         """How many were found so far."""
         return len(self._found)
 
+    def has_errors(self, paths: Iterable[str]) -> bool:
+        """Return whether an error was found in one of these files."""
+        wanted = set(paths)
+        return len(self._found) > MOST or any(
+            each.severity is Severity.ERROR and each.span.path in wanted for each in self._found
+        )
+
     def add(self, diagnostics: Iterable[Diagnostic]) -> None:
         """Add what the parser found: it has said all that there is to say of these lines."""
         for each in diagnostics:

@@ -11,6 +11,7 @@ from planc.analysis.scope import Scope
 from planc.analysis.types import EXAMPLES, fits, named, replace, with_unit
 from planc.source.span import Span
 from planc.syntax import nodes as n
+from planc_vocabulary.limits import BY_TYPE
 
 
 class Requirements(ABC):
@@ -92,6 +93,8 @@ class Requirements(ABC):
         if not isinstance(value, int | float) or isinstance(value, bool):
             return None
         self.in_range(value, node.span, want, what, least=least, positive=positive, most=most)
+        if (limit := BY_TYPE.get(want)) and (message := limit.violation(value)):
+            self.problems.report("limit-exceeded", node.span, message, help=limit.fix)
         return value
 
     def amount(

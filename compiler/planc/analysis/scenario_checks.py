@@ -87,7 +87,8 @@ class _Checks:
             return found
         known = [symbol for symbol in self.file.visible() if symbol.kind == "cluster"]
         if len(known) == 1 and isinstance(model := known[0].model, m.Cluster):
-            return [model]
+            started = needed([model.key], self.of.names.registry)
+            return [each for each in started if isinstance(each, m.Cluster)]
         if not self.file.incomplete and not self.silent:
             names = ", ".join(f"`{symbol.name}`" for symbol in known)
             self.problems.report(
@@ -102,13 +103,7 @@ class _Checks:
 
     def calls(self) -> list[m.ClientCall]:
         """Return the calls that need a node to talk to."""
-        found = [each for each in self.items if isinstance(each, m.ClientCall)]
-        models = [self.of.names.model(call.client.key) for call in found]
-        return [
-            call
-            for call, model in zip(found, models, strict=True)
-            if isinstance(model, m.Client) and model.over != "python"
-        ]
+        return [each for each in self.items if isinstance(each, m.ClientCall)]
 
     def check_abilities(self, troubles: list[m.Trouble]) -> None:
         """Note the fault that leaves no backend for the whole scenario, of those that it allows.

@@ -15,7 +15,7 @@ from planc.analysis.scenario_checks import check_scenario
 from planc.analysis.scope import Local, Means, Scope
 from planc.analysis.statements import Statements, element_type
 from planc.analysis.symbols import FileSymbols, Symbol
-from planc.analysis.usage import mentioned
+from planc.analysis.usage import bare_nodes, mentioned
 from planc.syntax import nodes as n
 from planc.vocabulary import BACKENDS, LATER_BACKENDS, SEVERITIES
 from planc.vocabulary.backends.brought import brought_backends
@@ -42,8 +42,10 @@ class _Scenario:
 
     def with_own_clusters(self, file: FileSymbols) -> FileSymbols:
         """Put the scenario's own clusters before the file's."""
-        own = FileSymbols(file.path, dict(file.symbols), file.used, file.aliases, file.incomplete)
         lines = self.body.every(n.Cluster)
+        if not lines:
+            return file
+        own = FileSymbols(file.path, dict(file.symbols), file.used, file.aliases, file.incomplete)
         self.body.unique([line.name for line in lines], "the scenario has the cluster")
         for line in lines:
             key = f"{self.position}/{line.name.id}"
@@ -87,16 +89,14 @@ class _Scenario:
 
     def node_names(self) -> dict[str, list[str]]:
         """Return the nodes of the clusters that the scenario mentions, by their bare names."""
-        found: dict[str, list[str]] = {}
         own = {
             line.name.id: self.file.symbols[line.name.id].key for line in self.body.every(n.Cluster)
         }
-        for key in mentioned(self.node, self.file):
-            model = self.of.names.model(key)
-            if isinstance(model, m.Cluster) and own.get(model.name, key) == key:
-                for name in model.node_names:
-                    found.setdefault(name, []).append(key)
-        return found
+        names = self.of.names
+        keys = [
+            key for key in mentioned(self.node, self.file) if own.get(names.short(key), key) == key
+        ]
+        return bare_nodes(keys, self.file, names.registry)
 
     # --- the table ------------------------------------------------------------------------------
 

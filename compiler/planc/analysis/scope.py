@@ -33,6 +33,8 @@ class Local:
     """The types of fields, as far as they are the same in every system."""
     values: tuple[float, ...] = ()
     """The numbers it goes through, where they are known."""
+    size: int = 1
+    """The characters and items of its value, with all names expanded."""
 
 
 @dataclass(slots=True)
@@ -45,6 +47,8 @@ class Scope:
     incomplete: bool = False
     nodes: Mapping[str, list[str]] = field(default_factory=dict)
     """Node names that can be said without their cluster -> the keys of the clusters having one."""
+    has_sides: bool = False
+    """Whether this is a fault with several sides, in which `others` is a word of the language."""
 
     def inner(self, names: Mapping[str, Local] | None = None) -> Scope:
         return Scope(self.file, dict(names or {}), self)
@@ -61,6 +65,13 @@ class Scope:
     def owners(self, node: str) -> list[str]:
         """Return the keys of the clusters whose node may be called `node` here."""
         return next((scope.nodes[node] for scope in self.chain() if node in scope.nodes), [])
+
+    def declares(self, name: str) -> bool:
+        """Return whether the plan gives a name a meaning here."""
+        return bool(self.find(name) or self.owners(name) or self.file.find(name))
+
+    def with_sides(self) -> Scope:
+        return Scope(self.file, outer=self, has_sides=True)
 
     def is_incomplete(self) -> bool:
         return any(scope.incomplete for scope in self.chain())

@@ -85,7 +85,9 @@ class Statements:
             scope.names[name.id] = self.calls.result(value, call)
             return m.Bind(span=node.span, name=name.id, call=call) if call else None
         found = self.of.analyse(value, scope)
-        scope.names[name.id] = Local("variable", found.type, name.span)
+        scope.names[name.id] = Local(
+            "variable", found.type, name.span, size=self.of.names.size(found, scope)
+        )
         return m.Bind(span=node.span, name=name.id, value=found)
 
     def observed(self, node: n.Node, scope: Scope) -> m.Statement:

@@ -69,6 +69,11 @@ class Symbol:
         return self.node.name.span
 
     @property
+    def busy(self) -> bool:
+        """Whether the declaration is being analysed at this moment."""
+        return self._state == "busy"
+
+    @property
     def links(self) -> tuple[str, ...]:
         """The keys of the declarations that this one names itself."""
         if self._links is None:

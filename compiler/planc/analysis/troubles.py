@@ -9,13 +9,13 @@ from planc.analysis.parameters import parameter_types
 from planc.analysis.places import Place
 from planc.analysis.scope import Scope
 from planc.analysis.types import fits
-from planc.analysis.usage import needed
+from planc.analysis.usage import has_sides, needed, parts
 from planc.syntax import nodes as n
 from planc.vocabulary import FAULTS, FaultWord
 from planc_vocabulary.faults import SENT
 
 FOR_GOOD = "good"
-"""After `for`, unless the plan means something of its own by it: longer than the block."""
+"""After `for`, unless the plan has a duration of that name: longer than the block."""
 _WORDS_OF_SIGNALS = {
     "KILL": "crash", "TERM": "stop", "INT": "stop", "QUIT": "stop", "STOP": "pause",
     "TSTP": "pause", "CONT": "resume",
@@ -31,6 +31,7 @@ class Troubles:
     def trouble(self, node: n.Fault, scope: Scope) -> m.Trouble:
         """Resolve a fault of the list."""
         word = FAULTS[node.kind]
+        scope = scope.with_sides() if has_sides(node) else scope
         resolve = self.end if word.category == "link" and node.kind != "bridge" else self.nodes
         targets = tuple(resolve(target, scope) for target in node.targets)
         self.check_sides(node, targets)
@@ -119,8 +120,13 @@ class Troubles:
         return self.of.amount(node.duration, scope, "duration", "how long it lasts", positive=True)
 
     def is_for_good(self, node: n.Expr, scope: Scope) -> bool:
-        known = scope.find(FOR_GOOD) or scope.file.find(FOR_GOOD)
-        return isinstance(node, n.Name) and node.id == FOR_GOOD and known is None
+        if not isinstance(node, n.Name) or node.id != FOR_GOOD:
+            return False
+        if (local := scope.find(FOR_GOOD)) is not None:
+            return not fits(local.type, "duration")
+        symbol = scope.file.find(FOR_GOOD)
+        model = symbol.model if symbol is not None and symbol.kind == "let" else None
+        return not (isinstance(model, m.Let) and fits(model.value.type, "duration"))
 
     def every(
         self, node: n.Fault, targets: tuple[m.Expression, ...], scope: Scope
@@ -193,8 +199,10 @@ class Troubles:
 
     def use(self, node: n.FaultCall, scope: Scope, place: Place) -> m.FaultUse | None:
         """Resolve the use of a declared fault."""
-        arguments = tuple(self.of.analyse(each, scope) for each in node.arguments)
         symbol = self.of.names.symbol(node.name, scope, "fault")
+        if symbol is not None and len(node.arguments) > 1 and _may_have_sides(symbol.node):
+            scope = scope.with_sides()
+        arguments = tuple(self.of.analyse(each, scope) for each in node.arguments)
         if symbol is None:
             return None
         if symbol.kind != "fault":
@@ -258,6 +266,13 @@ class Troubles:
             if not fits(given.type, want):
                 what = f"the parameter `{name}` of `{model.name}`"
                 self.of.mismatch(written, given.type, want, what)
+
+
+def _may_have_sides(declaration: n.Node) -> bool:
+    return any(
+        isinstance(part, n.FaultCall) or (isinstance(part, n.Fault) and has_sides(part))
+        for part in parts(declaration)
+    )
 
 
 def _is_others(target: m.Expression) -> bool:

@@ -9,6 +9,7 @@ from planc import model as m
 from planc.analysis.symbols import FileSymbols, Symbol
 from planc.syntax import nodes as n
 
+OTHERS = "others"
 _NAMES: dict[type[n.Node], tuple[str, ...]] = {}
 
 
@@ -36,8 +37,8 @@ def mentioned(node: n.Node, file: FileSymbols) -> list[str]:
     By their own, or by that of a workload or machine on them: whose nodes may be called `n1`.
     """
     found: dict[str, None] = {}
-    for part in parts(node):
-        if isinstance(part, n.Name) and (symbol := file.find(part.id)):
+    for name in _said(node, file):
+        if symbol := file.find(name):
             if symbol.kind == "cluster":
                 found.setdefault(symbol.key)
             elif symbol.kind in ("workload", "machine"):
@@ -48,6 +49,44 @@ def mentioned(node: n.Node, file: FileSymbols) -> list[str]:
         only = [symbol.key for symbol in file.visible() if symbol.kind == "cluster"]
         return only[:1] if len(only) == 1 else []
     return list(found)
+
+
+def has_sides(fault: n.Fault) -> bool:
+    """Return whether a fault has several sides, so that `others` can be one of them."""
+    return len(fault.targets) > 1 or bool(fault.links and fault.links.b)
+
+
+def _said(node: n.Node, file: FileSymbols) -> Iterator[str]:
+    """Yield the names below a node, `others` among them where it is not the word."""
+    words: set[int] = set()
+    declared = file.find(OTHERS) is not None
+    for part in parts(node):
+        if isinstance(part, n.Name):
+            yield part.id
+        elif declared and isinstance(part, n.Fault) and has_sides(part):
+            words.update(map(id, parts(part)))
+        elif declared and isinstance(part, n.Others) and id(part) not in words:
+            yield OTHERS
+
+
+def bare_nodes(
+    direct: Iterable[str], file: FileSymbols, registry: Mapping[str, Symbol]
+) -> dict[str, list[str]]:
+    """Return the nodes that can be named without their cluster, each with the keys of its clusters.
+
+    These are the nodes of the `direct` clusters, and, unless the name is taken, the nodes of the
+    clusters that start because one of those needs them.
+    """
+    keys = list(direct)
+    near: dict[str, list[str]] = {}
+    far: dict[str, list[str]] = {}
+    for cluster in needed(keys, registry):
+        if isinstance(cluster, m.Cluster):
+            for name in cluster.node_names:
+                (near if cluster.key in keys else far).setdefault(name, []).append(cluster.key)
+    for owners in near.values():
+        owners.sort(key=keys.index)
+    return {name: owners for name, owners in far.items() if file.find(name) is None} | near
 
 
 def needed(keys: Iterable[str], registry: Mapping[str, Symbol]) -> list[m.Declaration]:

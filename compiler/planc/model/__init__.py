@@ -4,7 +4,7 @@ It is made by `planc.analysis` and read by everything behind it: the emitter, li
 diagrams, the language server. It is JSON-serializable and keeps the place of everything.
 """
 
-from planc.model.base import Item
+from planc.model.base import Item, Part
 from planc.model.calls import (
     Action,
     Call,
@@ -193,6 +193,7 @@ __all__ = [
     "Operation",
     "Operator",
     "Over",
+    "Part",
     "PeersTemplate",
     "Pick",
     "Plan",

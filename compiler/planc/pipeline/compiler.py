@@ -77,7 +77,11 @@ def _results(
         return PlanResult(plan, config, entry)
 
     results = [one(plan) for plan in plans]
-    further = [*refused, *_clashes(results), *_unable(results, on, machine)]
+    further = [*refused, *_clashes(results)]
+    if on:
+        from planc.pipeline.prediction import predict
+
+        further += predict(root, config, results, on, machine)
     return Result(root, config, results, further, one if modules else None)
 
 
@@ -95,17 +99,6 @@ def _clashes(results: list[PlanResult]) -> Iterable[Diagnostic]:
     from planc.pipeline.complaints import clashes
 
     return clashes(results)
-
-
-def _unable(
-    results: list[PlanResult], on: Sequence[str], machine: Machine | None
-) -> Iterable[Diagnostic]:
-    """Report what the backends that were asked for cannot do."""
-    if not on:
-        return []
-    from planc.pipeline.complaints import unable
-
-    return unable(results, on, machine)
 
 
 def models(

@@ -137,6 +137,9 @@ def _is_meant_for(scenario: dict[str, Any], backend: str) -> bool:
 def _refused(scenarios: list[dict[str, Any]], backend: str, machine: Machine) -> list[Diagnostic]:
     """Report what the backend could do if this machine let it."""
     able = BACKENDS[backend].abilities
+    if backend == "docker":
+        # Without an engine not even a scenario without faults can start its nodes.
+        scenarios = [{**each, "needs": each["needs"] or _to_start(each)} for each in scenarios]
     needed = {need[0] for scenario in scenarios for need in scenario["needs"]} & able
     here = machine.here(backend, needed) if needed else None
     if here is None:
@@ -153,6 +156,10 @@ def _refused(scenarios: list[dict[str, Any]], backend: str, machine: Machine) ->
         for ability, form, span in scenario["needs"]
         if ability in needed and ability in here.missing
     ]
+
+
+def _to_start(scenario: dict[str, Any]) -> list[list[Any]]:
+    return [["restart", "start T", scenario["span"]]] if scenario["clusters"] else []
 
 
 def _lift(backend: str, here: Here) -> str:

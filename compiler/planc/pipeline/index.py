@@ -35,6 +35,7 @@ def _scenario(plan: m.Plan, scenario: m.Scenario, test: str) -> dict[str, Any]:
         "title": scenario.name,
         "test": test,
         "line": scenario.span.line,
+        "span": list(scenario.title.span),
         "severity": scenario.severity or plan.severity,
         "tags": [*plan.tags, *(tag for tag in scenario.tags if tag not in plan.tags)],
         "covers": list(scenario.covers),
@@ -87,7 +88,7 @@ def _needs(plan: m.Plan, scenario: m.Scenario) -> list[list[Any]]:
     for cluster in _clusters(plan, scenario):
         for ability, form, span in [*_network(cluster), *_addresses(plan, cluster)]:
             found.setdefault(ability, [ability, form, list(span)])
-    for ability, form, span in _ipv6(scenario):
+    for ability, form, span in _of_steps(plan, scenario):
         found.setdefault(ability, [ability, form, list(span)])
     return list(found.values())
 
@@ -97,7 +98,7 @@ def _network(cluster: m.Cluster) -> list[tuple[str, str, Span]]:
     found = []
     if (links := cluster.links) is not None:
         wanted = (
-            ("slow", "links D", links.delay or links.jitter),
+            ("slow", "links D", True),
             ("drop", "links D loss P%", links.loss),
             ("limit", "links D rate R", links.rate),
         )
@@ -113,7 +114,19 @@ def _addresses(plan: m.Plan, cluster: m.Cluster) -> Iterator[tuple[str, str, Spa
         yield from _ipv6(service)
 
 
-def _ipv6(part: m.Service | m.Scenario) -> Iterator[tuple[str, str, Span]]:
+def _of_steps(plan: m.Plan, scenario: m.Scenario) -> Iterator[tuple[str, str, Span]]:
+    """Yield what the steps of a scenario and of its clusters need, faults apart."""
+    clusters = _clusters(plan, scenario)
+    setup = [each.after_ready for cluster in clusters for each in _services_of(plan, cluster)]
+    for item in (*m.reached(plan, scenario), *m.walk((*clusters, *setup))):
+        if isinstance(item, m.Member) and item.field == "ip6":
+            yield "ipv6", "{node.ip6}", item.span
+        elif isinstance(item, m.ClientCall | m.HttpCall) and item.origin is not None:
+            # A backend that cannot tell links apart has one address for all callers.
+            yield "partition", "call ... from HOST", item.origin.span
+
+
+def _ipv6(part: m.Service) -> Iterator[tuple[str, str, Span]]:
     for item in m.walk(part):
         match item:
             case m.Member(field="ip6") | m.Reference(means="word", name="ip6"):

@@ -101,7 +101,10 @@ class Result:
         """All that was found, of all files, sorted, each once."""
         from planc.diagnostics import Diagnostics
 
-        found = [each for plan in self.plans for each in plan.diagnostics()]
+        # An error of `check --on` replaces the warning that says the same without a backend.
+        errors = {(each.span, each.message) for each in self._further}
+        all_found = (each for plan in self.plans for each in plan.diagnostics())
+        found = [each for each in all_found if (each.span, each.message) not in errors]
         return Diagnostics([*self._further, *found])
 
     @property

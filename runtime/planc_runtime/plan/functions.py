@@ -13,6 +13,7 @@ from planc_runtime.plan.forms import Call, Text
 from planc_runtime.plan.nodeset import Each, NodeSet, NodeView
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.show import as_text, show
+from planc_runtime.plan.targets import with_port
 from planc_runtime.protocols.amounts import written
 
 
@@ -315,12 +316,13 @@ def open_files(target: Any) -> Expr:
 
 def url(target: Any, port: Any = None) -> Expr:
     """Return `http://ip:port` of a node or a mock."""
-    return Call("url", _url, (target,) if port is None else (target, port))
+    return Call("url", _url, (target,) if port is None else (with_port(target, port), port))
 
 
 def endpoint(target: Any, port: Any = None) -> Expr:
     """Return `ip:port` of a node."""
-    return Call("endpoint", lambda t, p: _per_node(lambda n: endpoint_of(n, p), t), (target, port))
+    given = (with_port(target, port), port)
+    return Call("endpoint", lambda t, p: _per_node(lambda n: endpoint_of(n, p), t), given)
 
 
 @dataclass(frozen=True, eq=False, slots=True)

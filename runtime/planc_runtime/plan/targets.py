@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from planc_runtime.plan.expr import Expr, describe, only_expressions, value_of
@@ -219,6 +219,38 @@ class Others(Expr):
 
     def describe(self) -> str:
         return "others"
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class WithPort(Expr):
+    """The nodes of a target that have a port, or all of them if none has it."""
+
+    target: Any
+    port: Any
+
+    def value(self, scope: Scope) -> Any:
+        found, port = value_of(self.target, scope), value_of(self.port, scope)
+        if isinstance(found, list | tuple):
+            found = nodes_in(found, scope)
+        if not isinstance(found, NodeSet):
+            return found
+        having = tuple(node for node in found if port in node.placement.ports)
+        return replace(found, nodes=having) if having else found
+
+    def describe(self) -> str:
+        return describe(self.target)
+
+    def parts(self) -> Iterable[Expr]:
+        return only_expressions(self.target, self.port)
+
+
+def with_port(target: Any, port: Any) -> Any:
+    """Narrow a target to the nodes that have a port, for clusters of several services."""
+    if port is None:
+        return target
+    if isinstance(target, AnyOf):
+        return AnyOf(target.count, with_port(target.target, port))
+    return WithPort(target, port)
 
 
 def node(cluster: Expr, name: str) -> Expr:

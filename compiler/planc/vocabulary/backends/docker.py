@@ -6,7 +6,7 @@ from planc.vocabulary.backends.ability import Backend, Rung, Way, exact
 from planc.vocabulary.backends.local import LOCAL
 
 _ALIKE = LOCAL.rungs[0].ways
-_WATCHED = ("slow_disk", "fail_fsync", "fill_disk", "lose_unsynced")
+WATCHED = ("slow_disk", "fail_fsync", "fill_disk", "lose_unsynced")
 """What needs a program that is started with its system calls watched."""
 
 _WAYS: dict[str, Way] = {
@@ -15,7 +15,7 @@ _WAYS: dict[str, Way] = {
         name: _ALIKE[name]._replace(
             means=f"{_ALIKE[name].means}; not possible for services that have an image"
         )
-        for name in _WATCHED
+        for name in WATCHED
     },
     "crash": exact("SIGKILL to the container's first process, whose end takes all others along"),
     "stop": exact("the service's signal to the container, SIGKILL when it is ignored"),

@@ -13,10 +13,9 @@ from __future__ import annotations
 import os
 import shutil
 import sys
-import sysconfig
 from pathlib import Path
 
-_MACHINE_CODE = b"\x7fELF"
+from planc_vocabulary import installed
 
 
 def find_binary(name: str, wheel: str | None = None, path: str | None = None) -> Path | None:
@@ -29,27 +28,17 @@ def find_binary(name: str, wheel: str | None = None, path: str | None = None) ->
     carried = in_wheel(name, wheel) if wheel else None
     if carried is not None:
         return carried
-    found = shutil.which(name, path=path) or shutil.which(name, path=sysconfig.get_path("scripts"))
-    return Path(found) if found else None
+    return installed.on_path(name, path)
 
 
 def in_wheel(name: str, wheel: str) -> Path | None:
     """Return the program that an installed wheel carries, if it does."""
-    # Costs more than the rest of this backend together, and few services need it.
-    from importlib import metadata
-
-    try:
-        distribution = metadata.distribution(wheel)
-    except metadata.PackageNotFoundError:
+    if (found := installed.in_wheel(name, wheel)) is None:
         return None
-    candidates = [file for file in distribution.files or () if file.name == name]
-    for file in candidates:
-        program = Path(str(distribution.locate_file(file)))
-        if _is_machine_code(program):
-            if os.access(program, os.X_OK):
-                return program.resolve()
-            return _executable_copy(program, f"{wheel}-{distribution.version}")
-    return None
+    program, version = found
+    if os.access(program, os.X_OK):
+        return program.resolve()
+    return _executable_copy(program, f"{wheel}-{version}")
 
 
 def _executable_copy(program: Path, folder: str) -> Path:
@@ -62,18 +51,6 @@ def _executable_copy(program: Path, folder: str) -> Path:
         partial.chmod(0o755)
         partial.replace(copy)
     return copy
-
-
-def _is_machine_code(program: Path) -> bool:
-    return program.is_file() and _begins(program, _MACHINE_CODE)
-
-
-def _begins(program: Path, start: bytes) -> bool:
-    try:
-        with program.open("rb") as file:
-            return file.read(len(start)) == start
-    except OSError:
-        return False
 
 
 def hint(name: str, wheel: str | None, package: str | None) -> str:

@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import re
 from collections.abc import Iterator, Sequence
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.modules import project_path
@@ -20,6 +21,7 @@ from planc_runtime.engine.nodes.papers import SECRET
 from planc_runtime.engine.nodes.readiness import log_tail, wait_ready
 from planc_runtime.engine.nodes.texts import filled, filled_all, number, plain, words
 from planc_runtime.engine.nodes.users import as_user
+from planc_runtime.engine.workshop.authors import OBSERVER, TESTER
 from planc_runtime.errors import CannotRun, NotSupported, PlancError, StepFailed
 from planc_runtime.faults.links import both_ways
 from planc_runtime.plan.expr import Refusal
@@ -43,7 +45,8 @@ def place_cluster(cluster: Cluster, stage: Stage) -> list[ClusterNode]:
     """Reserve a place for every node of a cluster, spare ones included."""
     placed: list[ClusterNode] = []
     for name, members in _named(cluster, stage.scope()):
-        machine = name if name not in stage.machines else f"{cluster.name}-{name}"
+        taken = name in stage.machines or name in stage.hosts or name in (OBSERVER, TESTER)
+        machine = f"{cluster.name}-{name}" if taken else name
         stage.machines.add(machine)
         placement = stage.world.place(machine, dict(members.service.ports))
         node = ClusterNode(
@@ -160,9 +163,15 @@ def _launch(cluster: Cluster, node: ClusterNode, peers: tuple[Peer, ...], stage:
         stop=StopPolicy(service.stop.signal, number(service.stop.kill_after, scope)),
         coverage=stage.options.coverage,
         service=service.name,
-        cwd=None if service.cwd is None else folder / filled(service.cwd, scope),
+        cwd=None if service.cwd is None else _cwd(filled(service.cwd, scope), folder, stage.root),
         programs=() if stage.world.name == "sim" else program_folders(service, stage.root),
     )
+
+
+def _cwd(path: str, folder: Path, root: Path) -> Path:
+    """Resolve a directory like other paths: from the service's file, then from the root."""
+    from_root = not (folder / path).exists() and (root / path).is_dir()
+    return (root if from_root else folder) / path
 
 
 def _parameters(

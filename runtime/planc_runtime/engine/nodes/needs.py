@@ -7,7 +7,6 @@ searched: what happens to lie there may be years older than what the plan speaks
 
 from __future__ import annotations
 
-import importlib.util
 import os
 import shutil
 from collections.abc import Iterable, Iterator, Sequence
@@ -17,6 +16,7 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.errors import CannotRun, NotInstalled
 from planc_runtime.plan.nouns import BinaryNeed, ModuleNeed, Service
 from planc_runtime.protocols.backend import BringsPrograms
+from planc_vocabulary import installed
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -37,7 +37,7 @@ def check_needs(services: Iterable[Service], stage: Stage) -> None:
             choices = list(_flat([need]))
             if stage.world.name == "sim":
                 choices = [choice for choice in choices if isinstance(choice, ModuleNeed)]
-            if choices and not any(_is_there(choice, folder) for choice in choices):
+            if choices and not any(_is_there(choice, folder, stage.root) for choice in choices):
                 missing.setdefault(choices[0].name, (choices, folder))
                 wanting[service.name] = None
     if not missing:
@@ -79,7 +79,7 @@ def program_of(service: Service, name: str, root: Path) -> str:
     """Return where a program lies that the service says where to get; else its bare name."""
     for need in _flat(service.needs):
         if isinstance(need, BinaryNeed) and need.name == name:
-            found = _find(need, root / service.folder)
+            found = _find(need, root / service.folder, root)
             if found is not None:
                 return str(found)
     return name
@@ -101,22 +101,21 @@ def _flat(needs: Sequence[Any]) -> Iterator[BinaryNeed | ModuleNeed]:
             yield need
 
 
-def _is_there(need: BinaryNeed | ModuleNeed, folder: Path) -> bool:
+def _is_there(need: BinaryNeed | ModuleNeed, folder: Path, root: Path) -> bool:
     if isinstance(need, ModuleNeed):
-        return importlib.util.find_spec(need.name) is not None
-    return _find(need, folder) is not None
+        return installed.find_module(need.name, (folder, root)) is not None
+    return _find(need, folder, root) is not None
 
 
-def _find(need: BinaryNeed, folder: Path) -> Path | None:
+def _find(need: BinaryNeed, folder: Path, root: Path) -> Path | None:
     from planc_runtime.clusters.local.binaries import find_binary, in_wheel
 
     if need.wheel is not None and (carried := in_wheel(need.name, need.wheel)):
         return carried
-    if need.path is not None:
-        beside = folder / need.path
-        program = beside / need.name if beside.is_dir() else beside
-        if program.is_file():
-            return program
+    if need.path is not None and (
+        own := installed.in_project(need.name, need.path, (folder, root))
+    ):
+        return own
     if need.package is not None or (need.wheel is None and need.path is None):
         return find_binary(need.name)
     return None

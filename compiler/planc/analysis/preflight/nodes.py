@@ -1,0 +1,116 @@
+"""The nodes that a target may select, and whether they have what a statement needs."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+
+from planc import model as m
+from planc.analysis.preflight.findings import Findings
+from planc.source.span import Span
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class Node:
+    cluster: str
+    name: str
+    service: m.Service
+    zone: str | None
+    spare: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Nodes:
+    """The value of a target."""
+
+    members: tuple[Node, ...]
+    exact: bool = True
+    """Whether the target selects all members; otherwise it selects some of them."""
+    single: bool = False
+    """Whether the target selects one node."""
+
+    def where(self, test: Callable[[Node], bool], *, exact: bool = True) -> Nodes:
+        return Nodes(tuple(filter(test, self.members)), self.exact and exact)
+
+    def some(self, *, single: bool = False) -> Nodes:
+        return Nodes(self.members, exact=False, single=single)
+
+    @property
+    def several(self) -> bool:
+        """Whether the target certainly selects more than one node."""
+        return self.exact and len(self.members) > 1
+
+    def __str__(self) -> str:
+        names = [f"`{node.name}`" for node in self.members[:4]]
+        return ", ".join(names) + (", ..." if len(self.members) > len(names) else "")
+
+
+def one(node: Node) -> Nodes:
+    return Nodes((node,), single=True)
+
+
+def place(cluster: str, lines: Iterable[tuple[m.Nodes, m.Service, int]]) -> Nodes:
+    """Name the nodes of a cluster as a run does, given the service and count of each line."""
+    placed, numbered = [], 0
+    for line, service, count in lines:
+        for position in range(1, count + 1):
+            if line.label is None:
+                numbered += 1
+                name = f"n{numbered}"
+            else:
+                name = line.label if count == 1 else f"{line.label}{position}"
+            placed.append(Node(cluster, name, service, line.zone, line.spare))
+    return Nodes(tuple(placed))
+
+
+def with_port(nodes: Nodes, port: str) -> Nodes:
+    return nodes.where(lambda node: port in node.service.port_names())
+
+
+def require_port(findings: Findings, nodes: Nodes, port: str, span: Span, name: str) -> None:
+    """Report a target that lacks a port. Of several nodes, a run uses those that have it."""
+    lacking = nodes.where(lambda node: port not in node.service.port_names())
+    everyone = len(lacking.members) == len(nodes.members)
+    if lacking.members and (everyone or nodes.single):
+        ports = dict.fromkeys(
+            each for node in lacking.members for each in node.service.port_names()
+        )
+        findings.failure(
+            name,
+            span,
+            f"there is no port `{port}` on {lacking}",
+            f"select nodes that have the port; these have {', '.join(ports) or 'none'}",
+            sure=everyone,
+        )
+
+
+def require_only_port(findings: Findings, nodes: Nodes, span: Span, help: str) -> None:
+    """Report a use that names no port, where a node does not have exactly one."""
+    unclear = nodes.where(lambda node: len(node.service.ports) != 1)
+    if unclear.members:
+        ports = ", ".join(unclear.members[0].service.port_names()) or "none"
+        findings.failure(
+            "missing-port",
+            span,
+            f"no port is named here, and the ports of `{unclear.members[0].name}` are: {ports}",
+            help,
+            sure=nodes.exact or unclear.members == nodes.members,
+        )
+
+
+def require_hook(findings: Findings, nodes: Nodes, hook: str, span: Span) -> None:
+    """Report nodes whose service does not offer a byzantine fault as an HTTP request."""
+
+    def lacks(node: Node) -> bool:
+        offered = (each.request for each in node.service.hooks if each.name == hook)
+        return not isinstance(next(offered, None), m.HttpCall)
+
+    lacking = nodes.where(lacks)
+    if lacking.members:
+        findings.failure(
+            "no-such-hook",
+            span,
+            f"the service of {lacking} has no HTTP hook `{hook}`",
+            f'select other nodes, or declare it in the service: hook {hook} POST "/path"',
+            sure=nodes.exact or lacking.members == nodes.members,
+        )

@@ -1,0 +1,322 @@
+"""Follow the statements of one test with the values that they will have."""
+
+from __future__ import annotations
+
+from collections import ChainMap
+from collections.abc import Sequence
+from typing import TypeVar
+
+from planc import model as m
+from planc.analysis.preflight.findings import Reach
+from planc.analysis.preflight.loads import check_run, limited
+from planc.analysis.preflight.nodes import Nodes, one, require_hook, require_port
+from planc.analysis.preflight.values import (
+    UNKNOWN,
+    Evaluator,
+    Names,
+    Range,
+    Record,
+    Value,
+    as_nodes,
+    lowest,
+    number,
+)
+from planc.source.span import Span
+from planc.vocabulary import FAULTS
+from planc_vocabulary import limits, protocol_called
+
+BUDGET = 200_000
+"""How much work is spent on one scenario. What is not reached is checked when the test runs."""
+_SAMPLE = 64
+_SHORTEST_ROUND = 0.001
+"""The runtime pauses at least this long between two rounds of `repeat every`."""
+_HOOKS_ONLY = ("lie", "equivocate", "replay")
+"""The byzantine faults for which no fault of links can stand in."""
+
+Row = TypeVar("Row")
+
+
+def sample(rows: Sequence[Row]) -> list[Row]:
+    """Return the first rows of a table, and those with the extreme numbers of each column."""
+    if len(rows) <= _SAMPLE:
+        return list(rows)
+    columns: dict[object, list[tuple[float, int]]] = {}
+    for position, row in enumerate(rows):
+        cells = row.fields.items() if isinstance(row, Record) else [(None, row)]
+        for column, cell in cells:
+            if (value := number(cell)) is not None:
+                columns.setdefault(column, []).append((value, position))
+    extremes = (pick(cells)[1] for cells in columns.values() for pick in (max, min))
+    return [rows[position] for position in dict.fromkeys((*extremes, *range(_SAMPLE)))]
+
+
+class Statements:
+    """Checks statements. Each method returns how many statements a run would execute."""
+
+    def __init__(self, of: Evaluator, home: Value = None) -> None:
+        self.of = of
+        self.findings = of.findings
+        self.home = home
+        """The nodes that a call without `on` goes to, inside `after ready`."""
+        self._marks: set[Value] = set()
+        self._length: float | None = None
+        """The duration of the enclosing `run` or `over`."""
+        self._faults: dict[object, float] = {}
+
+    def top(self, body: Sequence[m.Statement], names: Names) -> None:
+        """Check the statements of a scenario, which are executed in their order."""
+        inner = dict(names)
+        for statement in body:
+            self._counted(statement, inner)
+            # Inside one statement the order depends on time, so any of its marks may come first.
+            self._check_windows()
+
+    def _block(self, body: Sequence[m.Statement], names: Names) -> float:
+        inner = ChainMap({}, names)
+        return sum(self._counted(statement, inner) for statement in body)
+
+    def _counted(
+        self, statement: m.Statement, names: Names
+    ) -> float:
+        if self.of.work > BUDGET:
+            self._marks.add(UNKNOWN)
+            return 0
+        self.of.work += 1
+        self.findings.visit(statement.span)
+        if isinstance(statement, m.Bind):
+            names[statement.name] = self.of.value(statement.value, names)
+            self._observed(statement.call, names)
+            return 1
+        count = self._statement(statement, names)
+        self.findings.visit(statement.span)
+        return count if self.findings.within(limits.STATEMENTS, round(count), statement.span) else 0
+
+    def _statement(self, statement: m.Statement, names: Names) -> float:
+        of = self.of
+        match statement:
+            case m.Trouble():
+                return self._fault(statement, names)
+            case m.FaultUse():
+                return self._declared_fault(statement, names)
+            case m.Run() | m.Over():
+                return self._timeline(statement, names)
+            case m.At() | m.RepeatTimes() | m.RepeatEvery() | m.Together() | m.Pick() | m.When():
+                return self._nested(statement, names)
+            case m.For():
+                return self._loop(statement, names)
+            case m.Invoke(call=asked) | m.Expect(expectation=m.ExpectCondition(condition=asked)):
+                self._observed(asked, names)
+                if isinstance(statement, m.Expect):
+                    of.visit(getattr(statement.expectation, "window", None), names)
+            case m.WaitUntil() | m.Eventually():
+                limited(of, limits.TIME_BOUND, statement.within, names)
+                self._observed(statement.condition, names)
+            case m.Wait() | m.Stays():
+                limited(of, limits.DURATION, statement.duration, names)
+                of.visit(statement, names)
+            case m.Mark(name=name):
+                self._marks.add(of.value(name, names))
+            case m.Explore():
+                self._explore(statement)
+                return limited(of, limits.REPEATS, statement.steps, names) or 1
+            case m.Play():
+                self._reach(statement.client, None, statement.span)
+            case _:
+                of.visit(statement, names)
+        return 1
+
+    # --- blocks ---------------------------------------------------------------------------------
+
+    def _timeline(self, block: m.Run | m.Over, names: Names) -> float:
+        of = self.of
+        until = block.until if isinstance(block, m.Run) else None
+        seconds = limited(
+            of, limits.TIME_BOUND if until else limits.DURATION, block.duration, names
+        )
+        if isinstance(block, m.Run):
+            declared = (of.declared(each.key) for each in block.workloads)
+            workloads = [each for each in declared if isinstance(each, m.Workload)]
+            rate = limited(of, limits.RATE, block.rate, names)
+            if until is None and (seconds or block.duration is None):
+                check_run(of, workloads, seconds, rate, block.span)
+            for each in workloads:
+                self._reach(
+                    each.client, of.nodes(each.nodes or each.cluster, {}) or UNKNOWN, block.span
+                )
+            self._observed(until, names)
+        self._length = None if until else seconds
+        return 1 + self._block(block.body, names)
+
+    def _nested(
+        self,
+        block: m.At | m.RepeatTimes | m.RepeatEvery | m.Together | m.Pick | m.When,
+        names: Names,
+    ) -> float:
+        of, rounds = self.of, 1.0
+        match block:
+            case m.At():
+                limited(of, limits.DURATION, block.when, names)
+            case m.RepeatTimes():
+                rounds = limited(of, limits.REPEATS, block.times, names) or 1
+            case m.RepeatEvery():
+                if period := limited(of, limits.INTERVAL, block.every, names):
+                    rounds = max(1, (self._length or 0) / max(period, _SHORTEST_ROUND))
+            case m.Pick():
+                with self.findings.reached(Reach.BY_CHANCE):
+                    return 1 + max((self._block(c.body, names) for c in block.choices), default=0)
+            case m.When():
+                test = of.value(block.condition, names)
+                if isinstance(test, bool):
+                    return 1 + self._block(block.body if test else block.otherwise, names)
+                with self.findings.reached(Reach.UNKNOWN):
+                    return 1 + max(
+                        self._block(each, names) for each in (block.body, block.otherwise)
+                    )
+        return rounds * max(1, self._block(block.body, names))
+
+    def _loop(self, loop: m.For, names: Names) -> float:
+        values = self.of.value(loop.values, names)
+        items: Sequence[Value] = [UNKNOWN]
+        rounds, reach = 1.0, Reach.ALWAYS
+        if loop.generated is not None:
+            rounds = limited(self.of, limits.GENERATED, loop.generated.count, names) or 1
+        elif isinstance(values, Range):
+            low, high = lowest(values), number(values)
+            if low is not None and high is not None:
+                self.findings.within(limits.SEARCH_RANGE, high - low, loop.values.span)
+                # A search gets to the large values only if the system sustains the smaller ones.
+                items, reach = [low, (low + high) // 2], Reach.UNKNOWN
+        elif isinstance(values, Nodes):
+            items = [one(node) for node in values.members]
+            rounds, reach = len(items), Reach.ALWAYS if values.exact else Reach.BY_CHANCE
+        elif type(values) is tuple:
+            items, rounds = values, 1 if loop.largest else len(values)
+        tried = sample(items)
+        if len(tried) < len(items):
+            self._marks.add(UNKNOWN)
+        with self.findings.reached(reach):
+            counts = [self._block(loop.body, ChainMap({loop.name: item}, names)) for item in tried]
+        return rounds * max(1, sum(counts) / max(1, len(counts)))
+
+    # --- faults ---------------------------------------------------------------------------------
+
+    def _declared_fault(self, use: m.FaultUse, names: Names) -> float:
+        given = tuple(self.of.side(each, names) for each in use.arguments)
+        fault = self.of.declared(use.key)
+        # Faults that use each other several times would take exponential time without this.
+        key = (use.key, given, self._length, self.findings.reach)
+        if key not in self._faults and isinstance(fault, m.Fault):
+            self._faults[key] = self._block(
+                fault.body, dict(zip(use.parameters, given, strict=True))
+            )
+        return self._faults.get(key, 1)
+
+    def _fault(self, fault: m.Trouble, names: Names) -> float:
+        of, links = self.of, fault.links
+        limited(of, limits.TIME_BOUND, fault.duration, names)
+        limited(of, limits.INTERVAL, fault.every, names)
+        if limit := limits.of_fault(fault.name, FAULTS[fault.name].amount):
+            amount = limited(of, limit, fault.amount, names)
+        targets = list(filter(None, (*fault.targets, *((links.a, links.b) if links else ()))))
+        evaluate = of.side if len(targets) > 1 else of.value
+        sides = [as_nodes(evaluate(target, names)) for target in targets]
+        for target, nodes in zip(targets, sides, strict=True):
+            if isinstance(target, m.Apply) and target.function == "others":
+                self._check_others(target.span, sides)
+            if nodes is not None and not nodes.members:
+                help = "check the zone, and that the cluster has `spare` nodes if it selects spares"
+                self.findings.failure("empty-target", target.span, "this selects no node", help)
+            elif nodes is not None and fault.name in _HOOKS_ONLY:
+                require_hook(self.findings, nodes, fault.name, target.span)
+        if fault.name == "flap" and amount:
+            lasts = number(of.value(fault.duration, names)) or self._length or 0
+            return max(1, min(lasts, self._length or lasts) / amount)
+        return 1
+
+    def _check_others(self, span: Span, sides: list[Nodes | None]) -> None:
+        """Report an `others` for which the other sides leave no node."""
+        taken = as_nodes(tuple(filter(None, sides)))
+        if taken is None or not taken.exact or not taken.members or sides.count(None) > 1:
+            return
+        clusters = dict.fromkeys(node.cluster for node in taken.members)
+        everyone = as_nodes(tuple(self.of.clusters[name] for name in clusters))
+        if everyone is not None and len(everyone.members) == len(taken.members):
+            names = " and ".join(f"`{name}`" for name in clusters)
+            message = f"`others` selects no node: the other sides have all nodes of {names}"
+            help = "`others` are of the same clusters; name another cluster by its name"
+            self.findings.failure("empty-target", span, message, help)
+
+    # --- calls ----------------------------------------------------------------------------------
+
+    def _observed(self, asked: m.Call | m.Condition | None, names: Names) -> None:
+        """Check a call, or a condition that may be about the end of a call."""
+        of = self.of
+        call = asked.call if isinstance(asked, m.Ending) else asked
+        of.visit(asked, names)
+        if isinstance(call, m.ClientCall):
+            on = None if call.on is None else of.for_port(call.on, names) or UNKNOWN
+            self._reach(call.client, on, call.span)
+        if isinstance(call, m.HttpCall):
+            limited(of, limits.TIME_BOUND, call.timeout, names)
+            self._check_url(call.url, names)
+        if isinstance(call, m.ClientCall | m.HttpCall) and call.origin is not None:
+            origin = of.nodes(call.origin, names)
+            if origin is not None and origin.several:
+                message = f"a call comes from one node, and these are {len(origin.members)}"
+                help = "write `from any 1 of ...`, or name the node"
+                self.findings.failure("several-nodes", call.origin.span, message, help)
+
+    def _check_url(self, url: m.Expression, names: Names) -> None:
+        for part in url.parts[:2] if isinstance(url, m.Template) else ():
+            if isinstance(part, m.Apply) and part.function in ("url", "endpoint"):
+                if type(found := self.of.value(part, names)) is tuple:
+                    message = f"a request has one address, and these are {len(found)}"
+                    help = f"write `{part.function}(any 1 of ..., PORT)`, or name the node"
+                    self.findings.failure("several-nodes", part.span, message, help)
+                return
+            if part not in ("http://", "https://"):
+                return
+
+    def _reach(self, reference: m.Reference, on: Value, span: Span) -> None:
+        """Check that a client finds its port on the given nodes, or on any if `on` is None."""
+        client = self.of.declared(reference.key)
+        if on is None:
+            on = self.home or as_nodes(tuple(self.of.clusters.values()))
+        if not isinstance(client, m.Client) or not isinstance(on, Nodes):
+            return
+        self.of.visit(client.token and client.token.arguments, {})
+        if not self.of.clusters:
+            message = f"the scenario starts no cluster that `{client.name}` could call"
+            self.findings.failure("which-cluster", span, message, "say where: call ... on NODES")
+        elif client.port is not None:
+            require_port(self.findings, on, client.port, span, "client-port")
+        elif protocol_called(client.over).needs_port and {n.service.ports for n in on.members} == {()}:
+            message = f"`{client.name}` needs a port, and there is none on {on}"
+            self.findings.failure("client-port", span, message, "declare it: ports NAME NUMBER")
+
+    def _explore(self, explore: m.Explore) -> None:
+        machine = self.of.declared(explore.machine.key)
+        if not isinstance(machine, m.Machine):
+            return
+        nodes = as_nodes(tuple(self.of.clusters.values()))
+        if machine.cluster is not None:
+            nodes = self.of.nodes(machine.cluster, {})
+        elif nodes is not None and (service := machine.service) is not None:
+            nodes = nodes.where(lambda node: node.service.key == service.key)
+            if not nodes.members:
+                message = f"no node of this scenario runs `{service.name}`"
+                help = f"declare a cluster of `{service.name}` in the scenario"
+                self.findings.failure("empty-target", explore.span, message, help)
+        if nodes is not None:
+            # Each step draws one of the nodes.
+            self._reach(machine.client, nodes.some(single=True), explore.span)
+
+    def _check_windows(self) -> None:
+        windows, self.of.windows = self.of.windows, []
+        for window, reach in () if UNKNOWN in self._marks else windows:
+            for name in (window.start, window.end):
+                if name not in self._marks:
+                    message = f'no mark "{name}" has been set when this is checked'
+                    help = f'put `mark "{name}"` before the expectation'
+                    with self.findings.reached(reach):
+                        self.findings.failure("unknown-mark", window.span, message, help)

@@ -1,0 +1,75 @@
+"""Look for the programs and Python modules that a plan names, without running or importing any.
+
+`planc check --on` and the runtime both use these functions, so they agree on what is missing.
+"""
+
+from __future__ import annotations
+
+import shutil
+import sys
+import sysconfig
+from collections.abc import Iterable, Sequence
+from importlib.machinery import ModuleSpec, PathFinder
+from pathlib import Path
+
+_MACHINE_CODE = b"\x7fELF"
+
+
+def on_path(name: str, path: str | None = None) -> Path | None:
+    """Return a program of the PATH (or of `path`), or a script of this Python environment."""
+    found = shutil.which(name, path=path) or shutil.which(name, path=sysconfig.get_path("scripts"))
+    return Path(found) if found else None
+
+
+def in_wheel(name: str, wheel: str) -> tuple[Path, str] | None:
+    """Return the native program that an installed wheel contains, and the wheel's version."""
+    # This import costs more than the rest of a backend, and few services need it.
+    from importlib import metadata
+
+    try:
+        distribution = metadata.distribution(wheel)
+    except metadata.PackageNotFoundError:
+        return None
+    files = (file for file in distribution.files or () if file.name == name)
+    programs = (Path(str(distribution.locate_file(file))) for file in files)
+    found = next(filter(_is_machine_code, programs), None)
+    return None if found is None else (found, distribution.version)
+
+
+def in_project(name: str, path: str, folders: Iterable[Path]) -> Path | None:
+    """Return the program at `path`, which is the file or its directory, below one of `folders`."""
+    places = (folder / path for folder in folders)
+    programs = (place / name if place.is_dir() else place for place in places)
+    return next((program for program in programs if program.is_file()), None)
+
+
+def find_module(name: str, folders: Sequence[Path] = ()) -> ModuleSpec | None:
+    """Return where a module is: in one of `folders`, or installed.
+
+    Unlike `importlib.util.find_spec`, this does not import the packages around the module.
+    """
+    top, *inner = name.split(".")
+    found = PathFinder.find_spec(top, [str(folder) for folder in folders])
+    if found is None or found.origin is None:
+        # A directory without `__init__.py` counts only if no real module has its name.
+        installed = _installed(top)
+        if installed is not None and (found is None or installed.origin is not None):
+            found = installed
+    for part in inner:
+        if found is None or found.submodule_search_locations is None:
+            break  # A plain module may provide submodules when it is imported, as `os` does.
+        found = PathFinder.find_spec(part, list(found.submodule_search_locations))
+    return found
+
+
+def _installed(top: str) -> ModuleSpec | None:
+    found = (finder.find_spec(top, None) for finder in sys.meta_path)
+    return next((spec for spec in found if spec is not None), None)
+
+
+def _is_machine_code(program: Path) -> bool:
+    try:
+        with program.open("rb") as file:
+            return file.read(len(_MACHINE_CODE)) == _MACHINE_CODE
+    except OSError:
+        return False
