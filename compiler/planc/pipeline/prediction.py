@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import replace
 from pathlib import Path
 
 from planc import model as m
-from planc.analysis.preflight import DEPENDS_ON_CHANCE
+from planc.analysis.preflight import check_plan
+from planc.analysis.problems import Problems
 from planc.cache import Inputs
 from planc.config import Config
-from planc.diagnostics import Diagnostic, Severity
+from planc.diagnostics import Diagnostic
 from planc.pipeline.build import Build
-from planc.pipeline.complaints import Machine, code_of, unable
+from planc.pipeline.complaints import Machine, unable
 from planc.pipeline.prerequisites import Prerequisites
 from planc.pipeline.result import PlanResult
 from planc.vocabulary import BACKENDS
@@ -30,9 +30,14 @@ def predict(
         if plan is None:
             continue
         for backend in (name for name in on if name in BACKENDS):
-            found += _chances(result, plan, backend)
+            meant = tuple(each for each in plan.scenarios if _runs_on(each, backend))
+            strict = Problems()
+            check_plan(
+                strict, plan.changed(scenarios=meant), build.analyzer.of.names.model, strict=True
+            )
+            found += strict.all()
             prerequisites = Prerequisites(Path(root), config, plan, backend)
-            for scenario in (each for each in plan.scenarios if _runs_on(each, backend)):
+            for scenario in meant:
                 # What a scenario would need is of no interest once the backend cannot run it.
                 if f'needed by "{scenario.name}"' not in refused:
                     unsupported = prerequisites.unsupported(scenario)
@@ -42,14 +47,3 @@ def predict(
 
 def _runs_on(scenario: m.Scenario, backend: str) -> bool:
     return backend in (scenario.only_on or (backend,)) and backend not in dict(scenario.skip_on)
-
-
-def _chances(result: PlanResult, plan: m.Plan, backend: str) -> list[Diagnostic]:
-    """Turn warnings about steps that fail with some seeds into errors, unless they are skipped."""
-    skipped = [each.span for each in plan.scenarios if not _runs_on(each, backend)]
-    return [
-        replace(each, severity=Severity.ERROR)
-        for each in result.diagnostics()
-        if each.code == code_of(DEPENDS_ON_CHANCE)
-        and not any(span.start <= each.span.start < span.end for span in skipped)
-    ]

@@ -337,8 +337,13 @@ class Peers(Expr):
         return as_text(value_of(self.separator, scope)).join(texts)
 
     def scopes(self, scope: Scope) -> list[Scope]:
-        """Return what the text can speak of for each node in turn."""
-        return [scope.with_names(**peer) for peer in Var("peers").value(scope)]
+        """Return what the text can speak of for each node in turn.
+
+        In a cluster of several services, these are the nodes that have the ports of the text.
+        """
+        ports = set(_ports_in(self.template))
+        peers = [peer for peer in Var("peers").value(scope) if ports <= set(peer.get("port", ()))]
+        return [scope.with_names(**peer) for peer in peers]
 
     @property
     def gives_options(self) -> bool:
@@ -355,6 +360,15 @@ class Peers(Expr):
 
     def parts(self) -> Iterable[Expr]:
         return only_expressions(self.separator)
+
+
+def _ports_in(thing: Any) -> Iterator[str]:
+    """Yield the NAME of each `port.NAME` in an expression."""
+    if isinstance(thing, Field) and isinstance(thing.owner, Var) and thing.owner.name == "port":
+        yield from [thing.key] if isinstance(thing.key, str) else []
+    elif isinstance(thing, Expr):
+        for part in thing.parts():
+            yield from _ports_in(part)
 
 
 def peers(template: Any, separator: Any = ",") -> Expr:

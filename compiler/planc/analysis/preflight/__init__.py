@@ -5,7 +5,6 @@ variables and fault parameters to the place where they are used, as a run would.
 is executed, and what only a run can know is never reported.
 """
 
-from planc.analysis.preflight.findings import DEPENDS_ON_CHANCE
 from planc.analysis.preflight.scenarios import check_declarations, check_plan
 
-__all__ = ["DEPENDS_ON_CHANCE", "check_declarations", "check_plan"]
+__all__ = ["check_declarations", "check_plan"]

@@ -11,9 +11,6 @@ from planc.diagnostics import Severity, did_you_mean
 from planc.source.span import Span
 from planc_vocabulary.limits import Limit
 
-DEPENDS_ON_CHANCE = "may-not-run"
-"""The warning for a step that fails with some seeds only. `check --on` makes it an error."""
-
 
 class Reach(IntEnum):
     """Whether a run gets to the statement that is being checked."""
@@ -27,9 +24,11 @@ class Reach(IntEnum):
 class Findings:
     """Collects the findings of one file, each location once."""
 
-    def __init__(self, problems: Problems, path: str) -> None:
+    def __init__(self, problems: Problems, path: str, *, strict: bool = False) -> None:
         self._problems = problems
         self._path = path
+        self.strict = strict
+        """Whether the plan has to run on a backend, as for `check --on`, not only compile."""
         self._reported: set[tuple[str, Span]] = set()
         self.reach = Reach.ALWAYS
         self.origin: Span | None = None
@@ -53,7 +52,8 @@ class Findings:
             self._report(name, span, message, help, Severity.ERROR)
         elif self.reach is not Reach.UNKNOWN:
             message = f"this fails in some runs: {message}"
-            self._report(DEPENDS_ON_CHANCE, span, message, help, Severity.WARNING)
+            severity = Severity.ERROR if self.strict else Severity.WARNING
+            self._report("may-not-run", span, message, help, severity)
 
     def unknown(self, name: str, span: Span, message: str, word: str, known: Iterable[str]) -> None:
         names = list(dict.fromkeys(known))

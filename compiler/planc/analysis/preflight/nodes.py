@@ -86,7 +86,9 @@ def require_port(findings: Findings, nodes: Nodes, port: str, span: Span, name: 
 
 def require_only_port(findings: Findings, nodes: Nodes, span: Span, help: str) -> None:
     """Report a use that names no port, where a node does not have exactly one."""
-    unclear = nodes.where(lambda node: len(node.service.ports) != 1)
+    unclear = nodes.where(
+        lambda node: len(node.service.ports) > 1 or (findings.strict and not node.service.ports)
+    )
     if unclear.members:
         ports = ", ".join(unclear.members[0].service.port_names()) or "none"
         findings.failure(
@@ -103,7 +105,8 @@ def require_hook(findings: Findings, nodes: Nodes, hook: str, span: Span) -> Non
 
     def lacks(node: Node) -> bool:
         offered = (each.request for each in node.service.hooks if each.name == hook)
-        return not isinstance(next(offered, None), m.HttpCall)
+        request = next(offered, None)
+        return request is None or (findings.strict and not isinstance(request, m.HttpCall))
 
     lacking = nodes.where(lacks)
     if lacking.members:

@@ -46,9 +46,11 @@ def check_declarations(
                     of.findings.within(limits.INTERVAL, part.every, part.span)
 
 
-def check_plan(problems: Problems, plan: m.Plan, declared: Declared) -> None:
+def check_plan(
+    problems: Problems, plan: m.Plan, declared: Declared, *, strict: bool = False
+) -> None:
     """Check every scenario of a plan that has no other errors."""
-    checks = _Scenarios(Evaluator(Findings(problems, plan.path), declared))
+    checks = _Scenarios(Evaluator(Findings(problems, plan.path, strict=strict), declared))
     tests = 0
     for scenario in plan.scenarios:
         tests += checks.scenario(scenario)
@@ -156,7 +158,7 @@ class _Scenarios:
             return
         for service in {each.key: each for each in self._services(cluster)}.values():
             for use in self._uses(service.key):
-                self._check_use(use, service, cluster, nodes)
+                self._check_use(use, service)
             if service.after_ready is not None:
                 own = Nodes(tuple(node for node in nodes.members if node.service is service))
                 self._after_ready(service.after_ready, own, {})
@@ -176,24 +178,13 @@ class _Scenarios:
         return [
             part
             for part in m.walk(texts)
-            if isinstance(part, m.PeersTemplate | m.NodeReference)
+            if isinstance(part, m.NodeReference)
             or (isinstance(part, m.Apply) and part.function in ("url", "endpoint"))
             or _word(part, "tls")
         ]
 
-    def _check_use(self, use: m.Part, service: m.Service, cluster: m.Cluster, nodes: Nodes) -> None:
-        if isinstance(use, m.PeersTemplate):
-            for port in (each for each in m.walk(use) if isinstance(each, m.Member)):
-                lacking = [n for n in nodes.members if port.field not in n.service.port_names()]
-                if _word(port, "port") and lacking:
-                    self.findings.failure(
-                        "unknown-port",
-                        port.span,
-                        f"`peers` lists all nodes of `{cluster.name}`, and there is no port "
-                        f"`{port.field}` on {Nodes(tuple(lacking))}",
-                        f"put the nodes of `{service.name}` into a cluster of their own",
-                    )
-        elif isinstance(use, m.Member):
+    def _check_use(self, use: m.Part, service: m.Service) -> None:
+        if isinstance(use, m.Member):
             everyone = as_nodes(tuple(self.of.clusters.values()))
             if everyone is not None and not any(node.service.tls for node in everyone.members):
                 self.findings.failure(

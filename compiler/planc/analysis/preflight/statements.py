@@ -75,9 +75,7 @@ class Statements:
         inner = ChainMap({}, names)
         return sum(self._counted(statement, inner) for statement in body)
 
-    def _counted(
-        self, statement: m.Statement, names: Names
-    ) -> float:
+    def _counted(self, statement: m.Statement, names: Names) -> float:
         if self.of.work > BUDGET:
             self._marks.add(UNKNOWN)
             return 0
@@ -290,7 +288,9 @@ class Statements:
             self.findings.failure("which-cluster", span, message, "say where: call ... on NODES")
         elif client.port is not None:
             require_port(self.findings, on, client.port, span, "client-port")
-        elif protocol_called(client.over).needs_port and {n.service.ports for n in on.members} == {()}:
+        elif protocol_called(client.over).needs_port and {n.service.ports for n in on.members} == {
+            ()
+        }:
             message = f"`{client.name}` needs a port, and there is none on {on}"
             self.findings.failure("client-port", span, message, "declare it: ports NAME NUMBER")
 

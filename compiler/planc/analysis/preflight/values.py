@@ -322,7 +322,8 @@ class Evaluator:
         return everyone.some() if len(roles) > 1 else able.some(single=apply.function == "leader")
 
     def _require_status(self, nodes: Nodes, span: Span) -> None:
-        if nodes.members and not any(node.service.status for node in nodes.members):
+        silent = nodes.members and not any(node.service.status for node in nodes.members)
+        if silent and self.findings.strict:
             self.findings.failure(
                 "no-status",
                 span,
