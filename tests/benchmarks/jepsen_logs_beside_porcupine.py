@@ -55,7 +55,8 @@ def main() -> None:
             for log in sorted(logs().glob("etcd_*.log"))
         ]
     total = sum(row.porcupine for row in rows)
-    print("| Jepsen's logs of etcd | lawful | violations | Porcupine, times as long | median |")
+    ratios = "ratio of the totals | ratio on the median log"
+    print(f"| Jepsen's logs of etcd | valid | violations | {ratios} |")
     print("| --- | ---: | ---: | ---: | ---: |")
     for what, mine in (
         ("verdict and evidence", [row.seconds for row in rows]),
