@@ -21,6 +21,8 @@ RUN = 1
 """run.json, and summary.json of a run and of a plan."""
 MATRIX = 2
 """matrix.json."""
+CONTROL_MATRIX = 1
+"""matrix.json of `planc mutate --controls`."""
 TRENDS = 2
 """trends.sqlite, as SQLite's `user_version`, which is 0 in one of the first."""
 BASELINE = 2

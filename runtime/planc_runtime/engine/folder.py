@@ -27,6 +27,7 @@ def scenario_folder(plan_key: str, test: Test, options: Options) -> Path:
     """Return the folder of a test: its name, made fit for every file system."""
     parts = [test.name, *([f"repeat{test.repeat}"] if test.repeat else [])]
     parts += [f"plant-{bug}" for bug in options.plants]
+    parts += [f"control-{options.control.partition(':')[0]}"] if options.control else []
     return options.reports / plan_key / "scenarios" / file_name("+".join(parts))
 
 

@@ -30,6 +30,10 @@ class Options:
     """Whether nobody will read more than summary and events: no power, history or messages."""
     simulator: int | None = None
     """The version of the simulator's behaviour; None: see `replay.simulator_version`."""
+    control: str | None = None
+    """The control to apply, with its settings."""
+    survey: bool = False
+    """Whether to record which controls are relevant for each expectation."""
 
     @property
     def plants(self) -> list[str]:

@@ -35,6 +35,8 @@ def command(summary: ScenarioSummary, stretch: float = 1.0) -> str:
     words += [f"{option}seed", str(summary.seed)]
     for bug in summary.planted.split(",") if summary.planted else ():
         words += [f"{option}plant", bug]
+    if summary.control:
+        words += [f"{option}control", summary.control]
     if stretch != 1:
         words += [f"{option}stretch", f"{stretch:g}"]
     return shlex.join(words)

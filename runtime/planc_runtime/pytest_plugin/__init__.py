@@ -7,6 +7,8 @@ under the names that it gives them.
 
 from __future__ import annotations
 
+import argparse
+
 import pytest
 
 from planc_runtime.pytest_plugin.collecting import planc_repeat as planc_repeat
@@ -43,6 +45,14 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     option(
         "--planc-only", action="append", metavar="PLAN::TEST", help="of this plan, run this test"
     )
+    option(
+        "--planc-control", type=_control, default=None, metavar="NAME",
+        help="apply a built-in defect",
+    )  # fmt: skip
+    option(
+        "--planc-control-of", action="append", metavar="PLAN::TEST=NAME",
+        help="the control of one test, with its settings",
+    )  # fmt: skip
     option("--planc-repeat", type=int, default=1, metavar="N", help="run each scenario N times")
     option(
         "--planc-stretch", type=float, default=1.0, metavar="F", help="blocks last F times as long"
@@ -58,6 +68,15 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         help="of what is chosen, this part runs the scenarios with these tags",
     )  # fmt: skip
     option("--planc-progress", default=None, metavar="FILE", help="write progress lines (- : out)")
+
+
+def _control(text: str) -> str:
+    from planc_vocabulary.controls.settings import SURVEY, parse_control
+
+    try:
+        return text if text == SURVEY else str(parse_control(text))
+    except ValueError as error:
+        raise argparse.ArgumentTypeError(str(error)) from None
 
 
 def pytest_configure(config: pytest.Config) -> None:

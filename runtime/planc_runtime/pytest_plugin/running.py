@@ -12,6 +12,7 @@ import pytest
 from planc_runtime.pytest_plugin.declared import REPEAT, declaration_of, test_name
 from planc_runtime.pytest_plugin.session import SESSION, Session
 from planc_runtime.pytest_plugin.turns import EXCLUSIVE, turn
+from planc_vocabulary.controls.settings import SURVEY
 
 if TYPE_CHECKING:
     from planc_runtime.history.summary import ScenarioSummary
@@ -45,12 +46,15 @@ def _run(item: pytest.Function, declaration: ScenarioDeclaration) -> ScenarioSum
     session = item.config.pluginmanager.get_plugin(SESSION)
     assert isinstance(session, Session)
     get = item.config.getoption
+    control = _control_of(item, declaration)
     options = Options(
         backend=get("--planc-backend"),
         seed=get("--planc-seed"),
         simulator=get("--planc-simulator"),
         reports=Path(get("--planc-reports")),
         plant=get("--planc-plant"),
+        control=None if control == SURVEY else control,
+        survey=control == SURVEY,
         coverage=get("--planc-coverage"),
         stretch=get("--planc-stretch"),
         new_baseline=get("--planc-new-baseline"),
@@ -67,6 +71,13 @@ def _run(item: pytest.Function, declaration: ScenarioDeclaration) -> ScenarioSum
         pytest.fail("\n".join(filter(None, (trouble.message, trouble.help))), pytrace=False)
     item.stash[_SUMMARY] = (summary, folder.relative_to(options.reports).as_posix())
     return summary
+
+
+def _control_of(item: pytest.Function, declaration: ScenarioDeclaration) -> str | None:
+    prefix = f"{declaration.plan.source}::{test_name(item)}="
+    given: list[str] = item.config.getoption("--planc-control-of") or []
+    own = (each.removeprefix(prefix) for each in given if each.startswith(prefix))
+    return next(own, item.config.getoption("--planc-control"))
 
 
 def _turn(item: pytest.Function) -> AbstractContextManager[None]:

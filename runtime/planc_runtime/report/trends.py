@@ -110,10 +110,13 @@ def remember(reports: Path, plans: Sequence[PlanReport], *, anew: bool = False) 
     `anew`: what they measured is not compared with earlier runs, now or later. Never raises for the
     file's sake: a trend says what is wrong with it.
     """
+    # A run under a control is neither stored nor compared: it measures a defect that planc made.
+    real = [plan for plan in plans if not any(each.summary.control for each in plan.scenarios)]
     try:
         with contextlib.closing(sqlite3.connect(reports / FILE, timeout=PATIENCE)) as db:
-            _add(db, plans, anew)
-            return {plan.key: _trend(db, plan) for plan in plans}
+            _add(db, real, anew)
+            known = {plan.key: _trend(db, plan) for plan in real}
+            return {plan.key: known.get(plan.key, Trend()) for plan in plans}
     except (sqlite3.Error, OSError, ValueError) as error:
         return {plan.key: Trend(trouble=_trouble(error)) for plan in plans}
 
@@ -192,11 +195,7 @@ def _backend(plan: PlanReport) -> str:
 
 
 def _planted(plan: PlanReport) -> str:
-    """Return the planted bug or the control of a run. Such a run is never a reference."""
-    summaries = [each.summary for each in plan.scenarios]
-    return max(
-        f"control {each.control}" if each.control else each.planted or "" for each in summaries
-    )
+    return max(each.summary.planted or "" for each in plan.scenarios)
 
 
 def _seeds(plan: PlanReport) -> dict[str, str]:

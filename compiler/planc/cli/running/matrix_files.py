@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 import xml.etree.ElementTree as ET
 from dataclasses import asdict
 from pathlib import Path
@@ -11,10 +10,8 @@ from typing import Any
 
 from planc.cli.running.matrix import HEALTHY, Cell, Matrix, Row, proven_by
 from planc.files import write_whole
+from planc.markup import markdown_text, xml_text
 from planc_vocabulary.formats import MATRIX
-
-NOT_XML = re.compile("[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
-MARKUP = re.compile(r"([\\`*_{}\[\]<>()#+\-.!|~&])")
 
 
 def write(matrix: Matrix, folder: Path) -> list[Path]:
@@ -69,24 +66,24 @@ def as_junit(matrix: Matrix) -> str:
 
 
 def _suite(root: ET.Element, plan: str, cases: list[tuple[Row, str]]) -> None:
-    suite = ET.SubElement(root, "testsuite", name=_clean(f"mutate {plan}"))
+    suite = ET.SubElement(root, "testsuite", name=xml_text(f"mutate {plan}"))
     failures = skipped = 0
     for row, bug in cases:
         name = f"{row.title}: catches {bug}" if bug else f"{row.title}: healthy"
-        case = ET.SubElement(suite, "testcase", name=_clean(name), classname=_clean(plan))
+        case = ET.SubElement(suite, "testcase", name=xml_text(name), classname=xml_text(plan))
         result = row.cell(bug).value if bug else row.healthy_verdict
         if result == Cell.SKIPPED or row.skipped:
             skipped += 1
             ET.SubElement(case, "skipped", message="the backend can't run this scenario")
         elif result not in (Cell.CAUGHT, "passed"):
             failures += 1
-            message = _clean(f"{row.line}: {result}")
-            ET.SubElement(case, "failure", type=_clean(result), message=message)
+            message = xml_text(f"{row.line}: {result}")
+            ET.SubElement(case, "failure", type=xml_text(result), message=message)
         if catches := row.caught_by(bug):
             said = [
                 f"{each.concern}: {each.line}: {each.text}: {each.measured}" for each in catches
             ]
-            ET.SubElement(case, "system-out").text = _clean("\n".join(said))
+            ET.SubElement(case, "system-out").text = xml_text("\n".join(said))
     counts = {"tests": len(cases), "failures": failures, "errors": 0, "skipped": skipped}
     suite.attrib.update({name: str(number) for name, number in counts.items()})
 
@@ -98,14 +95,18 @@ def as_markdown(matrix: Matrix) -> str:
         for bug in (HEALTHY, *row.claims):
             name = f"`{bug}`" if bug else "*none*"
             result = row.cell(bug).value if bug else row.healthy_verdict
-            where = escape(f"{row.line}  {row.title}")
+            where = markdown_text(f"{row.line}  {row.title}")
             lines.append(f"| {where} | {name} | {result} | {_caught_by(row, bug)} |")
     if covered := matrix.covered:
         lines += ["", "## Rows", "| row | bugs that its scenarios caught |", "| --- | --- |"]
-        lines += [f"| {escape(name)} | {_proof(rows)} |" for name, rows in covered.items()]
+        lines += [f"| {markdown_text(name)} | {_proof(rows)} |" for name, rows in covered.items()]
     for title, sentences in (("Findings", matrix.findings), ("Notes", matrix.remarks)):
         if sentences:
-            lines += ["", f"## {title}", *(f"- {escape(sentence)}" for sentence in sentences)]
+            lines += [
+                "",
+                f"## {title}",
+                *(f"- {markdown_text(sentence)}" for sentence in sentences),
+            ]
     return "\n".join([*lines, ""])
 
 
@@ -116,15 +117,7 @@ def _proof(rows: list[Row]) -> str:
 
 def _caught_by(row: Row, bug: str) -> str:
     return "<br>".join(
-        escape(f"{each.line}: {each.text}") + ("" if each.is_safety else f" *({each.concern})*")
+        markdown_text(f"{each.line}: {each.text}")
+        + ("" if each.is_safety else f" *({each.concern})*")
         for each in row.caught_by(bug)
     )
-
-
-def escape(text: str) -> str:
-    """Return text that Markdown shows as it is, on one line, also in a table."""
-    return MARKUP.sub(r"\\\1", " ".join(_clean(text).split()))
-
-
-def _clean(text: str) -> str:
-    return NOT_XML.sub("\N{REPLACEMENT CHARACTER}", text)

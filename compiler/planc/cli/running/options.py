@@ -7,8 +7,10 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from planc.cli.errors import UsageError
+from planc.cli.errors import UsageError, suggestion
 from planc.cli.parser import Parser, expression, factor, one_of, whole_number
+from planc_vocabulary.controls.catalog import CONTROLS
+from planc_vocabulary.controls.settings import parse_control
 from planc_vocabulary.plants import AddPlant
 from planc_vocabulary.severities import SEVERITIES
 from planc_vocabulary.simulator import CURRENT, FIRST
@@ -42,6 +44,17 @@ def _simulator(text: str) -> int:
             f"there is no simulator {version}", f"use {FIRST} to {CURRENT}, or update planc"
         )
     return version
+
+
+def _control(text: str) -> str:
+    name = text.partition(":")[0]
+    if name not in CONTROLS:
+        known = f"the controls are {', '.join(CONTROLS)}"
+        raise UsageError(f"there is no control `{name}`", suggestion(name, list(CONTROLS), known))
+    try:
+        return str(parse_control(text))
+    except ValueError as error:
+        raise UsageError(str(error), f"`--control {name}` uses the default settings") from None
 
 
 def parser_of_run() -> Parser:
@@ -102,6 +115,9 @@ def parser_of_run() -> Parser:
         help="fail if a scenario is skipped because a program or a capability is missing",
     )
     parser.add_argument(
+        "--control", type=_control, metavar="NAME", help="apply a built-in defect from outside"
+    )
+    parser.add_argument(
         "--new-baseline",
         action="store_true",
         help="forget the runs kept as a baseline, and for trends",
@@ -132,6 +148,10 @@ def refuse_contradictions(options: argparse.Namespace) -> None:
         raise UsageError(f"on {options.on} no run is the same twice", "`--shrink` is for --on sim")
     if options.simulator and options.on != "sim":
         raise UsageError(f"{options.on} has no simulator", "`--simulator` is for --on sim")
+    for name in ("plant", "shrink", "new_baseline", "coverage") if options.control else ():
+        if getattr(options, name):
+            flag = f"--{name.replace('_', '-')}"
+            raise UsageError(f"`{flag}` cannot be combined with `--control`", "leave out one")
     for name in _ONLY_HERE if options.dask else ():
         if getattr(options, name):
             flag = f"--{name.replace('_', '-')}"

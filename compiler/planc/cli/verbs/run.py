@@ -281,6 +281,7 @@ def _settings(
         seed=options.seed,
         simulator=options.simulator,
         plant=options.plant,
+        control=options.control,
         repeat=options.repeat,
         stretch=options.stretch,
         new_baseline=options.new_baseline,

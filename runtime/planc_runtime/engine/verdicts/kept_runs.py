@@ -49,7 +49,7 @@ class KeptRuns:
         self.path = path
         self._machine = machine
         self._renew = renew
-        self._not_kept = "" if may_keep else ", for a bug is planted"
+        self._not_kept = "" if may_keep else ", for a bug is planted or a control is applied"
         """Why this run must not be written: empty when it may."""
 
     @classmethod
@@ -66,7 +66,7 @@ class KeptRuns:
             # Of several repetitions only the first one begins anew.
             renew=options.new_baseline and summary.repeat == 0,
             # A broken system is no measure for a sound one.
-            may_keep=options.plant is None,
+            may_keep=options.plant is None and options.control is None,
         )
 
     def read(self) -> Runs:

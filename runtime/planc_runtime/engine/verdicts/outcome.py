@@ -80,6 +80,7 @@ def opened(
         backend=options.backend,
         seed=seed,
         planted=options.plant,
+        control=options.control,
         repeat=test.repeat,
         owner=plan.owner,
         severity=declaration.severity or plan.severity,

@@ -1,0 +1,117 @@
+"""Runs the pytest sessions of `planc mutate --controls`, and prints its results."""
+
+from __future__ import annotations
+
+import argparse
+import contextlib
+import os
+import shutil
+from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
+from pathlib import Path
+
+from planc.cli import CLEAN, FINDINGS, SKIPPED
+from planc.cli.console import rich_console, width_of_text
+from planc.cli.errors import UsageError
+from planc.cli.project import Compiled
+from planc.cli.running.concluding import NO_TESTS
+from planc.cli.running.controls_table import show
+from planc.cli.running.gone import JUNIT
+from planc.cli.running.place import LOG, render_controls, shown
+from planc.cli.running.session import Ended, Settings, stopping
+from planc.cli.running.together import Together
+from planc.cli.running.verdicts import totals
+from planc.cli.running.warm import Warm
+from planc.controls import files
+from planc.controls.campaign import Batch, run_campaign
+from planc_vocabulary.controls.settings import SURVEY
+
+FOLDER = "controls"
+"""Below the folder of `planc mutate`."""
+
+
+def try_controls(
+    root: Path,
+    compiled: Compiled,
+    backends: Sequence[str],
+    options: argparse.Namespace,
+    folder: Path,
+) -> int:
+    """Run the campaign, show and write its results, and return the exit status."""
+    # The results of an earlier campaign must not be mistaken for those of this one.
+    shutil.rmtree(folder, ignore_errors=True)
+    with contextlib.ExitStack() as stack:
+        base = Settings((), folder, backends[0], root, seed=options.seed)
+        base.extra = ("-k", options.k) if options.k else ()
+        warm = stack.enter_context(Warm(root, base.environment())) if "sim" in backends else None
+        sessions = _Sessions(compiled, base, options.n, warm)
+        stack.enter_context(stopping(sessions.together.stop))
+        results = run_campaign(sessions.run, backends, folder)
+    if not results.scenarios:
+        raise UsageError(f"no scenario matches `-k {options.k}`", "`planc list` shows the titles")
+    for path in folder.glob(f"*/**/{JUNIT}"):
+        # Build servers collect every JUnit file, and these are full of intended failures.
+        path.unlink()
+    show(rich_console(width=width_of_text()), results)
+    written = files.write(results, folder)
+    for path in (*render_controls(folder), *written):
+        print(f"report: {shown(path)}")
+    if results.findings:
+        return FINDINGS
+    return SKIPPED if all(each.skipped for each in results.scenarios) else CLEAN
+
+
+class _Sessions:
+    def __init__(
+        self, compiled: Compiled, base: Settings, at_once: int | None, warm: Warm | None
+    ) -> None:
+        self.together = Together()
+        self._compiled = compiled
+        self._base = base
+        self._at_once = at_once
+        self._warm = warm
+
+    def run(self, backend: str, batches: Sequence[Batch]) -> list[list[Path]]:
+        simulated = backend == "sim"
+        # Real processes share the host's CPUs, so by default they run one after the other.
+        workers = self._at_once or ((os.cpu_count() or 1) if simulated else 1)
+        base = replace(self._base, backend=backend, warm=self._warm if simulated else None)
+        if workers > 1 and not simulated and len(batches) == 1:
+            base.extra = (*base.extra, "-n", str(workers))
+        with ThreadPoolExecutor(workers) as pool:
+            folders = list(pool.map(lambda batch: self._run_batch(batch, base), batches))
+        self.together.check()
+        return folders
+
+    def _run_batch(self, batch: Batch, base: Settings) -> list[Path]:
+        sources = {test.partition("::")[0] for test in batch.tests}
+        settings = replace(
+            base,
+            modules=[p.module for p in self._compiled.plans if not sources or p.source in sources],
+            reports=batch.reports,
+            only=list(batch.tests),
+            control=batch.control,
+            extra=[*base.extra, *(f"--planc-control-of={t}={c}" for t, c in batch.tests.items())],
+        )
+        ended = self.together.run(settings)
+        self.together.check()
+        name = "healthy" if batch.control == SURVEY else f"under {batch.control}"
+        _require_complete(ended, name, settings)
+        if ended.outcomes:
+            where = f"on {settings.backend}"
+            print(f"ran {name} {where}: {totals(ended.outcomes)} ({ended.wall:.1f} s)", flush=True)
+        return [batch.reports / outcome.folder for outcome in ended.outcomes]
+
+
+def _require_complete(ended: Ended, name: str, settings: Settings) -> None:
+    """Raise UsageError if a session broke off, because its scenarios would be missing silently."""
+    missing = len(ended.outcomes) < (ended.progress.expected or 0)
+    if missing or ended.status not in (0, 1, NO_TESTS):
+        reason = ended.progress.trouble or "pytest did not run all scenarios"
+        raise UsageError(
+            f"the {name} run did not finish: {reason}"
+            if settings.control == SURVEY
+            else f"the run {name} did not finish: {reason}",
+            f"its output is in {shown(settings.reports / LOG)}",
+        )

@@ -1,0 +1,18 @@
+"""Escapes the user's text for XML and Markdown files."""
+
+from __future__ import annotations
+
+import re
+
+_NOT_XML = re.compile("[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
+_MARKDOWN = re.compile(r"([\\`*_{}\[\]<>()#+\-.!|~&])")
+
+
+def xml_text(text: str) -> str:
+    """Replace the characters that XML does not allow."""
+    return _NOT_XML.sub("\N{REPLACEMENT CHARACTER}", text)
+
+
+def markdown_text(text: str) -> str:
+    """Return text that Markdown shows as it is, on one line, also in a table."""
+    return _MARKDOWN.sub(r"\\\1", " ".join(xml_text(text).split()))

@@ -1,0 +1,133 @@
+"""The client boundary: the point between a client and its protocol where controls intercept."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
+from contextvars import ContextVar
+from dataclasses import dataclass, field
+from typing import Any
+
+from planc_runtime.protocols.client import Connection, Reply
+from planc_runtime.protocols.outcome import Outcome
+from planc_vocabulary import Meaning
+
+Arguments = tuple[Any, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Origin:
+    """Where a request comes from. planc's own requests, such as final reads, have neither."""
+
+    workload: str = ""
+    line: int = 0
+    """The plan's line of a call."""
+    examined: bool = False
+    """Whether the plan looks at the outcome of a call instead of relying on its success."""
+
+    @property
+    def from_plan(self) -> bool:
+        return bool(self.workload or self.line)
+
+
+ORIGIN: ContextVar[Origin | None] = ContextVar("planc_origin", default=None)
+"""The origin of the calls that the current statement makes."""
+
+
+@dataclass(slots=True)
+class Request:
+    """One operation on its way to the system."""
+
+    name: str
+    meaning: Meaning
+    args: Arguments
+    origin: Origin
+    timeout: float
+    transport: Callable[[Arguments], Awaitable[Reply]]
+    session: dict[Any, Any] = field(default_factory=dict)
+    """State that a defect keeps for one client."""
+
+    @property
+    def verb(self) -> str:
+        return self.meaning.verb
+
+    @property
+    def key(self) -> str:
+        place = self.meaning.key
+        return "" if place is None else repr(self.args[place])
+
+    @property
+    def payload(self) -> Any:
+        """The value that a write stores, or None."""
+        pairs = zip(self.meaning.roles, self.args, strict=False)
+        return next((arg for role, arg in pairs if role in ("value", "new", "number")), None)
+
+    async def send(self) -> Reply:
+        return await self.transport(self.args)
+
+
+Handler = Callable[[Request], Coroutine[Any, Any, Reply]]
+
+
+class InterceptedConnection:
+    """A connection whose operations pass through a handler."""
+
+    def __init__(
+        self,
+        inner: Connection,
+        meanings: Mapping[str, Meaning],
+        timeout: float,
+        handler: Handler,
+        workload: str,
+    ) -> None:
+        self._inner = inner
+        self._meanings = meanings
+        self._timeout = timeout
+        self._handler = handler
+        self._origin = Origin(workload) if workload else None
+        self._session: dict[Any, Any] = {}
+
+    async def prepare(self) -> None:
+        await self._inner.prepare()
+
+    def invoke(self, operation: str, args: Sequence[Any]) -> Coroutine[Any, Any, Reply]:
+        # The origin is read here because the coroutine runs in the context of another host.
+        request = Request(
+            operation,
+            self._meanings[operation],
+            tuple(args),
+            self._origin or ORIGIN.get() or Origin(),
+            self._timeout,
+            lambda given: self._inner.invoke(operation, given),
+            self._session,
+        )
+        return self._handler(request)
+
+    async def close(self) -> None:
+        await self._inner.close()
+
+
+_HTTP_MEANINGS = {
+    "GET": Meaning("read", ("key",)),
+    "PUT": Meaning("write", ("key",)),
+    "DELETE": Meaning("delete", ("key",)),
+}
+
+
+async def intercepted_http(
+    handler: Handler,
+    method: str,
+    url: str,
+    seconds: float,
+    exchange: Callable[[], Awaitable[dict[str, Any]]],
+) -> dict[str, Any]:
+    """Pass an `http` step through a handler, as an operation on the path of its URL."""
+    host, _, path = url.partition("://")[2].partition("/")
+
+    async def transport(_: Arguments) -> Reply:
+        fields = await exchange()
+        outcome = Outcome.OK if fields["status"] < 400 else Outcome.FAIL
+        return Reply(outcome, fields.get("text") or None, node=host, fields=fields)
+
+    meaning = _HTTP_MEANINGS.get(method, Meaning("http", ("key",)))
+    request = Request(method, meaning, (path,), ORIGIN.get() or Origin(), seconds, transport)
+    return (await handler(request)).fields

@@ -1,0 +1,136 @@
+"""The requirements of plain conditions, which have no declaration.
+
+They follow from what a condition reads: the response to a call, or the state of nodes. A condition
+says less about its purpose than a property does, so most of its requirements are shared with the
+scenario's other checks.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from typing import Any
+
+from planc_runtime.controls.requirement import Requirement, Requirements, Subject
+from planc_runtime.controls.run import STOPPING_FAULTS, Run, injected_faults
+from planc_runtime.plan.endings import Ends
+from planc_runtime.plan.expr import Binary, Expr, Field, Known
+from planc_runtime.plan.forms import Call, Either, Negate, OrNone
+from planc_runtime.plan.functions import CountBy
+from planc_runtime.plan.nodeset import NodeSet
+from planc_runtime.plan.nouns import Cluster
+from planc_runtime.plan.targets import InRole, OneNode
+from planc_vocabulary.controls.catalog import DELIVERIES, READS, WRITES
+from planc_vocabulary.controls.settings import ControlSettings
+
+_REMOVALS = frozenset({"delete", "remove"})
+
+
+@dataclass(frozen=True, slots=True)
+class LoggedCall:
+    line: int
+    verb: str
+    key: str
+    time: float
+    ok: bool
+    has_value: bool = False
+    node: str | None = None
+
+
+@dataclass(slots=True)
+class CallLog:
+    """The calls and `http` steps that the plan has made."""
+
+    calls: list[LoggedCall] = field(default_factory=list)
+    explorations: frozenset[int] = frozenset()
+    """The lines of the `explore` statements."""
+
+    def last_at(self, line: int) -> LoggedCall | None:
+        return next((call for call in reversed(self.calls) if call.line == line), None)
+
+    def write_seen_by(self, read: LoggedCall) -> LoggedCall | None:
+        """Return the call whose write a read has found, if there is one."""
+        if read.verb not in READS | DELIVERIES or not read.has_value:
+            return None
+        for call in reversed(self.calls):
+            if call.ok and call.verb in WRITES and call.key == read.key and call.time <= read.time:
+                return None if call.verb in _REMOVALS else call
+        return None
+
+
+def subexpressions(thing: Any) -> Iterator[Expr]:
+    if isinstance(thing, Expr):
+        yield thing
+        for part in thing.parts():
+            yield from subexpressions(part)
+
+
+def condition_requirements(condition: Any, line: int, log: CallLog, run: Run) -> Requirements:
+    parts = list(subexpressions(condition))
+    lines = {run.line(p.spot).number for p in parts if isinstance(p, Known) and p.spot is not None}
+    lines |= {line for part in parts if isinstance(part, Ends)}
+    calls = [call for number in sorted(lines) if (call := log.last_at(number)) is not None]
+    faults = injected_faults(run)
+    items = [*_of_responses(parts, calls), *_of_stored_data(calls, log, run)]
+    asked_after_fault = any(call.time >= faults[0].record.start for call in calls if faults)
+    of_nodes = _reads_node_state(parts)
+    settings = ControlSettings("no-recovery")
+    relevant = asked_after_fault or (of_nodes and bool(faults))
+    items.append(Requirement(settings, shared=True, relevant=relevant))
+    if of_nodes and any(isinstance(part, Call) and part.name == "same" for part in parts):
+        items.append(Requirement(ControlSettings("isolated-replicas"), shared=True))
+    if of_nodes:
+        return Requirements(tuple(items), "it checks the state of nodes before any fault")
+    return Requirements(tuple(items), "it checks neither a response nor the state of a node")
+
+
+def _of_responses(parts: list[Expr], calls: list[LoggedCall]) -> Iterator[Requirement]:
+    """A condition on a success must notice an error, and one on a refusal must notice a success."""
+    everything = frozenset(call.line for call in calls)
+    mixed = len({call.ok for call in calls}) > 1
+    for name, ok in (("error-responses", True), ("false-successes", False)):
+        lines = frozenset(call.line for call in calls if call.ok == ok)
+        yield Requirement(
+            ControlSettings(name, load=False, lines=lines),
+            Subject(lines=everything or frozenset({-1})),
+            shared=mixed or any(map(_is_permissive, parts)),
+            relevant=bool(lines),
+        )
+
+
+def _is_permissive(part: Expr) -> bool:
+    """Return whether a part rules out one thing only, so that most responses satisfy it."""
+    match part:
+        case Negate() | Either() | OrNone() | Binary(symbol="!=") | Field(key="latency"):
+            return True
+    return False
+
+
+def _of_stored_data(calls: list[LoggedCall], log: CallLog, run: Run) -> Iterator[Requirement]:
+    """A scenario that reads back what it wrote must notice when the data is not there."""
+    pairs = [(write, read) for read in calls if (write := log.write_seen_by(read)) is not None]
+    stops = [f.record.start for f in injected_faults(run) if f.kind in STOPPING_FAULTS]
+    relevant = {
+        "dropped-writes": bool(pairs),
+        "lost-data": any(write.time <= at <= read.time for write, read in pairs for at in stops),
+        "isolated-replicas": any(write.node != read.node for write, read in pairs),
+    }
+    for name, is_relevant in relevant.items():
+        yield Requirement(ControlSettings(name), shared=True, relevant=is_relevant)
+
+
+def _reads_node_state(parts: list[Expr]) -> bool:
+    for part in parts:
+        match part:
+            case InRole() | CountBy() | Call(name="role" | "running"):
+                return True
+            case Field(key="status" | "role" | "running", owner=owner) if _names_nodes(owner):
+                return True
+    return False
+
+
+def _names_nodes(expression: Expr) -> bool:
+    """Return whether `x` in `x.status` is a node, because it can also be an HTTP response."""
+    parts = list(subexpressions(expression))
+    named = any(isinstance(part, OneNode | Cluster) for part in parts)
+    return named or any(isinstance(p, Known) and isinstance(p.known, NodeSet) for p in parts)

@@ -1,0 +1,169 @@
+"""The hooks that the engine calls while a scenario runs under a control or is surveyed."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Awaitable, Callable, Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import replace
+from functools import partial
+from typing import Any
+
+from planc_runtime.clients.spec import ClientSpec
+from planc_runtime.controls.boundary import (
+    ORIGIN,
+    InterceptedConnection,
+    Origin,
+    Request,
+    intercepted_http,
+)
+from planc_runtime.controls.conditions import CallLog, LoggedCall, subexpressions
+from planc_runtime.controls.declared import Derivation
+from planc_runtime.controls.defects import DEFECTS
+from planc_runtime.controls.records import Check, control_record, survey_record
+from planc_runtime.controls.run import ControlledNode, Run
+from planc_runtime.faults.ledger import Trouble
+from planc_runtime.files import write_whole
+from planc_runtime.history.windows import Window
+from planc_runtime.plan.expectations import Judged
+from planc_runtime.plan.nouns import Client
+from planc_runtime.plan.spot import Spot
+from planc_runtime.protocols.client import Reply
+from planc_runtime.protocols.evidence import Hold
+from planc_runtime.protocols.outcome import Outcome
+from planc_vocabulary.controls.settings import RECORD, parse_control
+
+Exchange = Callable[[], Awaitable[dict[str, Any]]]
+
+
+class Controller:
+    """Without a control, every hook leaves the run as it is."""
+
+    def __init__(self, run: Run, control: str | None, *, survey: bool) -> None:
+        self._run = run
+        self._enabled = survey or control is not None
+        settings = None if control is None else parse_control(control)
+        self._defect = None if settings is None else DEFECTS[settings.name](settings, run)
+        self._log = CallLog()
+        self._checks: list[Check] = []
+        self._setting_up = False
+
+    @property
+    def applies_defect(self) -> bool:
+        return self._defect is not None
+
+    # --- nodes
+
+    @contextmanager
+    def setup(self) -> Iterator[None]:
+        """Leave the steps of `after ready` alone."""
+        self._setting_up = True
+        try:
+            yield
+        finally:
+            self._setting_up = False
+
+    async def nodes_ready(self, nodes: Sequence[ControlledNode]) -> None:
+        if self._defect is not None:
+            await self._defect.nodes_ready(nodes)
+
+    async def fault_injected(self, fault: Trouble) -> None:
+        is_fault = fault.kind != "start" and fault.record.hold is not Hold.SKIPPED
+        if self._defect is not None and is_fault and not self._setting_up:
+            await self._defect.fault_injected(fault)
+
+    # --- requests
+
+    def intercepted(self, spec: ClientSpec, client: Client, workload: str = "") -> ClientSpec:
+        """Return a client whose requests pass through the control."""
+        # A survey leaves loads on their fast path, so that it measures what `planc run` does.
+        if not (self.applies_defect if workload else self._enabled):
+            return replace(spec, intercept=None) if self._enabled else spec
+        intercept = partial(
+            InterceptedConnection,
+            meanings={name: each.meaning for name, each in client.operations.items()},
+            timeout=spec.timeout,
+            handler=self._handle,
+            workload=workload,
+        )
+        return replace(spec, intercept=intercept)
+
+    async def http(
+        self, method: str, url: str, seconds: float, exchange: Exchange
+    ) -> dict[str, Any]:
+        """Make the request of an `http` step, and return the fields of its response."""
+        if not self._enabled:
+            return await exchange()
+        return await intercepted_http(self._handle, method, url, seconds, exchange)
+
+    async def _handle(self, request: Request) -> Reply:
+        if self._setting_up:
+            return await request.send()
+        reply = await (self._defect.handle(request) if self._defect else request.send())
+        if line := request.origin.line:
+            ok, now = reply.outcome is Outcome.OK, self._run.world.now()
+            has_value = ok and reply.value is not None
+            call = LoggedCall(line, request.verb, request.key, now, ok, has_value, reply.node)
+            self._log.calls.append(call)
+        return reply
+
+    # --- statements
+
+    @contextmanager
+    def calls_of(self, spot: Spot | None, *, examined: bool = False) -> Iterator[None]:
+        """Attribute the calls in this block to a line of the plan. None stands for planc itself."""
+        line = self._run.line(spot).number if self._enabled else 0
+        token = ORIGIN.set(Origin(line=line, examined=examined))
+        try:
+            yield
+        finally:
+            ORIGIN.reset(token)
+
+    @contextmanager
+    def exploration(self, spot: Spot) -> Iterator[None]:
+        if self._enabled:
+            self._log.explorations |= {self._run.line(spot).number}
+        with self.calls_of(spot, examined=True):
+            yield
+
+    @contextmanager
+    def check(
+        self, spot: Spot | None, expectation: Any, window: Window | None = None
+    ) -> Iterator[None]:
+        """Record the requirements of the expectation that this block evaluates and reports."""
+        if not self._enabled:
+            yield
+            return
+        of_history = any(isinstance(part, Judged) for part in subexpressions(expectation))
+        try:
+            with self.calls_of(None if of_history else spot, examined=True):
+                yield
+        finally:
+            self._record(self._run.line(spot).number, expectation, window)
+
+    def _record(self, line: int, expectation: Any, window: Window | None) -> None:
+        run, defect = self._run, self._defect
+        measured = next((each.data.get("value") for each in run.summary.expectations[-1:]), None)
+        requirements = Derivation(run, self._log, line, measured).of(expectation, window)
+        reached = defect is not None and any(
+            item.subject.reached_by(defect.effects, run.timeline())
+            for item in requirements.items
+            if item.control == defect.settings.name
+        )
+        self._checks.append(Check(line, requirements, reached))
+
+    async def finish(self) -> None:
+        """Write the record into the scenario's folder. Raises OSError."""
+        if not self._enabled:
+            return
+        summary, defect = self._run.summary, self._defect
+        if defect is None:
+            record = survey_record(self._checks, summary.expectations)
+        else:
+            await defect.finish()
+            record = control_record(self._checks, summary.expectations, defect)
+            if reason := record["idle"] or record["neutralized"]:
+                summary.remarks.append(
+                    f"the control {defect.settings.name} may not have been applied: {reason}"
+                )
+        write_whole(self._run.folder / RECORD, json.dumps(record, indent=2) + "\n")

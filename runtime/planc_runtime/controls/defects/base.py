@@ -1,0 +1,121 @@
+"""The base class of all defects, and the record of what a defect has changed."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Hashable, Sequence
+from dataclasses import dataclass, replace
+from typing import Any
+
+from planc_runtime.checkers.values import canonical
+from planc_runtime.controls.boundary import Origin, Request
+from planc_runtime.controls.run import ControlledNode, Run
+from planc_runtime.faults.ledger import Trouble
+from planc_runtime.protocols.client import Reply
+from planc_runtime.protocols.outcome import Outcome
+from planc_vocabulary.controls.catalog import CONTROLS
+from planc_vocabulary.controls.settings import ControlSettings
+
+_ROUND_TRIP = 0.001
+"""The least time that an invented response takes. A closed loop would otherwise never yield."""
+
+
+@dataclass(frozen=True, slots=True)
+class Effect:
+    """One change that a defect made to the run."""
+
+    start: float
+    end: float
+    origin: Origin | None = None
+    """The origin of the affected request. It is None for a change to the nodes."""
+    operation: str = ""
+
+
+class Defect:
+    """Passes everything through unchanged. Subclasses override the hooks that they need."""
+
+    idle = "no request was affected"
+    """Why the control is not applied if it has had no effect."""
+
+    def __init__(self, settings: ControlSettings, run: Run) -> None:
+        self.settings = settings
+        self.run = run
+        self.now = run.world.now
+        self.rng = run.rng("control", settings.name)
+        self.effects: list[Effect] = []
+        self._verbs = CONTROLS[settings.name].verbs
+        self._successes: dict[str, tuple[Reply, float]] = {}
+
+    async def nodes_ready(self, nodes: Sequence[ControlledNode]) -> None:
+        """Called when the nodes of new clusters are ready."""
+
+    async def fault_injected(self, fault: Trouble) -> None:
+        """Called after each fault has been applied."""
+
+    async def finish(self) -> None:
+        """Called after the last expectation."""
+
+    def neutralized(self) -> str:
+        """Return why the effects did not produce the defect, or an empty string if they did."""
+        return ""
+
+    def applies_to(self, request: Request) -> bool:
+        return request.origin.from_plan and (not self._verbs or request.verb in self._verbs)
+
+    async def alter(self, request: Request) -> Reply:
+        """Handle a request that the defect applies to."""
+        return await self.send(request)
+
+    def observe(self, request: Request, reply: Reply) -> None:
+        """Called with every request and the response that its client receives."""
+
+    async def handle(self, request: Request) -> Reply:
+        reply = await (self.alter(request) if self.applies_to(request) else request.send())
+        self.observe(request, reply)
+        return reply
+
+    async def send(self, request: Request) -> Reply:
+        """Send a request, and keep a successful response as the model for invented ones."""
+        start = self.now()
+        reply = await request.send()
+        if succeeded(reply):
+            self._successes[request.name] = (reply, self.now() - start)
+        return reply
+
+    def has_succeeded(self, request: Request) -> bool:
+        return request.name in self._successes
+
+    def success(self, request: Request) -> Reply:
+        """Return a successful response that looks like the operation's last real one."""
+        if self.has_succeeded(request):
+            return replace(self._successes[request.name][0])
+        return Reply(Outcome.OK, fields=response_fields(200, ""))
+
+    async def round_trip(self, request: Request) -> None:
+        """Wait as long as the system would have taken, so that the load keeps its pace."""
+        seconds = self._successes[request.name][1] if self.has_succeeded(request) else 0.0
+        await asyncio.sleep(max(seconds, _ROUND_TRIP))
+
+    async def acknowledge(self, request: Request) -> Reply:
+        """Report success without sending the request."""
+        await self.round_trip(request)
+        return self.success(request)
+
+    def record(self, request: Request, start: float) -> None:
+        self.effects.append(Effect(start, self.now(), request.origin, request.name))
+
+
+def succeeded(reply: Reply) -> bool:
+    """Return whether the system did what was asked. A `cas` or `acquire` refuses with false."""
+    return reply.outcome is Outcome.OK and canonical(reply.value) != "false"
+
+
+def response_fields(status: int, text: str) -> dict[str, Any]:
+    """Return the fields of an invented response, for a plan that looks at them."""
+    return {"status": status, "code": status, "headers": {}, "text": text, "json": {}}
+
+
+def elements(value: Any) -> list[Hashable]:
+    """Return the stored values in a response, which holds one value or a collection."""
+    found = value if isinstance(value, list | tuple | set | frozenset) else [value]
+    return [canonical(each) for each in found if each is not None]

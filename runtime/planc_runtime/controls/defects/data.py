@@ -1,0 +1,141 @@
+"""Defects that lose, repeat, reorder or hide the data that clients write."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Hashable
+from dataclasses import replace
+
+from planc_runtime.checkers.values import canonical
+from planc_runtime.controls.boundary import Request
+from planc_runtime.controls.defects.base import Defect, elements, succeeded
+from planc_runtime.controls.defects.transactions import drop_write_steps, has_write_steps
+from planc_runtime.controls.run import Run
+from planc_runtime.history.absent import NOT_THERE
+from planc_runtime.protocols.client import Reply
+from planc_runtime.protocols.outcome import Outcome
+from planc_vocabulary.controls.settings import ControlSettings
+
+_REAL_WRITES = 3
+"""The first writes of a workload are stored, so that its reads can be seen to work."""
+_STALE_SHARE = 0.75
+"""Some reads stay fresh, because a client has to see a new value before it can go back."""
+
+
+class DroppedWrites(Defect):
+    idle = "no write was acknowledged"
+
+    def __init__(self, settings: ControlSettings, run: Run) -> None:
+        super().__init__(settings, run)
+        self._stored: Counter[tuple[str, str]] = Counter()
+
+    async def alter(self, request: Request) -> Reply:
+        kind, start = (request.origin.workload, request.name), self.now()
+        if request.origin.workload and self._stored[kind] < _REAL_WRITES:
+            reply = await self.send(request)
+            self._stored[kind] += succeeded(reply)
+            return reply
+        if request.verb != "txn":
+            reply = await self.acknowledge(request)
+        elif has_write_steps(request):
+            reply = await drop_write_steps(request, self)
+        else:
+            return await request.send()
+        if reply.outcome is Outcome.OK:
+            self.record(request, start)
+        return reply
+
+
+class StaleReads(Defect):
+    """Acts as a cache that keeps the first response to each read and never expires it."""
+
+    idle = "no key was read again after its value had changed"
+
+    def __init__(self, settings: ControlSettings, run: Run) -> None:
+        super().__init__(settings, run)
+        self._cache: dict[tuple[str, Hashable], Reply] = {}
+
+    async def alter(self, request: Request) -> Reply:
+        start = self.now()
+        reply = await request.send()
+        if reply.outcome is not Outcome.OK and reply.error not in NOT_THERE:
+            return reply
+        old = self._cache.setdefault((request.name, canonical(request.args)), reply)
+        changed = canonical(old.value) != canonical(reply.value)
+        if not changed or (self.effects and self.rng.random() >= _STALE_SHARE):
+            return reply
+        self.record(request, start)
+        return replace(old, node=reply.node)
+
+
+class DuplicatedRequests(Defect):
+    idle = "no write was acknowledged twice"
+
+    def __init__(self, settings: ControlSettings, run: Run) -> None:
+        super().__init__(settings, run)
+        self._duplicates: set[Hashable] = set()
+        self._taken: Counter[Hashable] = Counter()
+        self._most_copies = 0
+        """The most copies of one duplicated value that the system has returned."""
+        self._has_id = False
+
+    async def alter(self, request: Request) -> Reply:
+        start = self.now()
+        reply = await request.send()
+        if succeeded(reply) and succeeded(await request.send()):
+            self.record(request, start)
+            if request.verb in ("increment", "decrement"):
+                self._has_id |= not {"key", "amount"}.issuperset(request.meaning.roles)
+            else:
+                self._duplicates.add(canonical(request.payload))
+        return reply
+
+    def observe(self, request: Request, reply: Reply) -> None:
+        if reply.outcome is not Outcome.OK or request.verb not in ("read", "dequeue", "pop"):
+            return
+        found = [each for each in elements(reply.value) if each in self._duplicates]
+        counts = Counter[Hashable]() if request.verb == "read" else self._taken
+        counts.update(found)
+        self._most_copies = max([self._most_copies, *(counts[each] for each in found)])
+
+    def neutralized(self) -> str:
+        if self._most_copies == 1:
+            return "the system recognized the repeated requests and applied each only once"
+        if self._has_id:
+            return "the requests carry an id by which the system can recognize a repetition"
+        return ""
+
+
+class ReorderedWrites(Defect):
+    """Acknowledges a write at once, and sends it after the client's next write to the same key."""
+
+    idle = "no client wrote twice to the same queue or list"
+
+    async def alter(self, request: Request) -> Reply:
+        slot, start = ("held", request.name, request.key), self.now()
+        if slot not in request.session:
+            if not self.has_succeeded(request):
+                return await self.send(request)
+            request.session[slot] = request
+            return await self.acknowledge(request)
+        reply = await self.send(request)
+        if succeeded(reply) and succeeded(await request.session.pop(slot).send()):
+            self.record(request, start)
+        return reply
+
+
+class FalseFailures(Defect):
+    idle = "no write succeeded"
+
+    def applies_to(self, request: Request) -> bool:
+        origin = request.origin
+        writes = request.verb != "txn" or has_write_steps(request)
+        return super().applies_to(request) and writes and bool(origin.workload or origin.examined)
+
+    async def alter(self, request: Request) -> Reply:
+        start = self.now()
+        reply = await request.send()
+        if not succeeded(reply) or (self.effects and self.rng.random() < 0.5):
+            return reply
+        self.record(request, start)
+        return Reply(Outcome.FAIL, error="409", node=reply.node)

@@ -1,0 +1,101 @@
+"""Defects that change when or how any request is answered."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+
+from planc_runtime.controls.boundary import Request
+from planc_runtime.controls.defects.base import Defect, response_fields
+from planc_runtime.controls.run import Run, injected_faults
+from planc_runtime.protocols.client import Reply
+from planc_runtime.protocols.outcome import Outcome
+from planc_vocabulary.controls.settings import ControlSettings
+
+_BROWNOUT_SHARE = 0.95
+
+
+class LateResponses(Defect):
+    idle = "no workload request was answered"
+
+    def __init__(self, settings: ControlSettings, run: Run) -> None:
+        super().__init__(settings, run)
+        self._period = max(1, int(1 / settings.share))
+        self._counts: Counter[tuple[str, str]] = Counter()
+
+    def applies_to(self, request: Request) -> bool:
+        return bool(request.origin.workload)
+
+    async def alter(self, request: Request) -> Reply:
+        # Each operation of each workload is counted separately, so that all get their share.
+        kind = (request.origin.workload, request.name)
+        turn = self._counts[kind]
+        self._counts[kind] += 1
+        start = self.now()
+        reply = await request.send()
+        if turn % self._period:
+            return reply
+        left = start + request.timeout - self.now()
+        await asyncio.sleep(max(0.0, min(self.settings.delay, left)))
+        self.record(request, start)
+        if self.settings.delay > left:
+            return Reply(Outcome.UNKNOWN, error="timeout", node=reply.node)
+        return reply
+
+
+class Slowdown(LateResponses):
+    idle = "no workload request was sent after the baseline"
+
+    def applies_to(self, request: Request) -> bool:
+        return super().applies_to(request) and _baseline_is_over(self)
+
+
+class _Selective(Defect):
+    """A defect that affects workloads, examined calls or both, as its settings say."""
+
+    def applies_to(self, request: Request) -> bool:
+        origin, lines = request.origin, self.settings.lines
+        if origin.workload:
+            return self.settings.load
+        return origin.examined and (lines is None or origin.line in lines)
+
+
+class ErrorResponses(_Selective):
+    idle = "no request was answered"
+
+    async def alter(self, request: Request) -> Reply:
+        start = self.now()
+        reply = await request.send()
+        self.record(request, start)
+        # The system has received the request, so the outcome is unknown and not a failure.
+        fields = response_fields(500, "Internal Server Error")
+        return Reply(Outcome.UNKNOWN, error="500", node=reply.node, fields=fields)
+
+
+class Brownout(ErrorResponses):
+    idle = "no workload request was sent after the baseline"
+
+    def applies_to(self, request: Request) -> bool:
+        active = bool(request.origin.workload) and _baseline_is_over(self)
+        return active and self.rng.random() < _BROWNOUT_SHARE
+
+
+class FalseSuccesses(_Selective):
+    idle = "no request was refused"
+
+    async def alter(self, request: Request) -> Reply:
+        start = self.now()
+        reply = await self.send(request)
+        if reply.outcome is Outcome.OK:
+            return reply
+        self.record(request, start)
+        return self.success(request)
+
+
+def _baseline_is_over(defect: Defect) -> bool:
+    match defect.settings.onset:
+        case "fault":
+            return bool(injected_faults(defect.run))
+        case "mark":
+            return bool(defect.run.marks)
+    return True

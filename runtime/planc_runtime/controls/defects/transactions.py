@@ -1,0 +1,114 @@
+"""Defects that break the atomicity of transactions and of reads of several keys."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Hashable, Sequence
+from dataclasses import replace
+from typing import Any
+
+from planc_runtime.checkers.values import canonical
+from planc_runtime.controls.boundary import Request
+from planc_runtime.controls.defects.base import Defect
+from planc_runtime.controls.run import Run
+from planc_runtime.protocols.client import Reply
+from planc_runtime.protocols.outcome import Outcome
+from planc_vocabulary import STEPS
+from planc_vocabulary.controls.settings import ControlSettings
+
+_LONGEST_PAUSE = 0.02
+"""Seconds between two steps of a split transaction, in which other clients can interleave."""
+_ATTEMPTS = 5
+
+
+def _steps(request: Request) -> Sequence[Sequence[Any]]:
+    """Return the steps of a transaction as [function, key, value], or none for another form."""
+    steps = request.args[0] if len(request.args) == 1 else None
+    if isinstance(steps, list | tuple) and all(
+        isinstance(step, list | tuple) and len(step) == 3 for step in steps
+    ):
+        return steps
+    return ()
+
+
+def _is_read(step: Sequence[Any]) -> bool:
+    return step[0] in (STEPS["read"], "read", "get")
+
+
+def has_write_steps(request: Request) -> bool:
+    return not all(map(_is_read, _steps(request)))
+
+
+async def drop_write_steps(request: Request, defect: Defect) -> Reply:
+    """Send only the reads of a transaction, and report that all its steps were committed."""
+    steps = _steps(request)
+    reads = [step for step in steps if _is_read(step)]
+    reply = await request.transport((reads,)) if reads else await defect.acknowledge(request)
+    results = reply.value if reads else []
+    if reply.outcome is not Outcome.OK or not _has_results(results, len(reads)):
+        return reply
+    found = iter(results)
+    return replace(reply, value=[next(found) if _is_read(step) else list(step) for step in steps])
+
+
+def _has_results(value: Any, count: int) -> bool:
+    return isinstance(value, list | tuple) and len(value) == count
+
+
+class SplitTransactions(Defect):
+    idle = "no transaction of several steps was committed"
+
+    async def alter(self, request: Request) -> Reply:
+        steps, start = _steps(request), self.now()
+        if len(steps) < 2:
+            return await request.send()
+        results: list[Any] = []
+        for step in steps:
+            if results:
+                await asyncio.sleep(self.rng.uniform(0, _LONGEST_PAUSE))
+            reply = await self._commit(request, step)
+            if reply.outcome is not Outcome.OK and not results:
+                return reply
+            if reply.outcome is not Outcome.OK or not _has_results(reply.value, 1):
+                return Reply(Outcome.UNKNOWN, error="connection lost", node=reply.node)
+            results += reply.value
+        self.record(request, start)
+        return replace(reply, value=results)
+
+    async def _commit(self, request: Request, step: Sequence[Any]) -> Reply:
+        """Commit one step. A conflict is retried, because earlier steps cannot be undone."""
+        for _ in range(_ATTEMPTS):
+            reply = await request.transport(([step],))
+            if reply.outcome is not Outcome.FAIL:
+                break
+        return reply
+
+
+class TornReads(Defect):
+    """Returns the first half of the previous response with the second half of the current one."""
+
+    idle = "no read returned several values that had changed since the previous read"
+
+    def __init__(self, settings: ControlSettings, run: Run) -> None:
+        super().__init__(settings, run)
+        self._previous: dict[tuple[str, Hashable], Any] = {}
+
+    async def alter(self, request: Request) -> Reply:
+        start, slot = self.now(), (request.name, canonical(request.args))
+        reply = await request.send()
+        if reply.outcome is not Outcome.OK:
+            return reply
+        old, self._previous[slot] = self._previous.get(slot), reply.value
+        torn = _torn(old, reply.value)
+        if torn in (old, reply.value):
+            return reply
+        self.record(request, start)
+        return replace(reply, value=torn)
+
+
+def _torn(old: Any, new: Any) -> Any:
+    if isinstance(old, dict) and isinstance(new, dict):
+        return new | {key: old[key] for key in list(new)[: len(new) // 2] if key in old}
+    if isinstance(old, list) and isinstance(new, list):
+        return old[: len(new) // 2] + new[len(new) // 2 :]
+    return new

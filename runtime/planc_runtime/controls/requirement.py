@@ -1,0 +1,64 @@
+"""A requirement: one control that an expectation has to detect."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from planc_runtime.controls.defects.base import Effect
+from planc_runtime.history.windows import Timeline, Window, WindowKind
+from planc_vocabulary.controls.settings import ControlSettings
+
+
+@dataclass(frozen=True, slots=True)
+class Subject:
+    """The part of a run that an expectation checks. An empty field selects everything."""
+
+    workloads: frozenset[str] = frozenset()
+    operation: str = ""
+    window: Window | None = None
+    lines: frozenset[int] = frozenset()
+    """The lines of the calls whose responses it examines."""
+
+    def reached_by(self, effects: list[Effect], timeline: Timeline) -> bool:
+        """Return whether a control has changed anything in this part."""
+        matching = [effect for effect in effects if self._matches(effect)]
+        if self.window is None or self.window.kind is WindowKind.ALL:
+            return bool(matching)
+        try:
+            spans = timeline.intervals(self.window)
+        except KeyError:
+            return False
+        return any(spans.touches(effect.start, effect.end) for effect in matching)
+
+    def _matches(self, effect: Effect) -> bool:
+        origin = effect.origin
+        return origin is None or (
+            (not self.workloads or origin.workload in self.workloads)
+            and (not self.lines or origin.line in self.lines)
+            and self.operation in ("", effect.operation)
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class Requirement:
+    settings: ControlSettings
+    subject: Subject = Subject()
+    shared: bool = False
+    """Whether it is enough that any check of the scenario detects the control."""
+    obstacle: str = ""
+    """Why the control cannot be applied to this scenario."""
+    relevant: bool = True
+    """Whether this run made the requests that the control acts on. Only a healthy run can tell."""
+
+    @property
+    def control(self) -> str:
+        return self.settings.name
+
+
+@dataclass(frozen=True, slots=True)
+class Requirements:
+    """The requirements of one expectation."""
+
+    items: tuple[Requirement, ...] = ()
+    exempt: str = "no built-in control changes what it checks"
+    """Why there is no control, if none of the items is relevant."""

@@ -1,0 +1,75 @@
+"""The interface that controls need from the running scenario. The engine's stage implements it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from random import Random
+from typing import Any, Protocol
+
+from planc_runtime.faults.ledger import Ledger, Trouble
+from planc_runtime.faults.site import Patient
+from planc_runtime.history.history import History
+from planc_runtime.history.summary import ScenarioSummary
+from planc_runtime.history.windows import Timeline
+from planc_runtime.plan.nouns import Workload
+from planc_runtime.plan.scenario import ScenarioDeclaration
+from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.sourcemap import PlanLine
+from planc_runtime.plan.spot import Spot
+from planc_runtime.protocols.backend import World
+from planc_runtime.protocols.evidence import Hold
+from planc_runtime.protocols.node import Launch, Placement
+
+_NOT_FAULTS = frozenset({"start", "resume"})
+STOPPING_FAULTS = frozenset({"crash", "stop", "restart", "lose_unsynced"})
+"""The faults after which a node has to recover its state."""
+
+
+class ControlledNode(Patient, Protocol):
+    launch: Launch | None
+    starts: int
+    held_down: bool
+
+    @property
+    def placement(self) -> Placement: ...
+
+
+class Run(Protocol):
+    @property
+    def declaration(self) -> ScenarioDeclaration: ...
+    @property
+    def world(self) -> World: ...
+    @property
+    def folder(self) -> Path: ...
+    @property
+    def summary(self) -> ScenarioSummary: ...
+    @property
+    def history(self) -> History: ...
+    @property
+    def ledger(self) -> Ledger: ...
+    @property
+    def marks(self) -> Mapping[str, float]: ...
+    @property
+    def workloads(self) -> Sequence[Workload]: ...
+
+    def patients(self) -> Sequence[ControlledNode]: ...
+
+    def timeline(self) -> Timeline: ...
+
+    def scope(self) -> Scope: ...
+
+    def rng(self, *name: Any) -> Random: ...
+
+    def line(self, spot: Spot | None) -> PlanLine: ...
+
+    def note(self, said: str) -> None: ...
+
+
+def injected_faults(run: Run) -> list[Trouble]:
+    """Return the faults that have been applied so far, in order."""
+    return [
+        fault
+        for fault in run.ledger.troubles
+        if fault.kind not in _NOT_FAULTS and fault.record.hold is not Hold.SKIPPED
+    ]
