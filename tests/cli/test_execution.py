@@ -6,6 +6,7 @@ from pathlib import Path
 
 from tests.support.running import ran
 
+from planc.cli.running.options import parser_of_run
 from planc_runtime.history.summary import ScenarioSummary
 
 SERVICE = '''
@@ -217,3 +218,28 @@ def test_a_link_fault_holds_for_a_client_that_appears_later(project: Path) -> No
     }
     cases[alone + "isolate only for 1s; expect only.running"] = "inconclusive: no link"
     check(project, cases)
+
+
+def test_several_planted_bugs_are_all_on(project: Path) -> None:
+    (project / "plans/planted_app.py").write_text(
+        "import asyncio, os\n"
+        "async def main(node):\n"
+        "    print(sorted(node.planted), os.environ.get('A'), os.environ.get('B'))\n"
+        "    await asyncio.sleep(100)\n"
+    )
+    text = """plan "Bugs"
+    service app { python "planted_app:main"
+      plant a "first" { env A = "1" }
+      plant b "second" { env B = "2" }
+      plant c "third" { env A = "3" } }
+    cluster one { nodes 1 of app }
+    scenario "both" { catches a, b, c
+      wait 1s
+      expect log(n1) contains "['a', 'b'] 1 2" }
+    """
+    plant = parser_of_run().read(["--plant", "a", "--plant", "b"]).plant
+    [both] = ran(project, text, plant=plant)
+    assert both.verdict.value == "passed", both.because
+    assert both.replay.endswith("--plant a --plant b")
+    [clash] = ran(project, text, plant="a,c")
+    assert "set `env A` differently" in clash.because

@@ -15,6 +15,7 @@ from planc_runtime.engine.modules import project_path
 from planc_runtime.engine.nodes.commands import run_beside
 from planc_runtime.engine.nodes.copies import copies_of
 from planc_runtime.engine.nodes.needs import check_needs, program_folders, program_of
+from planc_runtime.engine.nodes.plants import planted
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.order import clusters_in, first_ones
 from planc_runtime.engine.nodes.papers import SECRET
@@ -126,7 +127,7 @@ def _peer(node: ClusterNode) -> Peer:
 
 def _launch(cluster: Cluster, node: ClusterNode, peers: tuple[Peer, ...], stage: Stage) -> Launch:
     service = node.service
-    plant = service.plants.get(stage.options.plant or "")
+    plant = planted(service, stage.options.plants)
     params = _parameters(cluster, service, plant, stage.scope())
     info = NodeInfo(
         name=node.name,
@@ -137,7 +138,7 @@ def _launch(cluster: Cluster, node: ClusterNode, peers: tuple[Peer, ...], stage:
         index=node.index,
         peers=peers,
         params=params,
-        planted=frozenset({stage.options.plant}) if plant and stage.options.plant else frozenset(),
+        planted=frozenset(stage.options.plants).intersection(service.plants),
         seed=stage.rng("node", node.machine).getrandbits(32),
         address6=node.placement.address6,
         tls=node.tls_files if isinstance(node.tls_files, dict) else {},
