@@ -206,7 +206,7 @@ _BESIDE = (
     "[measures and windows](measures.md)",
     "[functions and fields](functions.md)",
     "[operations and their parameters](../how-to/name-operations.md)",
-    "[Python](python.md)",
+    "[HTTP](http.md), [Python](python.md)",
 )
 """Pages on words that are no part of the grammar."""
 

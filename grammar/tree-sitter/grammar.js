@@ -223,6 +223,9 @@ module.exports = grammar({
       $.operation,
       $.ids_unknown,
       $.ids_fail,
+      $.ids_ok,
+      $.ids_absent,
+      $.setting_absent,
       $.setting_timeout,
       $.setting_route,
       $.setting_header,
@@ -233,11 +236,17 @@ module.exports = grammar({
       $.client_tls,
     ),
 
-    operation: $ => seq($.name, '(', optional($.meanings), ')', optional(seq('as', $.name)), optional($._action), repeat($._operation_option)),
+    operation: $ => seq(choice($.name, $.operation_word), '(', optional($.meanings), ')', optional(seq('as', $.name)), optional($._action), repeat($._operation_option)),
 
     ids_unknown: $ => seq('unknown', 'on', $.outcomes),
 
     ids_fail: $ => seq('fail', 'on', $.outcomes),
+
+    ids_ok: $ => seq('ok', 'on', $.outcomes),
+
+    ids_absent: $ => seq('absent', 'on', $.outcomes),
+
+    setting_absent: $ => seq('absent', 'when', $._expr),
 
     setting_timeout: $ => seq('timeout', $._expr),
 
@@ -1077,6 +1086,11 @@ module.exports = grammar({
       'increase',
       'rate',
       'reached',
+    ),
+
+    operation_word: $ => choice(
+      'absent',
+      'ok',
     ),
 
     dotted: $ => seq(choice($.name, 'send'), repeat(seq('.', $.name))),

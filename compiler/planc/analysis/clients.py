@@ -16,6 +16,7 @@ from planc.analysis.meanings import decide, shape
 from planc.analysis.operators import condition
 from planc.analysis.overrides import check_overrides
 from planc.analysis.scope import Local, Scope
+from planc.analysis.statuses import declared_statuses
 from planc.analysis.symbols import Symbol
 from planc.analysis.tokens import client_token, headers_with, with_token
 from planc.syntax import nodes as n
@@ -65,6 +66,7 @@ class _Client:
     def model(self) -> m.Client:
         node = self.node
         fail, unknown = self.outcomes()
+        statuses = declared_statuses(self.body, node)
         token = client_token(self.body, self.calls, self.scope, node.protocol)
         return m.Client(
             span=node.span,
@@ -77,6 +79,9 @@ class _Client:
             operations=self.operations(),
             fail_on=fail,
             unknown_on=unknown,
+            ok_on=statuses["ok_on"],
+            absent_on=statuses["absent_on"],
+            absent_when=self.absent_when(),
             timeout=self.timeout(),
             route=self.route(),
             headers=headers_with(token, (*self.headers(token), *self.basic())),
@@ -242,6 +247,18 @@ class _Client:
                     help="`unknown` is the safe one: a checker then assumes neither",
                 )
         return tuple(name.id for name in fail), tuple(name.id for name in unknown)
+
+    def absent_when(self) -> m.Expression | None:
+        node = self.body.setting("absent")
+        if node is not None and not self.protocol.answers:
+            self.problems.report(
+                "foreign-setting",
+                node.span,
+                f"a client over {self.node.protocol} has no response for `absent when` to look at",
+                help="let its method return None for a key that does not exist",
+            )
+            return None
+        return self.when(node, with_words(self.scope, self.protocol.answer))
 
     def timeout(self) -> float | None:
         node = self.body.setting("timeout")

@@ -34,6 +34,8 @@ _UNORDERED = {
     "operations",
     "fail_on",
     "unknown_on",
+    "ok_on",
+    "absent_on",
     "transitions",
     "sources",
     "choices",

@@ -233,15 +233,25 @@ def client(differ: Differ, old: m.Client, new: m.Client) -> None:
     for field, verdict in (
         ("unknown_on", by_set(old.unknown_on, new.unknown_on, WEAKER)),
         ("fail_on", by_set(old.fail_on, new.fail_on, DIFFERENT)),
+        ("ok_on", _by_accepted(old.ok_on, new.ok_on)),
+        ("absent_on", by_set(old.absent_on, new.absent_on, DIFFERENT)),
     ):
-        said = [", ".join(getattr(each, field)) or "nothing" for each in (old, new)]
+        said = [", ".join(map(str, getattr(each, field))) or "nothing" for each in (old, new)]
         words = field.replace("_", " ")
         differ.add(verdict, "client", f"`{words}` of {name}", old, new, texts=(said[0], said[1]))
     for field in ("over", "port", "python", "route", "isolation", "token", "tls"):
         attribute(differ, "client", f"`{field}` of {name}", old, new, field)
+    attribute(differ, "client", f"`absent when` of {name}", old, new, "absent_when")
     rows(differ, "client", f"the headers of {name}", old, new, "headers")
     rows(differ, "client", f"`connect` of {name}", old, new, "connect")
     named(differ, "client", f"an operation of {name}", old, new, "operations")
+
+
+def _by_accepted(old: tuple[int, ...], new: tuple[int, ...]) -> Verdict | None:
+    """Compare `ok on`: fewer acknowledgements check less, and so do errors that count as ok."""
+    if set(old) - set(new) or any(status >= 400 for status in set(new) - set(old)):
+        return WEAKER
+    return by_set(old, new, DIFFERENT)
 
 
 # --- the rest -----------------------------------------------------------------------------------

@@ -136,6 +136,9 @@ class Declarations:
         found += self.listed("operations", [self.operation(each) for each in node.operations])
         found += [keyword("fail_on", strings(node.fail_on))] if node.fail_on else []
         found += [keyword("unknown_on", strings(node.unknown_on))] if node.unknown_on else []
+        for word, statuses in (("ok_on", node.ok_on), ("absent_on", node.absent_on)):
+            found += [keyword(word, strings(tuple(map(str, statuses))))] if statuses else []
+        found += self.of.options(absent_when=node.absent_when)
         found += constants({"timeout": node.timeout, "route": node.route})
         found += [keyword("headers", headers(self.of, node.headers))] if node.headers else []
         found += self.pairs("connect", node.connect)

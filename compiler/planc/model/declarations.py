@@ -188,6 +188,9 @@ class Client(Declaration):
     operations: tuple[Operation, ...] = ()
     fail_on: tuple[str, ...] = ()
     unknown_on: tuple[str, ...] = ()
+    ok_on: tuple[int, ...] = ()
+    absent_on: tuple[int, ...] = ()
+    absent_when: Expression | None = None
     timeout: float | None = None
     route: str | None = None
     headers: tuple[tuple[Expression, Expression], ...] = ()

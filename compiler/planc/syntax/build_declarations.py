@@ -70,6 +70,12 @@ class Declarations(Statements):
     def ids_fail(self, span: Span, children: Children) -> n.Ids:
         return n.Ids(span, "fail on", children[0])
 
+    def ids_ok(self, span: Span, children: Children) -> n.Ids:
+        return n.Ids(span, "ok on", children[0])
+
+    def ids_absent(self, span: Span, children: Children) -> n.Ids:
+        return n.Ids(span, "absent on", children[0])
+
     # --- services ---
 
     def service(self, span: Span, children: Children) -> n.Service:

@@ -24,6 +24,7 @@ class Expressions(BuilderBase):
         return n.Name(span, children[0])
 
     soft_name = name
+    operation_word = name
     id = name
 
     def plain(self, span: Span, children: Children) -> n.Name:

@@ -39,7 +39,7 @@ from planc_runtime.clients.spec import (
     Unusual,
 )
 from planc_runtime.clients.urls import is_url, located
-from planc_runtime.history.absent import NOT_THERE
+from planc_runtime.history.absent import NOT_THERE, READING_VERBS, can_be_absent
 from planc_runtime.protocols.client import Reply
 from planc_runtime.protocols.outcome import Outcome
 from planc_vocabulary.operations import VERBS
@@ -47,11 +47,8 @@ from planc_vocabulary.operations import VERBS
 CONNECT_SHARE = 0.5
 """Of an operation's time, for one connection to open; the rest is left for another node."""
 _JSON = frozenset({"json"})
-_STORING = frozenset({"POST", "PUT", "PATCH"})
 _MOST = 1024
 """Heads of answers that a client knows; many servers begin another one each second."""
-_RETURN_DATA = frozenset({"read", "read_all", "contains", "dequeue", "pop", "watch"})
-"""Verbs for which checkers take the value none to mean that nothing is there."""
 
 
 class HttpWire:
@@ -137,9 +134,9 @@ class HttpWire:
         """Return what reads the value of an answer that is ok, plain, and there in full."""
         returns, looks, parameters = operation.returns, operation.looks, operation.parameters
         brings = operation.brings or returns
-        conditions = [each for each in (operation.unknown_when, operation.fails_when) if each]
+        conditions = operation.conditions
         heads, scan = self._heads, scan_json
-        is_data = operation.verb in _RETURN_DATA
+        is_data = operation.verb in READING_VERBS
         begin = 0
         """Where the body of the last answer began: that of the next one mostly does, too."""
 
@@ -192,7 +189,8 @@ class HttpWire:
             or "content-encoding" in head.headers
         ):
             raise Unusual
-        if head.status == ACCEPTED or of_status(self._spec, head.status) is not Outcome.OK:
+        unconfirmed = head.status == ACCEPTED and not is_named(self._spec, ACCEPTED)
+        if unconfirmed or of_status(self._spec, head.status) is not Outcome.OK:
             raise Unusual
         if len(self._heads) >= _MOST:
             self._heads.clear()
@@ -218,15 +216,19 @@ class HttpWire:
     ) -> Reply:
         lossy = {}
         if operation.returns is not None:
-            lossy = lossy_fields(answer, fields, is_data=operation.verb in _RETURN_DATA)
+            lossy = lossy_fields(answer, fields, is_data=operation.verb in READING_VERBS)
         returned = {**fields, **lossy, **scope} if lossy else None
         reply = judged(operation, outcome, {**fields, **scope}, fields, returned)
-        if reply.error in NOT_THERE and reply.error in self._spec.fail_on:
+        if reply.error not in NOT_THERE:
+            return reply
+        # The history takes a bare 404 for "absent", so every other 404 gets a longer error.
+        if reply.error in self._spec.fail_on:
             return replace(reply, error=f"{reply.error}, {CALLED_FAILED}")
-        if reply.error in NOT_THERE and operation.verb not in VERBS:
-            # The history has no method, and only the method shows that this is a write.
+        if operation.absent_when is not None:
+            return replace(reply, error=f"{reply.error}, which the client does not call absent")
+        if operation.verb not in VERBS:
             method = self._request(operation, scope).method
-            if method in _STORING:
+            if not can_be_absent(operation.verb, method):
                 return replace(reply, error=f"{reply.error} to {method}")
         return reply
 

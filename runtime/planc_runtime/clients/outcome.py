@@ -11,6 +11,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from planc_runtime.clients.spec import ClientSpec, OperationSpec, Scope
+from planc_runtime.history.absent import READING_VERBS
 from planc_runtime.protocols.client import Reply
 from planc_runtime.protocols.outcome import Outcome
 from planc_vocabulary.operations import VERBS
@@ -109,6 +110,8 @@ def _declared(spec: ClientSpec, status: int) -> Outcome | None:
             return Outcome.UNKNOWN
         if name in spec.fail_on:
             return Outcome.FAIL
+        if name in spec.ok_on:
+            return Outcome.OK
     return None
 
 
@@ -128,6 +131,8 @@ def judged(
     an ok answer unknown: the client cannot say what it was told. `returned` is the scope of
     `returns`, where that differs from the scope of the conditions.
     """
+    if operation.absent_when and (absent := _absent(operation, outcome, fields)):
+        return absent
     try:
         if operation.unknown_when and operation.unknown_when(scope):
             return Reply(Outcome.UNKNOWN, error=CALLED_UNKNOWN, fields=fields)
@@ -147,6 +152,22 @@ def judged(
         worst = Outcome.UNKNOWN if outcome is Outcome.OK else outcome
         return Reply(worst, error=error, fields=fields)
     return Reply(Outcome.OK, value=value, fields=fields)
+
+
+def _absent(operation: OperationSpec, outcome: Outcome, fields: dict[str, Any]) -> Reply | None:
+    """Return the reply to a response that the client declares to mean "absent"; else None."""
+    condition, verb = operation.absent_when, operation.verb
+    assert condition is not None
+    try:
+        # An error page lacks the value, too. It counts only for what it says.
+        if not condition(fields) or not (outcome is Outcome.OK or _told(condition, fields, fields)):
+            return None
+    except (LookupError, TypeError, ValueError):
+        return None
+    if verb in READING_VERBS or (verb not in VERBS and operation.returns is not None):
+        return Reply(Outcome.OK, False if verb == "contains" else None, fields=fields)
+    # A change that succeeded may look the same, as a delete that gets 204 or returns no rows.
+    return None if outcome is Outcome.OK else Reply(Outcome.FAIL, error="absent", fields=fields)
 
 
 def _receipt(operation: OperationSpec, scope: Mapping[str, Any]) -> Any:

@@ -187,7 +187,7 @@ class RedisWire:
             return None
         returns, parameters = operation.returns, operation.parameters
         brings = operation.brings or returns
-        conditions = [each for each in (operation.unknown_when, operation.fails_when) if each]
+        conditions = operation.conditions
 
         def of_reply(data: bytes, args: Arguments) -> Any:
             return brings({"reply": plain_text(data)})  # type: ignore[misc]

@@ -133,6 +133,12 @@ class OperationSpec:
     """Statuses that `returns` asks for by number: what it says of them is a value."""
     brings: Callable[[Scope], Any] | None = None
     """The same as `returns`, quicker; may raise, as a form may."""
+    absent_when: Callable[[Scope], bool] | None = None
+
+    @property
+    def conditions(self) -> list[Callable[[Scope], bool]]:
+        """The conditions of which one can change the outcome or the value of a good response."""
+        return [each for each in (self.absent_when, self.unknown_when, self.fails_when) if each]
 
     @property
     def verb(self) -> str:
@@ -180,5 +186,6 @@ class ClientSpec:
     """The class of a python client, resolved: called with an Endpoint."""
     wire: Callable[[ClientSpec], Any] | None = None
     """Makes the protocol's own part, where that is not what `over` is known by."""
+    ok_on: frozenset[str] = frozenset()
     intercept: Callable[[Any], Any] | None = None
     """Wraps each connection, so that a control can change requests and responses."""

@@ -15,6 +15,7 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.texts import filled, filled_all, number, plain, words
 from planc_runtime.engine.workshop.authors import TESTER
 from planc_runtime.errors import CannotRun
+from planc_runtime.history.absent import can_be_absent
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.forms import Text
 from planc_runtime.plan.functions import speaks_tls
@@ -48,13 +49,17 @@ def client_spec(
     spec = clients.ClientSpec(
         name=client.name,
         over=client.over,
-        operations={name: _operation(op, scope) for name, op in client.operations.items()}
+        operations={
+            name: _operation(op, scope, client.absent_when)
+            for name, op in client.operations.items()
+        }
         if client.over != "python"
         else {name: _shape(op) for name, op in client.operations.items()},
         timeout=number(client.timeout if timeout is None else timeout, scope),
         route=client.route,
         fail_on=frozenset(client.fail_on),
         unknown_on=frozenset(client.unknown_on),
+        ok_on=frozenset(client.ok_on),
         headers={} if client.token else filled_all(client.headers, scope),
         wire=_wire(client, stage),
         connect=lambda names: {
@@ -104,10 +109,12 @@ def _shape(operation: Operation) -> clients.OperationSpec:
     return clients.OperationSpec(operation.name, operation.parameters)
 
 
-def _operation(operation: Operation, scope: Scope) -> clients.OperationSpec:
-    conditions = (operation.returns, operation.fails_when, operation.unknown_when)
+def _operation(operation: Operation, scope: Scope, absent: Any = None) -> clients.OperationSpec:
+    method = operation.action.method if isinstance(operation.action, Http) else None
+    absent = absent if can_be_absent(operation.meaning.verb, method) else None
+    conditions = (operation.returns, operation.fails_when, operation.unknown_when, absent)
     reads = [None if each is None else bound(each, scope.view) for each in conditions]
-    returns, fails_when, unknown_when = (None if each is None else each[0] for each in reads)
+    returns, fails_when, unknown_when, absent_when = (each and each[0] for each in reads)
     looks = [frozenset() if each is None else each[1] for each in reads]
     return clients.OperationSpec(
         operation.name,
@@ -116,6 +123,7 @@ def _operation(operation: Operation, scope: Scope) -> clients.OperationSpec:
         returns=returns,
         fails_when=fails_when,
         unknown_when=unknown_when,
+        absent_when=absent_when,
         means=operation.meaning,
         looks=None if None in looks else frozenset().union(*filter(None, looks)),
         form=form_of(operation.action, operation.parameters, scope)

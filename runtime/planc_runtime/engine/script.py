@@ -10,6 +10,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine import conditions
+from planc_runtime.engine.absences import found_nothing
 from planc_runtime.engine.block import Block, block
 from planc_runtime.engine.conditions import Monitor
 from planc_runtime.engine.endings import ending_of
@@ -30,7 +31,7 @@ from planc_runtime.history.verdict import Concern
 from planc_runtime.history.windows import Window
 from planc_runtime.plan import declarations
 from planc_runtime.plan.actions import Action, Step
-from planc_runtime.plan.answers import CommonAnswer, UnsentAnswer
+from planc_runtime.plan.answers import AbsentAnswer, CommonAnswer, UnsentAnswer
 from planc_runtime.plan.endings import UNSENT_HELP
 from planc_runtime.plan.expr import Answer, Expr, Known, describe, evaluate, value_of
 from planc_runtime.plan.nodeset import NodeSet
@@ -281,6 +282,9 @@ class Script:
             entry = agenda.omit(step.spot, text, f"`{text}` was never sent: {why}; {UNSENT_HELP}")
             acknowledge = partial(agenda.discard, entry)
             return UnsentAnswer(None, None, step.spot, beside, acknowledge=acknowledge)
+        if found_nothing(first, rest[0], reply):
+            assume = partial(self._steps.assume_absent, first, rest[0], reply)
+            return AbsentAnswer(None, None, step.spot, beside, assume=assume)
         return Answer(reply.value, None, step.spot, beside)
 
     async def _wait_until(self, condition: Any, within: Any) -> None:

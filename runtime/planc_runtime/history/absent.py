@@ -15,6 +15,7 @@ from dataclasses import replace
 
 from planc_runtime.history.operation import READS, Operation, Outcome
 from planc_vocabulary import verb_called
+from planc_vocabulary.operations import VERBS
 
 NOT_THERE = frozenset({"404", "410"})
 CREATING_VERBS = frozenset(
@@ -22,6 +23,16 @@ CREATING_VERBS = frozenset(
     | {"transfer", "txn"}
 )
 """Verbs for which "absent" is no valid response."""
+READING_VERBS = frozenset({"read", "read_all", "contains", "dequeue", "pop", "watch"})
+"""Verbs for which checkers take the value none to mean that nothing is there."""
+_STORING_METHODS = ("POST", "PUT", "PATCH")
+
+
+def can_be_absent(verb: str, method: object) -> bool:
+    """Say whether "absent" is a valid response; the HTTP method decides for an unknown verb."""
+    if verb in VERBS:
+        return verb not in CREATING_VERBS
+    return not (isinstance(method, str) and method.upper() in _STORING_METHODS)
 
 
 def with_absences(operations: list[Operation], *, as_data: bool = False) -> list[Operation]:

@@ -9,9 +9,9 @@ from planc_runtime.protocols.outcome import UNCONFIRMED
 from planc_runtime.protocols.outcome import Outcome as Outcome
 from planc_vocabulary import Meaning
 
-REFUSALS = frozenset({None, "the plan calls it failed", "409", "412"})
+REFUSALS = frozenset({None, "the plan calls it failed", "absent", "409", "412"})
 """Errors of failed operations by which a service in good health says no: what the plan's own
-`fails when` matched, a conflict, a precondition that did not hold."""
+`fails when` or `absent` matched, a conflict, a precondition that did not hold."""
 REDIRECTS = frozenset({"300", "301", "302", "303"})
 """Errors of changes by which it answers as forms expect it: many send them when the work is done,
 which nobody can know from outside."""

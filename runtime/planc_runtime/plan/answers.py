@@ -24,6 +24,16 @@ class UnsentAnswer(Answer):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
+class AbsentAnswer(Answer):
+    """The result of a read that got 404. Its value is none, if that status means "absent"."""
+
+    assume: Callable[[], None] = field(kw_only=True)
+
+    def value(self, scope: Scope) -> Any:
+        self.assume()
+
+
+@dataclass(frozen=True, eq=False, slots=True)
 class CommonAnswer(Known):
     """The result of a step on several nodes. A field has a value only where all nodes agree."""
 

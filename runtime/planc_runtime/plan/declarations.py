@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from planc_runtime.plan.expr import Expr
+from planc_runtime.plan.expr import Expr, Var
+from planc_runtime.plan.forms import Either
 from planc_runtime.plan.nouns import (
     BinaryNeed,
     Client,
@@ -224,8 +225,14 @@ def client(
     isolation: Any = None,
     tls: ClientTls | None = None,
     token: Token | None = None,
+    ok_on: Sequence[str] = (),
+    absent_on: Sequence[str] = (),
+    absent_when: Any = None,
 ) -> Client:
     """Declare how to talk to a cluster."""
+    for status in absent_on:
+        has_status = Var("code") == int(status)
+        absent_when = has_status if absent_when is None else Either(has_status, absent_when)
     return Client(
         name,
         over,
@@ -243,6 +250,8 @@ def client(
         tls,
         token,
         spot=here(),
+        ok_on=tuple(ok_on),
+        absent_when=absent_when,
     )
 
 

@@ -207,14 +207,19 @@ class Answer(Known):
     beside: Mapping[str, Any] = field(default_factory=dict)
     """`outcome`, `error`, and what else came with the answer."""
 
+    @property
+    def _has_value(self) -> bool:
+        """A 202 is not ok, but it may return a receipt such as a job's id."""
+        return self.beside["outcome"] == "ok" or self.known is not None
+
     def value(self, scope: Scope) -> Any:
-        if self.beside["outcome"] != "ok":
+        if not self._has_value:
             raise Missing(f"the call ended {self.beside['outcome']}: {self.beside['error']}")
         return value_of(self.known, scope)
 
     def part(self, key: Any, scope: Scope) -> Any:
         """Return a field of the value, or else of what stands beside it."""
-        if self.beside["outcome"] == "ok":
+        if self._has_value:
             try:
                 return field_of(value_of(self.known, scope), key)
             except Missing:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.plan.expr import Binary, Expr, describe, only_expressions, value_of
-from planc_runtime.plan.scope import Disagreement, Missing, NoColumn, Scope
+from planc_runtime.plan.scope import BodyUndecodable, Disagreement, Missing, NoColumn, Scope
 from planc_runtime.plan.show import as_text, show
 
 
@@ -89,7 +89,7 @@ class OrNone(Expr):
     def value(self, scope: Scope) -> Any:
         try:
             return value_of(self.inner, scope)
-        except (NoColumn, Disagreement):
+        except (NoColumn, Disagreement, BodyUndecodable):
             raise
         except Missing as missing:
             scope.replaced.append(missing)

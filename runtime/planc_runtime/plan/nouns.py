@@ -216,6 +216,9 @@ class Client:
     tls: ClientTls | None = None
     token: Token | None = None
     spot: Spot | None = None
+    ok_on: tuple[str, ...] = ()
+    absent_when: Any = None
+    """The condition that a response meets where the key does not exist."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)

@@ -6,13 +6,9 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.plan.expr import Expr
-from planc_runtime.plan.scope import NoColumn, Scope
+from planc_runtime.plan.scope import BodyUndecodable, Scope
 
 UNDECODABLE = "the body cannot be decoded"
-
-
-class BodyUndecodable(NoColumn):
-    """An expression used a body that cannot be decoded. `or none` does not hide this."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)

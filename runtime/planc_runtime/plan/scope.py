@@ -35,6 +35,10 @@ class NoColumn(Missing):
     """A column that a query does not have: a mistake, which `or none` does not hide."""
 
 
+class BodyUndecodable(Missing):
+    """An expression used a body that cannot be decoded. `or none` does not hide this."""
+
+
 class Unlike(Missing):
     """Two values that cannot be compared: whatever was made of it would be true by accident."""
 

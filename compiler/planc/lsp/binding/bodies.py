@@ -10,7 +10,8 @@ from planc.lsp.names import Declared, Free, Member, Owner, Word
 from planc.syntax import nodes as n
 
 _IDS = {"covers": "cover", "catches": "plant", "tags": "tag", "only on": "backend",
-        "skip on": "backend", "fail on": "outcome", "unknown on": "outcome"}  # fmt: skip
+        "skip on": "backend", "fail on": "outcome", "unknown on": "outcome",
+        "ok on": "outcome", "absent on": "outcome"}  # fmt: skip
 
 
 class Bodies(Recorder):

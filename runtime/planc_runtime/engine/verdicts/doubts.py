@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
 from planc_runtime.engine.verdicts.relief import behind, breathless
+from planc_runtime.engine.verdicts.responses import undecodable_bodies
 from planc_runtime.engine.watching.strain import MOSTLY
 from planc_runtime.faults.ledger import Trouble
 from planc_runtime.history.operation import Operation
@@ -46,6 +47,7 @@ def doubts(stage: Stage) -> Iterator[str]:
     yield from _unreached(stage)
     yield from _misread(stage)
     yield from stage.absences.doubts()
+    yield from undecodable_bodies(stage)
     yield from slow_generators(stage, [block for block in stage.blocks if not block.judged])
     yield from _idle_faults(stage)
 

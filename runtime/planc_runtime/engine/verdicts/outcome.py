@@ -13,6 +13,7 @@ from planc_runtime.engine.nodes.texts import filled, plain
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.verdicts.concerns import NeverCame
 from planc_runtime.engine.verdicts.doubts import doubts, lag_p99
+from planc_runtime.engine.verdicts.responses import status_remarks
 from planc_runtime.errors import (
     CannotRun,
     Inconclusive,
@@ -260,6 +261,8 @@ def fill_in(stage: Stage) -> None:
     summary = stage.summary
     summary.duration = stage.world.now()
     summary.faults = [trouble.record for trouble in stage.ledger.troubles]
+    for workload in dict.fromkeys(stage.workloads):
+        summary.remarks += status_remarks(workload, stage.history.operations)
     if isinstance(stage.world, Remarks):
         summary.remarks = list(dict.fromkeys((*summary.remarks, *stage.world.remarks)))
     summary.not_executed = [

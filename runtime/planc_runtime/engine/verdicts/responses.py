@@ -1,0 +1,58 @@
+"""Explains HTTP responses in a load that limit what the checkers can conclude."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING
+
+from planc_runtime.clients.bodies import TRUNCATED
+from planc_runtime.history.absent import NOT_THERE
+from planc_runtime.history.operation import Operation, Outcome
+from planc_runtime.history.verdict import Concern
+from planc_runtime.plan.nouns import Workload
+from planc_runtime.plan.responses import UNDECODABLE
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+
+def undecodable_bodies(stage: Stage) -> Iterator[str]:
+    """Yield a doubt where a load got bodies that it could not decode: they may hide corrupt data.
+
+    A truncated body is no reason for doubt, because any crash can cause one.
+    """
+    loads = {each.name for each in stage.workloads if each.client.over == "http"}
+    if not loads or all(each.concern is Concern.SERVICE for each in stage.summary.expectations):
+        return
+    found = [
+        o
+        for o in stage.history
+        if o.error and UNDECODABLE in o.error and TRUNCATED not in o.error
+        if o.workload in loads and o.outcome is Outcome.UNKNOWN
+    ]
+    if found:
+        first = found[0]
+        yield (
+            f"{len(found):,} of the responses to {first.workload} could not be checked "
+            f"(`{first.f}`: {first.error}); make the service send valid bodies, or name such "
+            "responses with `unknown when` or `absent when`"
+        )
+
+
+def status_remarks(workload: Workload, operations: Sequence[Operation]) -> Iterator[str]:
+    """Yield a remark for each status whose meaning the client could declare."""
+    if workload.client.over != "http":
+        return
+    errors = Counter((o.f, o.error) for o in operations if o.error and o.workload == workload.name)
+    for (name, error), count in errors.items():
+        verb = workload.client.operations[name].meaning.verb
+        got = f"{count:,} `{name}` of {workload.name} got {error}"
+        if error == "202" and "202" not in workload.client.unknown_on:
+            yield f"{got} and count as unknown; add `ok on 202` if that acknowledges them"
+        elif error in NOT_THERE and verb == "read" and not _ever_ok(name, operations):
+            yield f"{got} and none found a key; add `absent on {error}` if the URL is right"
+
+
+def _ever_ok(name: str, operations: Sequence[Operation]) -> bool:
+    return any(o.f == name and o.outcome is Outcome.OK for o in operations)
