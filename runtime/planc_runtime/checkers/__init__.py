@@ -59,7 +59,7 @@ _WHERE = {
     "queue-total": "deliveries:queue_total",
     "bank-total": "bank:bank_total",
     "mutually-exclusive": "exclusion:mutually_exclusive",
-    "fenced": "exclusion:fenced",
+    "fenced": "fencing:fenced",
     "watch-ordered": "watches:watch_ordered",
     "watch-complete": "watches:watch_complete",
     "replicas-equal": "replicas:replicas_equal",

@@ -12,6 +12,7 @@ from planc_runtime.checkers.order import precedes
 from planc_runtime.checkers.results import inconclusive, passed, violated
 from planc_runtime.checkers.words import describe, plural, value_text
 from planc_runtime.history import History, Operation, Outcome, Verdict
+from planc_runtime.history.operation import READS
 
 Trouble = tuple[str, list[Operation]]
 """What is wrong with a message, in words, and the operations that show it."""
@@ -71,16 +72,28 @@ def _judge(history: History, wanted: str, judge: Callable[[Channel], Sequence[Tr
         culprits = {o.index for _, operations in troubles for o in _to_blame(operations)}
         mark = _MARKS.get(tuple(name for name in _WRONG if data[name]), "wrong")
         return violated(wanted, measured, proof, words, culprits=culprits, mark=mark, **data)
-    undecided = sum(channel.undecided() for channel in found)
-    if undecided:
-        reason = f"{plural(undecided, 'acknowledged message')} may still be in a queue"
-        return inconclusive(wanted, f"{reason}, or in the hands of a lost dequeue", **data)
+    if undecided := [channel for channel in found if channel.undecided()]:
+        return inconclusive(wanted, _why_undecided(undecided), **data)
     return passed(wanted, f"{plural(acknowledged, 'acknowledged message')} came out", **data)
+
+
+def _why_undecided(found: Sequence[Channel]) -> str:
+    messages = plural(sum(channel.undecided() for channel in found), "acknowledged message")
+    if all(channel.drained for channel in found):
+        unanswered = plural(sum(channel.unanswered for channel in found), "dequeue")
+        return (
+            f"{messages} never came out, but {unanswered} got no response and may have taken "
+            "them: stop the consumers during the faults, or raise the client's `timeout`"
+        )
+    return (
+        f"{messages} may still be in a queue: it takes a `dequeue` that finds the queue empty "
+        "after the last message was sent, or a `read` of the whole"
+    )
 
 
 def _to_blame(operations: list[Operation]) -> list[Operation]:
     """Return those that took out a message wrongly; where none did, all of them."""
-    return [o for o in operations if o.f in TAKES or o.f == "final_read"] or operations
+    return [o for o in operations if o.f in TAKES | READS] or operations
 
 
 def _numbers(found: Sequence[Channel]) -> dict[str, Any]:
@@ -172,6 +185,7 @@ def _places(channel: Channel) -> dict[Any, tuple[int, Operation]]:
 
 def _consumers(channel: Channel) -> Iterator[list[tuple[Any, Operation]]]:
     takes = {id(take): take for taken in channel.takes.values() for take in taken}
+    takes |= {id(read): read for read in channel.reads}
     consumers: dict[Any, list[Operation]] = {}
     for take in sorted(takes.values(), key=lambda o: (o.invoked, o.index)):
         whole = take.f not in TAKES

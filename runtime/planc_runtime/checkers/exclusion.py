@@ -1,10 +1,9 @@
-"""`mutually-exclusive` and `fenced`: locks and leases, judged by who certainly held them when.
+"""`mutually-exclusive`: locks and leases, judged by who certainly held them when.
 
 `linearizable as lock` judges the lock itself. This judges what it is for: that nobody works under
 it while somebody else does. A holder certainly has a lock from the answer to its acquire until it
 begins to release it, a lease no longer than its time to live after it asked for it or renewed it.
-A process that paused may believe for longer; against that only fencing helps: every grant comes
-with a greater token than those before, and what is guarded refuses older ones.
+A process that paused may believe for longer; against that only fencing helps.
 """
 
 from __future__ import annotations
@@ -20,13 +19,12 @@ from planc_runtime.checkers.linearizable.containers import number
 from planc_runtime.checkers.order import NEVER, Moment, completion, invocation
 from planc_runtime.checkers.results import inconclusive, passed, violated
 from planc_runtime.checkers.values import canonical
-from planc_runtime.checkers.words import describe, plural, value_text
+from planc_runtime.checkers.words import plural, value_text
 from planc_runtime.history import History, Operation, Outcome, Verdict
 
 ACQUIRE = frozenset({"acquire", "lock"})
 RELEASE = frozenset({"release", "unlock"})
 RENEW = frozenset({"renew", "keepalive", "keep_alive"})
-_GUARDED = frozenset({"write", "put", "set", "append", "add"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -155,71 +153,3 @@ def _who(held: Holding) -> str:
     """Return the owner's own name, or the client's where it has none."""
     named = len(held.acquire.args) > 1
     return value_text(held.owner) if named else f"client {held.owner}"
-
-
-# --- fencing ------------------------------------------------------------------------------------
-
-
-def fenced(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
-    """Judge that tokens grow, and that nothing was accepted under an older token after a newer.
-
-    The token is what an acquire returned, a number, or `token` in a record; guarded operations
-    carry it as their last argument: `write(key, value, token)`.
-    """
-    wanted, compared, writes = "fenced", 0, 0
-    for name, operations in _tokens(history).items():
-        newest: tuple[float, Operation] | None = None
-        ended = sorted(operations, key=lambda pair: completion(pair[1]))
-        place = 0
-        for token, operation in sorted(operations, key=lambda pair: invocation(pair[1])):
-            while place < len(ended) and completion(ended[place][1]) < invocation(operation):
-                if newest is None or ended[place][0] > newest[0]:
-                    newest = ended[place]
-                place += 1
-            if newest is None:
-                continue
-            compared += 1
-            writes += operation.f not in ACQUIRE
-            again = operation.f in ACQUIRE and token == newest[0]
-            if token < newest[0] or again:
-                return _went_back(wanted, name, newest, token, operation)
-    if not compared:
-        return inconclusive(wanted, "no two operations with tokens followed each other")
-    granted, told = plural(compared - writes, "grant"), "no write carried one"
-    if writes:
-        told = f"{plural(writes, 'write')} carried no older one than before"
-    return passed(wanted, f"{granted} had a greater token than those before; {told}")
-
-
-def _tokens(history: History) -> dict[Hashable, list[tuple[float, Operation]]]:
-    found: dict[Hashable, list[tuple[float, Operation]]] = defaultdict(list)
-    for operation in history:
-        if operation.outcome is not Outcome.OK:
-            continue
-        if operation.f in ACQUIRE:
-            answer = operation.value
-            token = answer.get("token") if isinstance(answer, Mapping) else answer
-        elif operation.f in _GUARDED and len(operation.args) > 2:
-            token = operation.args[-1]
-        else:
-            continue
-        value = number(canonical(token))
-        if token is not None and not isinstance(token, bool) and not isnan(value):
-            kind = "grants of" if operation.f in ACQUIRE else "writes to"
-            found[f"{kind} {value_text(operation.key)}"].append((value, operation))
-    return found
-
-
-def _went_back(
-    wanted: str, name: Hashable, newest: tuple[float, Operation], token: float, operation: Operation
-) -> Verdict:
-    one, other = f"token {token:g}", f"token {newest[0]:g}"
-    if operation.f in ACQUIRE:
-        again = "the same one" if token == newest[0] else other
-        measured = f"{name}: {one} was given to client {operation.process} after {again} to"
-        measured += f" client {newest[1].process}"
-    else:
-        measured = f"{name}: {one} of client {operation.process} was accepted after {other}"
-        measured += f" of client {newest[1].process}"
-    lines = [describe(newest[1]), describe(operation)]
-    return violated(wanted, measured, [newest[1], operation], lines, culprits={operation.index})

@@ -6,26 +6,29 @@ lost: a key that no final read reached leaves the verdict open. A history withou
 tool perhaps, is judged by the last read of each key.
 
 A register shows only what was written last. Of what was written before, all other reads tell: who
-found the value after it had been acknowledged has shown that it was kept. One that came between is
-no proof of a loss, as it may have been stale; what nobody read before it was overwritten is counted
-as not judged.
+found the value after it had been acknowledged has shown that it was kept. A read that misses a
+write may have been stale: `missed_writes` decides. What nobody read before it was overwritten is
+counted as not judged.
 
 For a register a final read may return the value of any write that can have been the last: one that
 no later acknowledged write certainly followed. A write of unknown outcome may take effect at any
 later time, so it always can have been the last. For a set every acknowledged element must be
-there, unless a remove that did not certainly precede the add may have taken it away.
+there, unless a remove that did not certainly precede the add may have taken it away. A counter
+must not be below the sum of what was acknowledged.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Hashable, Iterable, Mapping, Sequence
+from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.evidence import picture
-from planc_runtime.checkers.linearizable.containers import elements
+from planc_runtime.checkers.final_reads import NO_NEW_KEYS, without_repeated
+from planc_runtime.checkers.linearizable.containers import elements, number
+from planc_runtime.checkers.missed_writes import Miss, misses
 from planc_runtime.checkers.order import (
     BEGINNING,
     Moment,
@@ -34,7 +37,9 @@ from planc_runtime.checkers.order import (
     invocation,
     precedes,
 )
-from planc_runtime.checkers.results import kept
+from planc_runtime.checkers.results import kept, violated
+from planc_runtime.checkers.spans import stored
+from planc_runtime.checkers.tally import COUNTS, Tally
 from planc_runtime.checkers.values import canonical
 from planc_runtime.checkers.words import describe, describe_lack, plural, some, value_text
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
@@ -51,7 +56,11 @@ class _Key:
     writes: list[Operation] = field(default_factory=list)
     adds: list[Operation] = field(default_factory=list)
     removes: list[Operation] = field(default_factory=list)
+    counts: list[Operation] = field(default_factory=list)
     reads: list[Operation] = field(default_factory=list)
+    """Those that decide: the final reads."""
+    answered: list[Operation] = field(default_factory=list)
+    """All reads."""
     last: Operation | None = None
     """The last read that was answered, whoever made it."""
     seen: dict[Hashable, Moment] = field(default_factory=dict)
@@ -59,9 +68,10 @@ class _Key:
 
     @property
     def acknowledged(self) -> int:
-        return sum(o.outcome is Outcome.OK for o in (*self.writes, *self.adds))
+        return sum(o.outcome is Outcome.OK for o in (*self.writes, *self.adds, *self.counts))
 
     def look(self, read: Operation) -> None:
+        self.answered.append(read)
         found = canonical(read.value)
         began = invocation(read)
         if self.last is None or began > invocation(self.last):
@@ -71,12 +81,14 @@ class _Key:
 
     def judged(self) -> int:
         """Return of how many acknowledged writes it is known what became of them."""
-        left: set[Hashable] = set()
-        if self.adds:
-            left = left.union(*(elements(canonical(read.value)) for read in self.reads))
-        kept = (completion(write) < self.seen.get(_left(write), BEGINNING) for write in self.writes)
-        added = (add.outcome is Outcome.OK and canonical(add.args[-1]) in left for add in self.adds)
-        return sum(kept) + sum(added)
+        left = [_present(read) for read in self.reads if self.adds]
+        kept = (
+            any(completion(write) < self.seen.get(value, BEGINNING) for value in stored(write))
+            for write in self.writes
+        )
+        added = (a.outcome is Outcome.OK and any(_holds(p, a) for p in left) for a in self.adds)
+        counted = (any(precedes(count, read) for read in self.reads) for count in self.counts)
+        return sum(kept) + sum(added) + sum(counted)
 
 
 @dataclass(frozen=True, slots=True)
@@ -100,7 +112,8 @@ def no_acknowledged_write_lost(
 ) -> Verdict:
     """Judge whether the final reads (`f` "final_read") show every acknowledged write.
 
-    Takes no options. Inconclusive when nothing was acknowledged or a key could not be read.
+    Inconclusive when nothing was acknowledged or a key could not be read. The engine passes the
+    `faults` of the run as an option; without them only the last read of each key can show a loss.
     """
     keys = [key for key in _by_key(history).values() if key.acknowledged]
     if not any(operation.f == "final_read" for operation in history):
@@ -109,10 +122,21 @@ def no_acknowledged_write_lost(
     acknowledged = sum(key.acknowledged for key in keys)
     if not acknowledged:
         reason = "no write was acknowledged, so none could be lost"
+        if any(operation.error == "202" for operation in history):
+            reason += ": if 202 means that a write is stored, add `ok on 202` to the client"
         return Verdict(Result.INCONCLUSIVE, reason, wanted=_WANTED)
     losses = [found for key in keys if (found := _losses(key))]
     if losses:
         return _lost(losses, acknowledged)
+    for key in keys:
+        if key.counts and not key.writes and (miscounted := _miscounted(key)):
+            return miscounted
+    registers = (key for key in keys if key.writes and not key.adds and not key.counts)
+    missed = misses(((key.writes, key.answered) for key in registers), options.get("faults", ()))
+    if certain := [miss for miss in missed if miss.is_certain]:
+        return _lost([[_Loss([miss.write], miss.read) for miss in reversed(certain)]], acknowledged)
+    if missed:
+        return _perhaps_lost(missed[0])
     unread = sorted(key.name for key in keys if not key.reads)
     if unread:
         named = ", ".join(unread[:5]) + (", ..." if len(unread) > 5 else "")
@@ -132,12 +156,16 @@ def no_acknowledged_write_lost(
     return Verdict(Result.PASSED, measured, wanted=_WANTED, data=data)
 
 
-def _by_key(history: Iterable[Operation]) -> dict[Hashable, _Key]:
+def _by_key(history: History) -> dict[Hashable, _Key]:
     keys: dict[Hashable, _Key] = {}
+    unsupported = {canonical(o.key) for o in history if o.error == NO_NEW_KEYS}
+    deciding = {id(o) for o in without_repeated(history) if o.f == "final_read"}
     for operation in history:
         if operation.outcome is Outcome.FAIL or changed_nothing(operation):
             continue
-        if not operation.args and operation.f not in ("delete", *READS):
+        if unsupported and canonical(operation.key) in unsupported:
+            continue
+        if not operation.args and operation.f not in ("delete", *READS, *COUNTS):
             continue  # It named nothing that could be lost.
         unnamed = operation.f in _ADDS | {"remove"} and len(operation.args) == 1
         name = None if unnamed else operation.key
@@ -148,15 +176,19 @@ def _by_key(history: Iterable[Operation]) -> dict[Hashable, _Key]:
             key.adds.append(operation)
         elif operation.f == "remove":
             key.removes.append(operation)
+        elif operation.f in COUNTS:
+            key.counts.append(operation)
         elif operation.f in READS and operation.outcome is Outcome.OK:
             key.look(operation)
-            if operation.f == "final_read":
+            if id(operation) in deciding:
                 key.reads.append(operation)
     return keys
 
 
 def _losses(key: _Key) -> list[_Loss]:
-    found = [_missing_write(key, read) for read in key.reads if key.writes]
+    # What is added or counted after a write changes what a read shows of that write.
+    is_register = key.writes and not key.adds and not key.counts
+    found = [_missing_write(key, read) for read in key.reads if is_register]
     found += [_missing_elements(key, read) for read in key.reads if key.adds]
     return [loss for loss in found if loss is not None]
 
@@ -169,13 +201,14 @@ def _missing_write(key: _Key, read: Operation) -> _Loss | None:
         return None
     latest = max(acknowledged, key=invocation)
     candidates = [w for w in begun if not completion(w) < invocation(latest)]
-    if any(_left(w) == canonical(read.value) for w in candidates):
+    if any(canonical(read.value) in stored(w) for w in candidates):
         return None
     return _Loss([w for w in candidates if precedes(w, read)], read)
 
 
 def _missing_elements(key: _Key, read: Operation) -> _Loss | None:
-    present = elements(canonical(read.value))
+    present = _present(read)
+    cleared = max(map(completion, key.writes), default=BEGINNING)
     taken: dict[Hashable, list[Operation]] = defaultdict(list)
     for remove in key.removes:
         taken[canonical(remove.args[-1])].append(remove)
@@ -183,14 +216,50 @@ def _missing_elements(key: _Key, read: Operation) -> _Loss | None:
         add
         for add in key.adds
         if precedes(add, read)
-        and canonical(add.args[-1]) not in present
+        and cleared < invocation(add)
+        and not _holds(present, add)
         and all(precedes(remove, add) for remove in taken[canonical(add.args[-1])])
     ]
     return _Loss(lost, read) if lost else None
 
 
-def _left(write: Operation) -> Hashable:
-    return None if write.f == "delete" else canonical(write.args[-1])
+def _present(read: Operation) -> frozenset[Hashable] | str:
+    """Return the elements that a read shows, or the text that was appended to."""
+    found = canonical(read.value)
+    return found if isinstance(found, str) else elements(found)
+
+
+def _holds(present: frozenset[Hashable] | str, add: Operation) -> bool:
+    if isinstance(present, str):
+        return any(str(value) in present for value in stored(add))
+    return not present.isdisjoint(stored(add))
+
+
+def _miscounted(key: _Key) -> Verdict | None:
+    """Return the verdict on a counter whose final read lacks acknowledged changes."""
+    tally = Tally(key.counts)
+    decrements = any(count.f == "decrement" for count in key.counts)
+
+    def fits(read: Operation) -> bool:
+        return tally.least(read) <= number(canonical(read.value)) <= tally.most(read)
+
+    for read in key.reads:
+        value, least, most = number(canonical(read.value)), tally.least(read), tally.most(read)
+        # A counter that is too high may also have begun above zero, unless a read rules that out.
+        if value < least or (value > most and decrements and any(map(fits, key.answered))):
+            bound = f"at least {least:g}" if value < least else f"at most {most:g}"
+            measured = f"acknowledged changes were lost: {key.name} is {value:g}, not {bound}"
+            return violated(_WANTED, measured, [read], [describe(read), *tally.sums(read)])
+    return None
+
+
+def _perhaps_lost(miss: Miss) -> Verdict:
+    reason = (
+        f"after {miss.fault} a read missed an acknowledged write, which was overwritten before it "
+        "could be read again: use more keys, or read the key again before you overwrite it"
+    )
+    evidence = [f"acknowledged: {describe(miss.write)}", f"but {describe(miss.read)}"]
+    return Verdict(Result.INCONCLUSIVE, reason, _WANTED, evidence)
 
 
 def _told(losses: Sequence[_Loss]) -> list[str]:

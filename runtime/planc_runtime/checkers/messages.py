@@ -3,19 +3,22 @@
 The ground for queue totals, at-least-once, exactly-once and order per sender. A message is told by
 its value, which workloads make unique. It is put in by enqueue, append, add, send or publish. It
 comes out by dequeue, receive, consume or poll, each of which hands out one message or several, or
-where none of these is used, by the final reads of what was put in; what was removed from a set need
-not come out.
+where none of these is used, by reads of the whole: the final reads, or without them the last read.
+What was removed from a set need not come out.
 """
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable, Iterator
+from collections import Counter
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from math import inf
 
 from planc_runtime.checkers.order import Moment, completion, invocation
 from planc_runtime.checkers.values import canonical
 from planc_runtime.history import History, Operation, Outcome
+from planc_runtime.history.absent import NOT_THERE
+from planc_runtime.history.operation import READS
 
 PUTS = frozenset({"enqueue", "append", "add", "send", "publish"})
 TAKES = frozenset({"dequeue", "receive", "consume", "poll"})
@@ -31,6 +34,8 @@ class Channel:
     """Attempts to put a message in, by message; of every outcome."""
     takes: dict[Hashable, list[Operation]] = field(default_factory=dict)
     """Ok operations that handed a message out, as often as they did so."""
+    reads: list[Operation] = field(default_factory=list)
+    """Where nothing is consumed: the reads of the whole that show what it holds in the end."""
     unanswered: int = 0
     """Takes of unknown outcome: each may have removed what nobody saw."""
     in_batches: bool = False
@@ -56,10 +61,11 @@ class Channel:
         Takes of unknown outcome may each account for one of them, or where takes hand out several
         at once, for all.
         """
-        missing = self._missing()
+        missing = self.missing()
         return missing if self.drained and len(missing) > self._unseen() else []
 
-    def _missing(self) -> list[tuple[Hashable, Operation]]:
+    def missing(self) -> list[tuple[Hashable, Operation]]:
+        """Return the acknowledged messages that have not come out."""
         return [(message, put) for message, put in self.acknowledged()
                 if message not in self.takes and message not in self.removed]  # fmt: skip
 
@@ -69,7 +75,7 @@ class Channel:
 
     def undecided(self) -> int:
         """Return how many acknowledged messages may still be inside or may have been taken."""
-        missing = len(self._missing())
+        missing = len(self.missing())
         return missing if not self.drained or missing <= self._unseen() else 0
 
     def duplicated(self) -> list[tuple[Hashable, list[Operation]]]:
@@ -104,16 +110,35 @@ def channels(history: History) -> list[Channel]:
         elif operation.f == "remove" and operation.args and operation.outcome is not Outcome.FAIL:
             channel = _channel(found, operation, payloads=1)
             channel.removed.add(canonical(operation.args[-1]))
-        elif operation.f in TAKES or (not consumed and operation.f == "final_read"):
+        elif operation.f in TAKES:
             _take(_channel(found, operation, payloads=0), operation)
-    looks: dict[str, list[Operation]] = {}
+    looks: dict[Hashable, list[Operation]] = {}
     for operation in history:
-        if operation.outcome is Outcome.OK and operation.f in TAKES | {"final_read"}:
-            name = str(operation.args[0]) if operation.args else UNNAMED
-            looks.setdefault(name, []).append(operation)
-    for channel in found.values():
-        channel.drained = _drained(channel, looks.get(channel.name, []), consumed)
+        if operation.f in (TAKES if consumed else READS) and _is_answered(operation):
+            looks.setdefault(canonical(operation.key), []).append(operation)
+    for name, channel in found.items():
+        if not consumed:
+            _read_whole(channel, looks.get(name, []))
+        channel.drained = _drained(channel, looks.get(name, []) if consumed else channel.reads)
     return [channel for channel in found.values() if channel.puts]
+
+
+def _is_answered(operation: Operation) -> bool:
+    """Say whether a look got an answer; a 404 that means "absent" is that of an empty queue."""
+    absent = operation.own is not None and operation.own.error in NOT_THERE
+    return operation.outcome is Outcome.OK or (absent and operation.error is None)
+
+
+def _read_whole(channel: Channel, reads: Sequence[Operation]) -> None:
+    """Enter what reads show. Two reads that show a message do not make it come out twice."""
+    finals = {read.node: read for read in reads if read.f == "final_read"}
+    channel.reads = list(finals.values()) or sorted(reads, key=invocation)[-1:]
+    deciding = set(map(id, channel.reads))
+    for read in reads:
+        for message, times in Counter(handed_out(read)).items():
+            counts = id(read) in deciding or times > 1
+            if counts and times > len(channel.takes.get(message, ())):
+                channel.takes[message] = [read] * times
 
 
 def _channel(found: dict[Hashable, Channel], operation: Operation, payloads: int) -> Channel:
@@ -123,11 +148,11 @@ def _channel(found: dict[Hashable, Channel], operation: Operation, payloads: int
 
 
 def _take(channel: Channel, operation: Operation) -> None:
-    if operation.outcome is Outcome.UNKNOWN and operation.f in TAKES:
+    if operation.outcome is Outcome.UNKNOWN:
         channel.unanswered += 1
     if operation.outcome is not Outcome.OK:
         return
-    if operation.f in TAKES and isinstance(operation.value, (list, tuple)):
+    if isinstance(operation.value, (list, tuple)):
         channel.in_batches = True
     for message in handed_out(operation):
         channel.takes.setdefault(message, []).append(operation)
@@ -142,9 +167,7 @@ def handed_out(operation: Operation) -> list[Hashable]:
     return [canonical(operation.value)]
 
 
-def _drained(channel: Channel, looks: Iterable[Operation], consumed: bool) -> bool:
+def _drained(channel: Channel, looks: Iterable[Operation]) -> bool:
     """Say whether the channel was seen empty (or read whole) after the last acknowledged put."""
     last: Moment = max((completion(put) for _, put in channel.acknowledged()), default=(0.0, -1))
-    if not consumed:
-        return any(o.f == "final_read" and last < invocation(o) for o in looks)
-    return any(o.f in TAKES and not handed_out(o) and last < invocation(o) for o in looks)
+    return any((o.f in READS or not handed_out(o)) and last < invocation(o) for o in looks)

@@ -14,6 +14,9 @@ from planc_runtime.history.operation import Operation, Outcome
 Moment = tuple[float, int]
 BEGINNING: Moment = (-inf, -1)
 NEVER: Moment = (inf, -1)
+_UNSERVED = frozenset(
+    {"never sent", "timeout", "connection refused", "connection lost", "401", "408", "421", "429"}
+)
 
 
 def invocation(operation: Operation) -> Moment:
@@ -39,3 +42,16 @@ def precedes(a: Operation, b: Operation) -> bool:
 def changed_nothing(operation: Operation) -> bool:
     """Say whether a cas answered that it found another value."""
     return operation.f == "cas" and operation.outcome is Outcome.OK and operation.value is False
+
+
+def was_refused(operation: Operation) -> bool:
+    """Say whether the system looked at a request and said no, unlike one that it never served."""
+    if operation.outcome is Outcome.OK:
+        return operation.value is False
+    error = operation.error or ""
+    unserved = error.partition(":")[0] in _UNSERVED or error.startswith("no ")
+    return operation.outcome is Outcome.FAIL and not unserved and not _is_server_error(error)
+
+
+def _is_server_error(error: str) -> bool:
+    return len(error) == 3 and error.startswith("5")

@@ -2,24 +2,23 @@
 
 from __future__ import annotations
 
-from bisect import bisect_left
 from collections import Counter, defaultdict
 from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
-from itertools import accumulate
 from math import isnan
 from typing import Any
 
 from planc_runtime.checkers.budget import Budget
+from planc_runtime.checkers.final_reads import without_repeated
 from planc_runtime.checkers.linearizable.containers import elements, number, repeated
-from planc_runtime.checkers.order import Moment, completion, invocation, precedes
+from planc_runtime.checkers.order import invocation, precedes
 from planc_runtime.checkers.results import inconclusive, passed, violated
+from planc_runtime.checkers.tally import COUNTS, Tally
 from planc_runtime.checkers.values import canonical
 from planc_runtime.checkers.words import describe, plural, value_text
 from planc_runtime.history import History, Operation, Outcome, Verdict
 from planc_runtime.history.operation import READS
 
 _ADDS = frozenset({"add", "append"})
-_CHANGES = frozenset({"increment", "decrement"})
 _Wrong = tuple[str, Operation]
 """What is wrong with an element, in words, and the operation that shows it."""
 _MISSING = " is missing"
@@ -36,7 +35,7 @@ def set_total(history: History, *, options: Mapping[str, Any], budget: Budget) -
     what was in it at first, and may be there.
     """
     wanted = "set-total"
-    finals = _last_reads(history)
+    finals = _last_reads(without_repeated(history))
     known = frozenset(canonical(each) for each in options.get("initial") or ())
     adds = [o for o in history if o.f in _ADDS and o.args]
     if not any(add.outcome is Outcome.OK for add in adds):
@@ -155,22 +154,22 @@ def counter_total(history: History, *, options: Mapping[str, Any], budget: Budge
     """
     wanted = "counter-total"
     initial = number(canonical(options.get("initial", 0)))
-    reads = [o for o in history if o.outcome is Outcome.OK and _tells_a_sum(o)]
+    reads = [o for o in without_repeated(history) if o.outcome is Outcome.OK and _tells_a_sum(o)]
     if not reads:
         return inconclusive(wanted, "the counter was never read")
     changes: dict[Hashable, list[Operation]] = defaultdict(list)
     for operation in history:
-        if operation.f in _CHANGES and operation.outcome is not Outcome.FAIL:
+        if operation.f in COUNTS and operation.outcome is not Outcome.FAIL:
             changes[_object(operation, 0)].append(operation)
     counting = bool(changes)
     counted = any(o.outcome is Outcome.OK for each in changes.values() for o in each)
     if not counted and "initial" not in options:
         return _of_unknown_beginning(wanted, reads, changes)
-    tallies: dict[Hashable, _Tally] = {}
+    tallies: dict[Hashable, Tally] = {}
     told = 0
     for read in reads:
         name = _object(read, 0)
-        tally = tallies.get(name) or tallies.setdefault(name, _Tally(changes[name]))
+        tally = tallies.get(name) or tallies.setdefault(name, Tally(changes[name]))
         low, high = initial + tally.least(read), initial + tally.most(read)
         if not low <= number(canonical(read.value)) <= high:
             return _miscounted(wanted, read, tally, low, high)
@@ -190,7 +189,7 @@ def _of_unknown_beginning(
 ) -> Verdict:
     """Judge reads that may show what a counter began with: no two may rule out every beginning."""
     for name, own in _by_object(reads).items():
-        tally = _Tally(changes.get(name, ()))
+        tally = Tally(changes.get(name, ()))
         values = [number(canonical(read.value)) for read in own]
         least = [value - tally.most(read) for read, value in zip(own, values, strict=True)]
         most = [value - tally.least(read) for read, value in zip(own, values, strict=True)]
@@ -230,7 +229,7 @@ def _named(names: Sequence[Hashable], only: str) -> str:
     return shown if len(names) <= _NAMED else f"{shown}, ..."
 
 
-def _miscounted(wanted: str, read: Operation, tally: _Tally, low: float, high: float) -> Verdict:
+def _miscounted(wanted: str, read: Operation, tally: Tally, low: float, high: float) -> Verdict:
     possible = f"between {low:g} and {high:g}" if low < high else f"only {low:g}"
     seen = value_text(read.value)
     measured = f"a read returned {seen}, but {possible} was possible"
@@ -241,60 +240,8 @@ def _miscounted(wanted: str, read: Operation, tally: _Tally, low: float, high: f
 def _tells_a_sum(operation: Operation) -> bool:
     answer = number(canonical(operation.value))
     return operation.f in READS or (
-        operation.f in _CHANGES and operation.value is not None and not isnan(answer)
+        operation.f in COUNTS and operation.value is not None and not isnan(answer)
     )
-
-
-class _Tally:
-    """The changes of one counter, summed up by when they began and by when they had ended."""
-
-    def __init__(self, operations: Iterable[Operation]) -> None:
-        changes = [(operation, _amount(operation)) for operation in operations]
-        self._begun = _Sums((invocation(o), amount) for o, amount in changes)
-        self._ended = _Sums((completion(o), amount) for o, amount in changes)
-
-    def least(self, read: Operation) -> float:
-        """Return the sum if of all that may or may not be counted only what lowers it is."""
-        return self._ended.gains(invocation(read)) + self._begun.losses(completion(read))
-
-    def most(self, read: Operation) -> float:
-        return self._ended.losses(invocation(read)) + self._begun.gains(completion(read))
-
-    def counted(self, read: Operation) -> bool:
-        """Say whether anything had certainly been counted when a read began."""
-        return self._ended.any(invocation(read))
-
-    def sums(self, read: Operation) -> list[str]:
-        sure = self._ended.gains(invocation(read)) + self._ended.losses(invocation(read))
-        low, high = self.least(read) - sure, self.most(read) - sure
-        return [
-            f"changes acknowledged before it began: {sure:+g}",
-            f"changes under way or of unknown outcome: {low:+g} to {high:+g}",
-        ]
-
-
-class _Sums:
-    """Running sums of what raises and what lowers a counter, over moments."""
-
-    def __init__(self, changes: Iterable[tuple[Moment, float]]) -> None:
-        ordered = sorted(changes)
-        self._moments = [moment for moment, _ in ordered]
-        self._gains = list(accumulate((max(0.0, a) for _, a in ordered), initial=0.0))
-        self._losses = list(accumulate((min(0.0, a) for _, a in ordered), initial=0.0))
-
-    def gains(self, before: Moment) -> float:
-        return self._gains[bisect_left(self._moments, before)]
-
-    def any(self, before: Moment) -> bool:
-        return bool(bisect_left(self._moments, before))
-
-    def losses(self, before: Moment) -> float:
-        return self._losses[bisect_left(self._moments, before)]
-
-
-def _amount(operation: Operation) -> float:
-    amount = number(canonical(operation.args[1])) if len(operation.args) > 1 else 1
-    return amount if operation.f == "increment" else -amount
 
 
 def _object(operation: Operation, payloads: int) -> Hashable:

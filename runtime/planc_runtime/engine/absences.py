@@ -73,6 +73,7 @@ class Absences:
             for called in self._stage.called.values()
             for change in map(judged_operation, called.history)
             if canonical(change.key) == key
+            and change.f != "read"
             and change.outcome is not Outcome.FAIL
             and not changed_nothing(change)
         ]

@@ -26,6 +26,7 @@ if TYPE_CHECKING:
 
 _CHANGES = frozenset(VERBS) - {"read", "contains"}
 """What judges know: another word would say nothing to them about a key that is a load's."""
+_NOTED = _CHANGES | {"read"}
 
 
 @dataclass(slots=True)
@@ -48,9 +49,9 @@ async def noted(
     args: Sequence[Any],
     call: Awaitable[Reply],
 ) -> Reply:
-    """Await a call, and keep it among the `Called` if it changes a key."""
+    """Await a call, and keep it among the `Called` if it changes or reads a key."""
     meaning = client.operations[name].meaning if name in client.operations else None
-    if meaning is None or meaning.verb not in _CHANGES or meaning.key is None or not nodes:
+    if meaning is None or meaning.verb not in _NOTED or meaning.key is None or not nodes:
         return await call
     if meaning.verb in ("add", "append", "remove") and len(meaning.order) == 1:
         return await call  # It names an element, whatever its parameter is called.

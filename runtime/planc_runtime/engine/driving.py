@@ -12,6 +12,7 @@ from planc_runtime.engine.load import client_spec, endpoints, load_spec, served_
 from planc_runtime.engine.nodes.named import named_nodes
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.texts import number
+from planc_runtime.engine.reserving import disown_rejected, with_evidence
 from planc_runtime.errors import StepFailed
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.nouns import Client, Workload
@@ -34,6 +35,7 @@ async def drive_workload(
     """Return what a workload did; see `workloads.drive` for `seconds` and `until`."""
     spec, client = load_spec(workload, stage, rate), workload.client
     spec = replace(spec, values=replace(spec.values, generated=generated))
+    spec = with_evidence(spec, workload, stage, seconds)
     nodes = await asked(workload, stage)
     parts = _processes(workload, spec.clients, stage)
     clients = [client_spec(client, stage, workload.timeout, part) for part in range(parts)]
@@ -51,7 +53,9 @@ async def drive_workload(
         return await drive_apart(crew, parts, seconds, until)
     async with crew.connected() as connections:
         with crew.told():
-            return await crew.drive(connections, stage.history, seconds, until)
+            load = await crew.drive(connections, stage.history, seconds, until)
+    disown_rejected(spec, stage)
+    return load
 
 
 def _processes(workload: Workload, clients: int, stage: Stage) -> int:

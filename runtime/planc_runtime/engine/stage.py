@@ -58,6 +58,7 @@ from planc_runtime.protocols.backend import TimesOutput, World
 from planc_runtime.protocols.evidence import Hold
 from planc_runtime.workloads import Load
 from planc_runtime.workloads.numbers import Numbers
+from planc_runtime.workloads.spec import Grants
 from planc_vocabulary.faults import FAULTS
 
 if TYPE_CHECKING:
@@ -106,6 +107,8 @@ class Stage:
     """Whether the history has changes that steps have made."""
     called: dict[str, Called] = field(default_factory=dict)
     """What calls have changed, by cluster."""
+    grants: dict[str, Grants] = field(default_factory=dict)
+    """The fencing tokens that loads have got, by the name of their keys."""
     hushed: bool = False
     """Whether steps and expectations are not told: of hundreds that are tried, few matter."""
     workloads: list[Workload] = field(default_factory=list)

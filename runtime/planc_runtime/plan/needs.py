@@ -46,6 +46,12 @@ def names_in(body: Callable[..., Any]) -> set[str]:
     return {name for code in codes for name in code.co_names}
 
 
+def strings_in(body: Callable[..., Any]) -> set[str]:
+    """Return the string literals of a body and of the faults of its plan."""
+    codes = _codes(body.__code__, body.__globals__, set())
+    return {each for code in codes for each in code.co_consts if isinstance(each, str)}
+
+
 def _read_off(body: Callable[..., Any]) -> Needs:
     words: dict[str, None] = {}
     functions: dict[str, None] = {}

@@ -16,7 +16,7 @@ from planc_runtime.power.inventions.answers import (
     repeated_ids,
     replicas_behind,
 )
-from planc_runtime.power.inventions.counters import wrong_counts
+from planc_runtime.power.inventions.counters import lost_counts, wrong_counts
 from planc_runtime.power.inventions.elements import missing_at_the_end, missing_elements
 from planc_runtime.power.inventions.holders import late_writes, repeated_tokens, two_owners
 from planc_runtime.power.inventions.messages import (
@@ -147,7 +147,7 @@ _METHODS: Mapping[str, Method] = {
         early=False,
     ),
     "no-acknowledged-write-lost": Method(
-        (lost_at_the_end, missing_at_the_end),
+        (lost_at_the_end, missing_at_the_end, lost_counts),
         "no write was certainly the last of its key. It takes more operations per key, or calm at "
         "the end of the load",
         early=False,

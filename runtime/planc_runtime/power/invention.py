@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from random import Random
 from typing import Any
 
+from planc_runtime.checkers.spans import Fault
 from planc_runtime.history import Operation
 
 
@@ -30,6 +31,15 @@ class Recorded:
     operations: Sequence[Operation]
     options: Mapping[str, Any]
     rng: Random
+
+    def was_exposed(self, write: Operation) -> bool:
+        """Say whether a fault came after a write began, or the run has no faults to blame."""
+        faults = self.options.get("faults")
+        return not faults or any(f.end is None or write.invoked <= _until(f) for f in faults)
+
+
+def _until(fault: Fault) -> float:
+    return fault.start if fault.restarts or fault.end is None else fault.end
 
 
 Inventor = Callable[[Recorded], Iterator[Invention]]

@@ -8,15 +8,21 @@ from __future__ import annotations
 
 import itertools
 import random
+import time
 from bisect import bisect_right
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.history.columns import Said
 from planc_runtime.history.padding import FILL
+from planc_runtime.protocols.client import Reply
+from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.workloads.backlog import Backlog
 from planc_runtime.workloads.earlier import Earlier
+from planc_runtime.workloads.kinds import Drawn, Kind, Rule, with_key
+from planc_runtime.workloads.reserved import ReservedElements, ReservedKeys
 from planc_runtime.workloads.spec import KeySpace, LoadSpec, OperationShape, ValueShape
+from planc_runtime.workloads.tokens import Tokens
 from planc_vocabulary import STEPS, Meaning, verb_called
 from planc_vocabulary.meanings import GENERATED_ROLES
 
@@ -24,26 +30,16 @@ _NAMES = 1 << 16
 """Names of keys that are made beforehand."""
 
 
-@dataclass(frozen=True, slots=True)
-class Kind:
-    """What is the same of all operations of one name."""
-
-    name: str
-    meaning: Meaning
-    said: Said
-    """What the history says of it; its meaning only where that does not follow from the rest."""
-    arguments: Callable[[int], tuple[Any, ...]]
-    """Draws those of the next one, by its process."""
-
-
-Drawn = tuple[Kind, tuple[Any, ...]]
-"""The next operation and its arguments."""
-
-
 class Arguments:
     """The argument source of one workload run; deterministic for a given random source."""
 
-    def __init__(self, spec: LoadSpec, rng: random.Random, values: Iterator[int]) -> None:
+    def __init__(
+        self,
+        spec: LoadSpec,
+        rng: random.Random,
+        values: Iterator[int],
+        clock: Callable[[], float] = time.monotonic,
+    ) -> None:
         self._spec = spec
         self._rng = rng
         self._values = values
@@ -62,13 +58,48 @@ class Arguments:
         kinds = [self._kind(name) for name in spec.mix]
         self.kind = _chooser(kinds, shares, rng.random)
         """Returns the kind of the next operation."""
-        self.remembers = bool(self._earlier) or any("old" in k.meaning.roles for k in kinds)
+        self._by_verb = {k.meaning.verb: k for k in reversed(kinds) if spec.mix[k.name]}
+        self._elements: ReservedElements | None = None
+        self._rules = list(self._rules_for(spec, clock))
+        swaps = any("old" in k.meaning.roles for k in kinds)
+        self.remembers = bool(self._earlier or self._rules or swaps)
         """Whether any operation wants to know what was seen before."""
 
     def next(self, process: int) -> Drawn:
         """Return the next operation of a process."""
         kind = self.kind()
-        return kind, kind.arguments(process)
+        drawn = kind, kind.arguments(process)
+        for rule in self._rules:
+            drawn = rule.adjust(drawn, process)
+        return drawn
+
+    def _rules_for(self, spec: LoadSpec, clock: Callable[[], float]) -> Iterator[Rule]:
+        if spec.grants is not None:
+            yield Tokens(spec, spec.grants, self._substitute)
+        if spec.backlog and Backlog.suits(spec):
+            yield Backlog(spec, self._substitute)
+        if spec.reservation is not None and ReservedKeys.suits(spec):
+            yield ReservedKeys(spec, spec.reservation, clock)
+        elif spec.reservation is not None and ReservedElements.suits(spec):
+            self._elements = ReservedElements(spec, spec.reservation, clock)
+            yield self._elements
+
+    def _substitute(self, verb: str, key: Any, process: int) -> Drawn:
+        kind = self._by_verb[verb]
+        drawn = kind, kind.arguments(process)
+        return drawn if key is None else with_key(drawn, key)
+
+    def ended(self, drawn: Drawn, process: int, reply: Reply) -> None:
+        """Record the response to the operation that `next` returned for a process."""
+        if reply.outcome is Outcome.OK and not (self._elements and self._elements.keeps(process)):
+            self.saw(drawn, reply.value)
+        for rule in self._rules:
+            rule.ended(drawn, process, reply)
+
+    def replaced(self, process: int, successor: int) -> None:
+        """Record that a client continues as a new process."""
+        for rule in self._rules:
+            rule.replaced(process, successor)
 
     def _kind(self, name: str) -> Kind:
         meaning = self._spec.operations[name].meaning
@@ -250,4 +281,4 @@ class Keys:
         return self._recent[-1 - (self._ranked() % len(self._recent))]
 
 
-__all__ = ["Arguments", "Keys", "OperationShape", "sized"]
+__all__ = ["Arguments", "Drawn", "Keys", "OperationShape", "sized"]

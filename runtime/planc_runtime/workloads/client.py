@@ -154,11 +154,13 @@ class Client:
     def give_up(self, intended: float, now: float) -> None:
         """Record an operation that is not sent."""
         run, process = self._run, self._process
-        kind, args = run.arguments.next(process)
+        kind, args = drawn = run.arguments.next(process)
         index = run.columns.begin(kind.said, process, args, intended, now)
         run.load.given_up += 1
         run.load.outcomes[Outcome.FAIL] += 1
-        run.columns.end(index, now, Ending(Outcome.FAIL, "never sent: no client was free"), None)
+        reply = Reply(Outcome.FAIL, error="never sent: no client was free")
+        run.columns.end(index, now, Ending(reply.outcome, reply.error), None)
+        run.arguments.ended(drawn, process, reply)
 
     def left(self, rest: Coroutine[Any, Any, Reply]) -> None:
         """See `Asks`."""
@@ -228,7 +230,7 @@ class Client:
             self._end(self._index, now, ending, value)
             self.served_ok += 1
             if self._remembers:
-                self._run.arguments.saw(self._drawn, value)
+                self._run.arguments.ended(self._drawn, self._process, Reply(Outcome.OK, value))
             self._turns.free(self, now)
         except Exception as trouble:
             self._run.fail(trouble)
@@ -249,8 +251,11 @@ class Client:
         try:
             self._end(self._index, now, ending, reply.value)
             run.load.outcomes[outcome] += 1
+            if self._remembers:
+                run.arguments.ended(self._drawn, self._process, reply)
             if outcome is Outcome.UNKNOWN:
-                self._process = next(run.processes)
+                process, self._process = self._process, next(run.processes)
+                run.arguments.replaced(process, self._process)
             if reply.succeeded:
                 self._turns.free(self, now)
             else:

@@ -57,7 +57,7 @@ async def drive(
     load = Load(spec.name)
     async with _nothing_looked_through(), asyncio.TaskGroup() as tasks:
         done = asyncio.get_running_loop().create_future()
-        arguments = Arguments(spec, rng, values)
+        arguments = Arguments(spec, rng, values, clock)
         run = Run(spec, history.columns, clock, arguments, processes, load, tasks, done)
         turns = ClosedLoop(run) if spec.rate is None else OpenLoop(run)
         pairs = zip(connections, hosts, strict=True)

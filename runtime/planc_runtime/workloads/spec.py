@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping, Sequence
+from collections import deque
+from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -97,6 +98,26 @@ class StepShape:
 
 
 @dataclass(frozen=True, slots=True)
+class Reservation:
+    """The numbers of the keys that one run of a load may reserve, from `first` to `last`."""
+
+    first: int
+    last: int
+    sampled: bool = True
+    """Whether keys are reserved throughout the run. Otherwise only the first write is kept."""
+    holds: bool = True
+    """Whether a key is held while its reads are behind its writes."""
+    pause: float = 0.0
+    """Least number of seconds between two reserved keys."""
+    rejected: list[str] = field(default_factory=list)
+    """The load enters its reserved keys here if the store accepts only the declared ones."""
+
+
+Grants = dict[Hashable, deque[Any]]
+"""The latest fencing tokens of each lock, oldest first."""
+
+
+@dataclass(frozen=True, slots=True)
 class LoadSpec:
     name: str
     operations: Mapping[str, OperationShape]
@@ -117,6 +138,11 @@ class LoadSpec:
     part: int = 0
     parts: int = 1
     """Where processes share a load: of the operations of all, every so many are this one's."""
+    reservation: Reservation | None = None
+    backlog: bool = False
+    """Whether the load keeps messages in a queue."""
+    grants: Grants | None = None
+    """Shared by the loads of a scenario that acquires locks."""
 
     @property
     def most(self) -> float:

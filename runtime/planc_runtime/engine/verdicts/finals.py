@@ -1,4 +1,4 @@
-"""The final reads: what is left of every key that was written, after everything was mended.
+"""The final reads: what is left of every key that was written, after all faults were healed.
 
 Could not read is not lost. So before the reads a probe write must be acknowledged and read back: a
 cluster that does not serve at all is unavailable, and nothing is said about its data. One that goes
@@ -8,16 +8,20 @@ on to acknowledge and to answer, but never with what it was told, does serve: it
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
-from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from collections.abc import Collection, Hashable, Sequence
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, Any, NamedTuple
 
+from planc_runtime.checkers.final_reads import NO_NEW_KEYS
 from planc_runtime.checkers.order import changed_nothing
+from planc_runtime.checkers.tally import COUNTS
 from planc_runtime.checkers.values import canonical
 from planc_runtime.clients.connect import connect
+from planc_runtime.clients.spec import Endpoint
 from planc_runtime.engine.absences import found_nothing
 from planc_runtime.engine.changes import close
 from planc_runtime.engine.load import client_spec, endpoints, served_by
+from planc_runtime.engine.reserving import first_reserved, is_reserved, operation_of, reader_of
 from planc_runtime.history.history import History
 from planc_runtime.history.judged import judged_operation
 from planc_runtime.history.operation import Operation as Recorded
@@ -29,107 +33,206 @@ if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
 
 PATIENCE = 15.0
-"""Seconds in which a mended cluster must serve again."""
+"""Seconds in which a healed cluster must serve again."""
 PAUSE = 0.1
 PROBE = "planc-probe"
 _STORES = frozenset({"write", "cas", "append"})
-_KEPT = _STORES | {"delete", "add", "remove"}
+_KEPT = _STORES | COUNTS | {"delete", "add", "remove"}
 """Changes of which a final read tells whether they were kept."""
+_Arguments = tuple[Any, ...]
 
 
 async def read_finals(stage: Stage, *, each_node: bool = False) -> str | None:
-    """Read every key that was written, perhaps from each node; return why not, or None.
+    """Read every key that was written, perhaps from each node; return why not all, or None.
 
     Keys that could not be read are recorded as unread: the checker leaves them open.
     """
-    workloads = _driven(stage)
-    if not workloads:
-        return "no workload was run"
-    for workload in workloads:
-        read = _called(workload.client, "read")
-        if read is None:
-            return f"client {workload.client.name} has no `read`, so nothing can be read back"
-        if len(read.parameters) > 1:
-            return f"`{read.name}` wants more than a key, so nothing can be read back"
-        unavailable = await _read_workload(workload, stage, each_node=each_node)
-        if unavailable is not None:
-            return unavailable
-    return None
+    reasons = [] if stage.workloads else ["no workload was run"]
+    for workload in _driven(stage):
+        reader = _reader(workload, stage)
+        if reader is None:
+            reasons.append(_unreadable(workload.client))
+            continue
+        probe = await reader.probe()
+        if probe.error:
+            reasons.append(f"the cluster {workload.on.name} did not serve again {probe.error}")
+            continue
+        written = _written(workload, stage)
+        for node in [each.node for each in reader.endpoints] if each_node else [None]:
+            await reader.beginning_at(probe.node).read(written, node)
+        if not probe.read_back:
+            _excuse_reserved(workload, stage)
+    return reasons[0] if reasons else None
 
 
-async def read_called(stage: Stage) -> list[History]:
-    """Read back the keys that only calls wrote; return their history, one for each cluster."""
-    found = []
-    for cluster, called in list(stage.called.items()):
-        loads = [each for each in _driven(stage) if each.on.name == cluster]
-        changes = [judged_operation(each) for each in called.history]
-        others = {
-            canonical(key) for each in loads for args in _written(each, stage) for key in args
-        }
-        # What a counter or a queue holds in the end is for other properties.
-        others |= {canonical(o.key) for o in changes if o.f not in _KEPT and o.f != "watch"}
-        readers = {
-            canonical(o.key): client
-            for o, client in zip(changes, called.clients, strict=True)
-            if _keyed_read(client)
-        }
-        # Members and users are added and deleted too, by clients that read nothing.
-        data = readers.keys() | {canonical(o.key) for o in changes if o.f in _STORES}
-        judged = data - others
-        last = {
-            canonical(o.key): o
-            for o in changes
-            if o.outcome is Outcome.OK
-            and o.f in _KEPT - {"remove"}
-            and not changed_nothing(o)
-            and canonical(o.key) in judged
-        }
-        history = History([replace(o) for o in changes if canonical(o.key) in last])
-        for index, operation in enumerate(history):
-            operation.index = index
-        history.columns.events = called.history.columns.events
-        deadline = stage.world.now() + PATIENCE
-        for key, write in last.items():
-            if key in readers:
-                await _read_back(write, readers[key], cluster, history, deadline, stage)
-        found += [history] if last else []
-    return found
+async def read_survivors(stage: Stage, patience: float) -> None:
+    """Read what has outlived the faults: the reserved keys of a load, or all keys without any."""
+    for workload in _driven(stage):
+        if (reader := _reader(workload, stage)) is None:
+            continue
+        written, first = _written(workload, stage), first_reserved(workload, stage)
+        reserved = [args for args in written if args and is_reserved(args[0], first)]
+        found = await reader.read(reserved or written, patience=patience)
+        if reserved and not found and not (await reader.probe(patience)).read_back:
+            _excuse_reserved(workload, stage)
 
 
-async def _read_back(
-    write: Recorded, client: Client, cluster: str, history: History, deadline: float, stage: Stage
-) -> None:
-    """Read a key by a client that changed it, first at the node that acknowledged it."""
-    read = _keyed_read(client)
-    assert read is not None
-    nodes = stage.nodes_of(cluster)
-    where = endpoints(client, served_by(client, nodes) or nodes, stage)
-    ordered = sorted(where, key=lambda each: each.node != write.node)
-    rng = stage.rng("final reads of calls", write.index)
-    connection = connect(client_spec(client, stage), ordered, clock=stage.world.now, rng=rng)
-    try:
+async def read_again(stage: Stage, keys: Collection[Hashable] | None) -> None:
+    """Repeat the final reads of some keys or of all, each at the node that answered it."""
+    answered = [o for o in stage.history if o.f == "final_read" and o.outcome is Outcome.OK]
+    nodes = dict.fromkeys(o.node for o in answered)
+    asked = {(canonical(o.key), o.node) for o in answered}
+    for workload in _driven(stage):
+        if (reader := _reader(workload, stage)) is None:
+            continue
+        written = {canonical(args[0] if args else None): args for args in _written(workload, stage)}
+        for node in nodes:
+            wanted = [
+                args
+                for key, args in written.items()
+                if (key, node) in asked and (keys is None or key is None or key in keys)
+            ]
+            await reader.read(wanted, node, patience=0.0)
+
+
+class _Probe(NamedTuple):
+    read_back: bool = True
+    error: str = ""
+    """Why the cluster does not serve; empty if it does."""
+    node: str | None = None
+    """The node that answered last."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Reader:
+    """Makes final reads with one client on one cluster, and records them in a history."""
+
+    stage: Stage
+    client: Client
+    endpoints: Sequence[Endpoint]
+    history: History
+    stream: tuple[Any, ...]
+    """The name of its random numbers."""
+
+    def beginning_at(self, node: str | None) -> _Reader:
+        """Return a reader that asks a certain node first."""
+        return replace(self, endpoints=sorted(self.endpoints, key=lambda each: each.node != node))
+
+    def _connect(self, node: str | None = None) -> Connection:
+        where = [each for each in self.endpoints if each.node == node] or self.endpoints
+        spec, rng = client_spec(self.client, self.stage), self.stage.rng(*self.stream)
+        return connect(spec, where, clock=self.stage.world.now, rng=rng)
+
+    async def probe(self, patience: float = PATIENCE) -> _Probe:
+        """Wait until the cluster acknowledges a write and returns it."""
+        write, read = operation_of(self.client, "write"), _keyed_read(self.client)
+        if write is None or read is None or len(write.parameters) != 2:
+            return _Probe()
+        now, absences = self.stage.world.now, self.stage.absences
+        deadline, number, error, node = now() + patience, 0, "", None
+        connection = self._connect()
+        try:
+            while now() < deadline:
+                number += 1
+                # An interface may take texts only, or numbers only: the one, then the other.
+                value = f"probe-{number}" if number % 2 else number
+                pair = (PROBE, value) if write.meaning.in_order else (value, PROBE)
+                asked, reply = write, await connection.invoke(write.name, pair)
+                if reply.succeeded:
+                    asked, reply = read, await connection.invoke(read.name, (PROBE,))
+                    reply = absences.interpreted(self.client, read.name, reply)
+                    if reply.outcome is Outcome.OK and canonical(reply.value) == canonical(value):
+                        return _Probe(node=reply.node)
+                node = reply.node
+                ending = f"`{asked.name}` ended with {reply.error or 'a refusal'}"
+                error = "" if reply.succeeded else f"within {patience:g} s: {ending}"
+                await asyncio.sleep(PAUSE)
+        finally:
+            await connection.close()
+        return _Probe(False, error, node)
+
+    async def read(
+        self, keys: Sequence[_Arguments], node: str | None = None, patience: float = PATIENCE
+    ) -> bool:
+        """Read keys at any node or at one, and say whether any held something.
+
+        A node that kept silent once is asked for the rest, but not waited for.
+        """
+        if not keys:
+            return False
+        process, found, wait = next(self.stage.processes), False, patience
+        connection = self._connect(node)
+        try:
+            for args in keys:
+                last = await self._read(connection, args, process, wait, node)
+                wait = patience if last.outcome is Outcome.OK else 0.0
+                found = found or last.value is not None
+        finally:
+            await connection.close()
+        return found
+
+    async def _read(
+        self, connection: Connection, args: _Arguments, process: int, wait: float, node: str | None
+    ) -> Recorded:
+        """Read one key until it is answered; record each try, and return the last."""
+        stage, read = self.stage, operation_of(self.client, "read")
+        assert read is not None
+        deadline = stage.world.now() + wait
         while True:
             now = stage.world.now()
-            operation = history.begin(Recorded(-1, -1, "final_read", (write.key,), now, now))
-            reply = await connection.invoke(read.name, (write.key,))
-            absent = found_nothing(client, read.name, reply)
-            close(operation, stage.absences.interpreted(client, read.name, reply), stage, history)
-            if absent or reply.outcome is Outcome.OK or stage.world.now() >= deadline:
-                return
+            operation = self.history.begin(Recorded(-1, process, "final_read", args, now, now))
+            reply = await connection.invoke(read.name, args)
+            absent = found_nothing(self.client, read.name, reply)
+            reply = stage.absences.interpreted(self.client, read.name, reply)
+            close(operation, reply, stage, self.history)
+            operation.node = operation.node or node
+            if absent or operation.outcome is Outcome.OK or stage.world.now() >= deadline:
+                return operation
             await asyncio.sleep(PAUSE)
-    finally:
-        await connection.close()
 
 
-def _called(client: Client, verb: str) -> Operation | None:
-    """Return the client's operation of that meaning, the one of that very name first."""
-    declared = client.operations
-    found = [each for each in declared.values() if each.meaning.verb == verb]
-    return next((each for each in found if each.name == verb), found[0] if found else None)
+def _reader(workload: Workload, stage: Stage) -> _Reader | None:
+    client = reader_of(workload, stage)
+    if client is None:
+        return None
+    where = endpoints_of(client, workload.on.name, stage)
+    return _Reader(stage, client, where, stage.history, ("final reads", workload.name))
+
+
+def endpoints_of(client: Client, cluster: str, stage: Stage) -> list[Endpoint]:
+    """Return the nodes of a cluster that a client can ask."""
+    nodes = stage.nodes_of(cluster)
+    return endpoints(client, served_by(client, nodes) or nodes, stage)
+
+
+def _unreadable(client: Client) -> str:
+    read = operation_of(client, "read")
+    if read is None:
+        return f"client {client.name} has no `read`, so nothing can be read back"
+    return f"`{read.name}` wants more than a key, so nothing can be read back"
+
+
+def _excuse_reserved(workload: Workload, stage: Stage) -> None:
+    """Void the final reads of reserved keys where the store has never held any undeclared key.
+
+    An `update` of a row that does not exist is acknowledged, and is no lost write.
+    """
+    first = first_reserved(workload, stage)
+    finals = stage.history.of_workload(workload.name).of_operation("final_read")
+    reads = [o for o in finals if is_reserved(o.key, first)]
+    if not any(_was_written(read, stage) for read in reads):
+        for read in reads:
+            read.outcome, read.error = Outcome.FAIL, NO_NEW_KEYS
+
+
+def _was_written(read: Recorded, stage: Stage) -> bool:
+    found = canonical(read.value)
+    writes = (o for o in stage.history if o.workload and o.key == read.key)
+    return found is not None and any(found in map(canonical, o.args) for o in writes)
 
 
 def _keyed_read(client: Client) -> Operation | None:
-    read = _called(client, "read")
+    read = operation_of(client, "read")
     return read if read is not None and len(read.parameters) == 1 else None
 
 
@@ -137,102 +240,61 @@ def _driven(stage: Stage) -> list[Workload]:
     return list({w.name: w for w in stage.workloads}.values())
 
 
-async def _read_workload(workload: Workload, stage: Stage, *, each_node: bool) -> str | None:
-    client = client_spec(workload.client, stage)
-    nodes = stage.nodes_of(workload.on.name)
-    where = endpoints(workload.client, served_by(workload.client, nodes) or nodes, stage)
-    rng = stage.rng("final reads", workload.name)
-    connection = connect(client, where, clock=stage.world.now, rng=rng)
-    process = next(stage.processes)
-    read = _called(workload.client, "read")
-    assert read is not None
-    try:
-        if silence := await _silence(workload, connection, stage):
-            return f"the cluster {workload.on.name} did not serve again {silence}"
-        written = _written(workload, stage)
-        if not each_node:
-            await _read_all(read.name, written, connection, stage, process)
-    finally:
-        await connection.close()
-    for endpoint in where if each_node else ():
-        alone = connect(client, [endpoint], clock=stage.world.now, rng=rng)
-        try:
-            await _read_all(read.name, written, alone, stage, process, endpoint.node)
-        finally:
-            await alone.close()
-    return None
-
-
-def _written(workload: Workload, stage: Stage) -> list[tuple[Any, ...]]:
+def _written(workload: Workload, stage: Stage) -> list[_Arguments]:
     """Return the arguments of one read for each key that was written, in order of first writing."""
-    read = _called(workload.client, "read")
-    if read is None or not read.parameters:
+    client = reader_of(workload, stage)
+    if client is None or _keyed_read(client) is None:
         return [()]
     reads = {name for name, o in workload.client.operations.items() if o.meaning.verb == "read"}
-    writes = [
-        o for o in stage.history.of_workload(workload.name) if o.f not in reads and o.workload
-    ]
+    writes = (o for o in stage.history if o.workload == workload.name and o.f not in reads)
     return list(dict.fromkeys((operation.key,) for operation in writes if operation.args))
 
 
-async def _silence(workload: Workload, connection: Connection, stage: Stage) -> str:
-    """Wait until the cluster serves; say what it answered instead, or nothing."""
-    write, read = _called(workload.client, "write"), _called(workload.client, "read")
-    if write is None or read is None:
-        return ""
-    if len(write.parameters) != 2 or len(read.parameters) != 1:
-        return ""
-    deadline = stage.world.now() + PATIENCE
-    number, trouble = 0, ""
-    while stage.world.now() < deadline:
-        number += 1
-        # An interface may take texts only, or numbers only: the one, then the other.
-        value = f"probe-{number}" if number % 2 else number
-        pair = (PROBE, value) if write.meaning.in_order else (value, PROBE)
-        asked, reply = write, await connection.invoke(write.name, pair)
-        if reply.outcome is Outcome.OK:
-            asked, reply = read, await connection.invoke(read.name, (PROBE,))
-            if reply.outcome is Outcome.OK and canonical(reply.value) == canonical(value):
-                return ""
-        answered = reply.outcome is Outcome.OK
-        trouble = "" if answered else f"`{asked.name}` ended with {reply.error or 'a refusal'}"
-        await asyncio.sleep(PAUSE)
-    return trouble and f"within {PATIENCE:g} s: {trouble}"
-
-
-async def _read_all(
-    name: str,
-    written: Sequence[tuple[Any, ...]],
-    connection: Connection,
-    stage: Stage,
-    process: int,
-    node: str | None = None,
-) -> None:
-    """Read every key. Who kept silent once is asked for the rest, but not waited for."""
-    patience = PATIENCE
-    for args in written:
-        answered = await _read(name, args, connection, stage, process, patience, node)
-        patience = PATIENCE if answered else 0.0
-
-
-async def _read(
-    name: str,
-    args: Sequence[Any],
-    connection: Connection,
-    stage: Stage,
-    process: int,
-    patience: float,
-    node: str | None,
-) -> bool:
-    """Read one key until it is answered, and record each try; `node` is the one asked."""
-    deadline = stage.world.now() + patience
-    while True:
-        now = stage.world.now()
-        operation = Recorded(-1, process, "final_read", tuple(args), now, now)
-        stage.history.begin(operation)
-        close(operation, await connection.invoke(name, args), stage)
-        operation.node = operation.node or node
-        answered = operation.outcome is Outcome.OK
-        if answered or stage.world.now() >= deadline:
-            return answered
-        await asyncio.sleep(PAUSE)
+async def read_called(stage: Stage) -> list[History]:
+    """Read back the keys that only calls wrote; return their history, one for each cluster."""
+    found = []
+    for cluster, called in list(stage.called.items()):
+        loads = [each for each in _driven(stage) if each.on.name == cluster]
+        calls = [judged_operation(each) for each in called.history]
+        others = {
+            canonical(key) for each in loads for args in _written(each, stage) for key in args
+        }
+        # What a queue or a lock holds in the end is for other properties.
+        others |= {canonical(o.key) for o in calls if o.f not in _KEPT | {"watch", "read"}}
+        readers = {
+            canonical(o.key): client
+            for o, client in zip(calls, called.clients, strict=True)
+            if o.f != "read" and _keyed_read(client)
+        }
+        # Members and users are added and deleted too, by clients that read nothing.
+        data = readers.keys() | {canonical(o.key) for o in calls if o.f in _STORES}
+        judged = data - others
+        last = {
+            canonical(o.key): o
+            for o in calls
+            if o.outcome is Outcome.OK
+            and o.f in _KEPT - {"remove"}
+            and not changed_nothing(o)
+            and canonical(o.key) in judged
+        }
+        # Another client may read another thing under the same key.
+        history = History(
+            [
+                replace(o)
+                for o, client in zip(calls, called.clients, strict=True)
+                if canonical(o.key) in last
+                and (o.f != "read" or readers.get(canonical(o.key)) is client)
+            ]
+        )
+        for index, operation in enumerate(history):
+            operation.index = index
+        history.columns.events = called.history.columns.events
+        deadline = stage.world.now() + PATIENCE
+        for key, write in last.items():
+            if key in readers:
+                where = endpoints_of(readers[key], cluster, stage)
+                stream = ("final reads of calls", write.index)
+                reader = _Reader(stage, readers[key], where, history, stream).beginning_at(write.node)
+                await reader.read([(write.key,)], patience=deadline - stage.world.now())
+        found += [history] if last else []
+    return found

@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
+from planc_runtime.checkers.order import was_refused
 from planc_runtime.checkers.values import canonical
 from planc_runtime.history import Operation, Outcome
 from planc_runtime.power.invention import Invention, Recorded
@@ -107,7 +108,9 @@ def accepted_refusals(recorded: Recorded) -> Iterator[Invention]:
     """Let an operation that was refused have succeeded, as others of its name did."""
     done = {same[0].f: same for same in _by_name(recorded)}
     refused = [o for o in recorded.operations if o.outcome is Outcome.FAIL and o.f in done]
-    for operation in shuffled([o for o in refused if o.completed is not None], recorded.rng):
+    for operation in shuffled(
+        [o for o in refused if o.completed is not None and was_refused(o)], recorded.rng
+    ):
         value = recorded.rng.choice(done[operation.f]).value
         accepted = replace(operation, outcome=Outcome.OK, value=value, error=None)
         yield _up_to(recorded, [accepted], "refused operations that succeed")

@@ -35,7 +35,13 @@ class _Counter:
         return bisect_left(self.moments, invocation(read))
 
 
-def wrong_counts(recorded: Recorded) -> Iterator[Invention]:
+def lost_counts(recorded: Recorded) -> Iterator[Invention]:
+    """Let a final read miss an acknowledged change."""
+    deciding = [o for o in recorded.operations if o.f != "read"]
+    return wrong_counts(replace(recorded, operations=deciding), doubles=False)
+
+
+def wrong_counts(recorded: Recorded, *, doubles: bool = True) -> Iterator[Invention]:
     """Let a read miss an acknowledged change, or count it twice, by turns."""
     initial = number(canonical(recorded.options.get("initial", 0)))
     counted = [o for o in recorded.operations if o.f in _CHANGES or o.f in READS]
@@ -53,7 +59,7 @@ def wrong_counts(recorded: Recorded) -> Iterator[Invention]:
             sure, amounts = counter.sums[done], list(map(_amount, open_))
             low = initial + sure + sum(a for a in amounts if a < 0)
             high = initial + sure + sum(a for a in amounts if a > 0)
-            twice = bool(place % 2)
+            twice = doubles and bool(place % 2)
             value = _plain(high + amount if twice else low - amount)
             wrong = replace(read, args=_named(read), value=value)
             kept = [_change(counter.ended[:done], sure)]

@@ -42,6 +42,7 @@ def _missing(recorded: Recorded, names: frozenset[str]) -> Iterator[Invention]:
         reads = [o for o in operations if o.f in names and o.outcome is Outcome.OK]
         for read in shuffled(reads, recorded.rng):
             held = {_element(read)} if read.f == "contains" else elements(canonical(read.value))
+            held = {e for e in held if any(map(recorded.was_exposed, changes.get(e, ())))}
             for element in recorded.rng.sample(sorted(held, key=repr), min(len(held), _OF_ONE)):
                 if _must_be_there(changes.get(element, ()), read):
                     yield Invention("missing elements", [*changes[element], _without(read)])

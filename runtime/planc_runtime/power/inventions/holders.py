@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import replace
 
-from planc_runtime.checkers.order import completion, invocation, precedes
+from planc_runtime.checkers.fencing import refused_stale_writes
+from planc_runtime.checkers.order import completion, invocation, precedes, was_refused
 from planc_runtime.checkers.values import canonical
 from planc_runtime.history import Operation, Outcome
 from planc_runtime.power.invention import Invention, Recorded
@@ -22,7 +23,8 @@ def two_owners(recorded: Recorded) -> Iterator[Invention]:
     def of(operations: Sequence[Operation]) -> Iterator[Invention]:
         granted = [o for o in operations if o.f == "acquire" and _granted(o)]
         of_owner = by(operations, _owner)
-        for attempt in shuffled([o for o in operations if o.f == "acquire"], recorded.rng):
+        attempts = [o for o in operations if o.f == "acquire" and _was_served(o)]
+        for attempt in shuffled(attempts, recorded.rng):
             before = [o for o in granted if precedes(o, attempt) and _owner(o) != _owner(attempt)]
             for holder in sorted(before, key=completion, reverse=True)[:_TRIED]:
                 kept = _holding(holder, of_owner[_owner(holder)])
@@ -37,6 +39,11 @@ def two_owners(recorded: Recorded) -> Iterator[Invention]:
 
 def _granted(operation: Operation) -> bool:
     return operation.outcome is Outcome.OK and canonical(operation.value) != "false"
+
+
+def _was_served(operation: Operation) -> bool:
+    """Say whether the service can have decided on a request: it cannot grant one it never got."""
+    return operation.outcome is not Outcome.FAIL or was_refused(operation)
 
 
 def _owner(operation: Operation) -> Hashable:
@@ -71,14 +78,10 @@ def repeated_tokens(recorded: Recorded) -> Iterator[Invention]:
 
 
 def late_writes(recorded: Recorded) -> Iterator[Invention]:
-    """Let two writes that were accepted have carried each other's tokens."""
-    guarded = [o for o in recorded.operations if o.f not in _HOLDS and len(o.args) > 2]
-    for one, other in _pairs([o for o in guarded if o.outcome is Outcome.OK], recorded):
-        exchanged = [
-            replace(one, args=(*one.args[:-1], other.args[-1])),
-            replace(other, args=(*other.args[:-1], one.args[-1])),
-        ]
-        yield Invention("writes under an old token", exchanged, certain=False)
+    """Let a write with a stale token, which was really sent and refused, be accepted."""
+    for newer, stale in shuffled(list(refused_stale_writes(recorded.operations)), recorded.rng):
+        accepted = replace(stale, outcome=Outcome.OK, value=newer.value, error=None)
+        yield Invention("writes under an old token", [newer, accepted])
 
 
 def _pairs(

@@ -41,7 +41,8 @@ class _Traffic:
 def _traffic(recorded: Recorded) -> Iterator[_Traffic]:
     spoken = [o for o in recorded.operations if (o.f in PUTS and o.args) or o.f == "dequeue"]
     if all(o.f in PUTS for o in spoken):
-        spoken += [o for o in recorded.operations if o.f == "final_read"]
+        finals = [o for o in recorded.operations if o.f == "final_read"]
+        spoken += finals or [o for o in recorded.operations if o.f == "read"]
     for operations in shuffled(list(by(spoken, name_of).values()), recorded.rng):
         yield _Traffic(operations)
 

@@ -116,7 +116,9 @@ class Register:
 
 
 def _left(write: Operation) -> Any:
-    return None if write.f == "delete" else write.args[-1]
+    if write.f == "delete":
+        return None
+    return write.args[1] if write.f == "write" and len(write.args) > 2 else write.args[-1]
 
 
 def _plain(write: Written) -> Operation:
@@ -139,10 +141,10 @@ def wrong_reads(recorded: Recorded) -> Iterator[Invention]:
 
 
 def lost_at_the_end(recorded: Recorded) -> Iterator[Invention]:
-    """Let a final read return what was there before the latest acknowledged write."""
+    """Let a final read return what was there before a write that a fault could have lost."""
     for register, read in _reads(recorded, frozenset({"final_read"})):
-        invention = _stale(register, read)
-        if invention is not None:
+        latest, invention = register.latest_before(read), _stale(register, read)
+        if latest and invention and recorded.was_exposed(latest.operation):
             yield replace(invention, kind="lost writes", options={})
 
 

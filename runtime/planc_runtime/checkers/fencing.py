@@ -1,0 +1,145 @@
+"""`fenced`: every grant has a greater token than those before, and stale tokens are refused.
+
+A token is stale once a write with a greater one has been acknowledged. A resource that ignores
+tokens looks correct until it gets a stale one, so the check passes only if one was refused.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
+from math import isnan
+from typing import Any
+
+from planc_runtime.checkers.budget import Budget
+from planc_runtime.checkers.exclusion import ACQUIRE
+from planc_runtime.checkers.linearizable.containers import number
+from planc_runtime.checkers.order import completion, invocation, was_refused
+from planc_runtime.checkers.results import inconclusive, passed, violated
+from planc_runtime.checkers.values import canonical
+from planc_runtime.checkers.words import describe, plural, value_text
+from planc_runtime.history import History, Operation, Outcome, Verdict
+
+GUARDED = frozenset({"write", "put", "set", "append", "add"})
+_WANTED = "fenced"
+_Tokened = tuple[float, Operation]
+
+
+def fenced(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
+    """Judge that tokens grow, and that nothing was accepted under an older token after a newer.
+
+    The token is what an acquire returned, a number, or `token` in a record; guarded operations
+    carry it as their last argument: `write(key, value, token)`.
+    """
+    grants = writes = 0
+    stale: list[Operation] = []
+    for name, operations in _by_object(history).items():
+        for token, operation, newest in _after_newest(operations):
+            is_grant = operation.f in ACQUIRE
+            if token < newest[0] or (is_grant and token == newest[0]):
+                if is_accepted(operation):
+                    return _went_back(_WANTED, name, newest, token, operation)
+                stale.append(operation)
+            elif is_accepted(operation):
+                grants += is_grant
+                writes += not is_grant
+    refused = sum(map(was_refused, stale))
+    if not refused:
+        return inconclusive(_WANTED, _untested(history, stale))
+    measured = (
+        f"{plural(grants, 'grant')} had a greater token than those before; "
+        f"{plural(writes, 'accepted write')} carried no older one than before, "
+        f"and {refused:,} with a stale one {'was' if refused == 1 else 'were'} refused"
+    )
+    return passed(_WANTED, measured, refused=refused)
+
+
+def token_in(answer: Any) -> Any:
+    """Return the fencing token in the response to an acquire, or None."""
+    token = answer.get("token") if isinstance(answer, Mapping) else answer
+    return None if isinstance(token, bool) or isnan(number(canonical(token))) else token
+
+
+def is_accepted(operation: Operation) -> bool:
+    return operation.outcome is Outcome.OK and operation.value is not False
+
+
+def refused_stale_writes(operations: Iterable[Operation]) -> Iterator[tuple[Operation, Operation]]:
+    """Yield each refused write with a stale token, after the write that made its token stale."""
+    for of_object in _by_object(operations).values():
+        for token, operation, newest in _after_newest(of_object):
+            if token < newest[0] and operation.f in GUARDED and was_refused(operation):
+                yield newest[1], operation
+
+
+def _by_object(operations: Iterable[Operation]) -> dict[Hashable, list[_Tokened]]:
+    found: dict[Hashable, list[_Tokened]] = defaultdict(list)
+    for operation in operations:
+        if (token := _token_of(operation)) is not None:
+            kind = "grants of" if operation.f in ACQUIRE else "writes to"
+            name = f"{kind} {value_text(operation.key)}"
+            found[name].append((number(canonical(token)), operation))
+    return found
+
+
+def _token_of(operation: Operation) -> Any:
+    if operation.f in ACQUIRE:
+        return token_in(operation.value) if operation.outcome is Outcome.OK else None
+    if operation.f not in GUARDED:
+        return None
+    own = operation.own or operation
+    if own.means is not None and "token" in own.means.roles:
+        return token_in(own.args[own.means.roles.index("token")])
+    return token_in(operation.args[-1]) if len(operation.args) > 2 else None
+
+
+def _after_newest(operations: Sequence[_Tokened]) -> Iterator[tuple[float, Operation, _Tokened]]:
+    """Yield each operation with its token, and the greatest token that was accepted before it."""
+    accepted = (pair for pair in operations if is_accepted(pair[1]))
+    ended = sorted(accepted, key=lambda pair: completion(pair[1]))
+    newest: _Tokened | None = None
+    place = 0
+    for token, operation in sorted(operations, key=lambda pair: invocation(pair[1])):
+        while place < len(ended) and completion(ended[place][1]) < invocation(operation):
+            if newest is None or ended[place][0] > newest[0]:
+                newest = ended[place]
+            place += 1
+        if newest is not None:
+            yield token, operation, newest
+
+
+def _untested(history: History, stale: Sequence[Operation]) -> str:
+    """Return why no stale token was refused, and what to change."""
+    if stale:
+        error = stale[-1].error or stale[-1].outcome.value
+        return (
+            f"none of {plural(len(stale), 'write')} with a stale token got a clear refusal "
+            f"({error}): if that response is one, name it in the client with `fail on`"
+        )
+    tokened = [o for o in history if _token_of(o) is not None]
+    if not any(o.f in GUARDED for o in tokened):
+        return (
+            "no write carried a token, so no stale one could be refused: "
+            "add `write(key, value, token)` to the client and to the mix"
+        )
+    if not any(o.f in ACQUIRE for o in tokened):
+        return "no acquire returned a token: give it a `returns` that yields the number"
+    return (
+        "no write carried a stale token, so none could be refused: let locks change hands more "
+        "often, with `release` in the mix, fewer keys or a longer run"
+    )
+
+
+def _went_back(
+    wanted: str, name: Hashable, newest: tuple[float, Operation], token: float, operation: Operation
+) -> Verdict:
+    one, other = f"token {token:g}", f"token {newest[0]:g}"
+    if operation.f in ACQUIRE:
+        again = "the same one" if token == newest[0] else other
+        measured = f"{name}: {one} was given to client {operation.process} after {again} to"
+        measured += f" client {newest[1].process}"
+    else:
+        measured = f"{name}: {one} of client {operation.process} was accepted after {other}"
+        measured += f" of client {newest[1].process}"
+    lines = [describe(newest[1]), describe(operation)]
+    return violated(wanted, measured, [newest[1], operation], lines, culprits={operation.index})

@@ -1,0 +1,19 @@
+"""Final reads may be repeated while replicas converge. The last answer of each node counts."""
+
+from __future__ import annotations
+
+from planc_runtime.checkers.values import canonical
+from planc_runtime.history import History, Outcome
+
+NO_NEW_KEYS = "the store keeps only the keys that it was set up with"
+"""The error of a final read of a reserved key that the store has never been able to hold."""
+
+
+def without_repeated(history: History) -> History:
+    """Return a history without the answered final reads that a later one has superseded."""
+    answered = [o for o in history if o.f == "final_read" and o.outcome is Outcome.OK]
+    last = {(canonical(o.key), o.node): o for o in answered}
+    if len(last) == len(answered):
+        return history
+    superseded = {id(o) for o in answered} - {id(o) for o in last.values()}
+    return history.where(lambda o: id(o) not in superseded)

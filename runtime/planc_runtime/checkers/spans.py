@@ -1,0 +1,196 @@
+"""Whether the evidence of a history spans its faults.
+
+A store that loses everything in a crash has a valid history if nobody looks at the old data again.
+So a check of what a system keeps passes only if data that was acknowledged before each fault was
+observed after it. All functions take histories in the form of the checkers.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Hashable, Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from itertools import islice
+from math import inf, isnan
+from typing import NamedTuple
+
+from planc_runtime.checkers.linearizable.containers import elements, number
+from planc_runtime.checkers.messages import handed_out
+from planc_runtime.checkers.order import changed_nothing, invocation
+from planc_runtime.checkers.tally import COUNTS, Tally
+from planc_runtime.checkers.values import canonical
+from planc_runtime.history import History, Operation, Outcome
+from planc_runtime.history.operation import READS
+
+_STORES = frozenset({"write", "cas", "add", "append", "enqueue", "push"})
+_TAKES = frozenset({"dequeue", "pop"})
+
+
+@dataclass(frozen=True, slots=True)
+class Fault:
+    name: str
+    start: float
+    end: float | None = None
+    """None while it is active."""
+    targets: Sequence[str] = ()
+    restarts: bool = False
+    """Whether its targets lose their memory."""
+    alone: bool = False
+    """Whether its target is the only node of its cluster."""
+    line: str = ""
+
+    def __str__(self) -> str:
+        return f"`{self.name}` at {self.start:.3f} s"
+
+
+class _Witness(NamedTuple):
+    acknowledged: float
+    observed: float
+    consumed: bool = False
+    """A message can be observed only once, which may be before the fault is healed."""
+
+
+class Evidence:
+    """When the data of some histories was acknowledged, and when it was observed again."""
+
+    def __init__(self, histories: Iterable[History]) -> None:
+        self.changes: list[Operation] = []
+        """The acknowledged operations that leave data behind."""
+        self._witnesses: list[_Witness] = []
+        self._deletions: list[_Witness] = []
+        self._counters: list[tuple[Tally, list[Operation]]] = []
+        self._began = inf
+        for history in histories:
+            self._began = min([self._began, *(o.invoked for o in islice(history, 1))])
+            for operations in _by_object(history):
+                self._enter(operations)
+        self._first = min((_acknowledged(o) for o in self.changes), default=inf)
+
+    def _enter(self, operations: Sequence[Operation]) -> None:
+        changes = [o for o in operations if o.f in _STORES | COUNTS and not changed_nothing(o)]
+        self.changes += [o for o in changes if o.outcome is Outcome.OK]
+        self._witnesses += _witnesses(operations)
+        if counts := [o for o in changes if o.f in COUNTS]:
+            reads = [o for o in operations if o.outcome is Outcome.OK and _shows_a_sum(o)]
+            self._counters.append((Tally(counts), reads))
+        last = max((o for o in operations if o.f not in READS), key=invocation, default=None)
+        if last is not None and last.f in ("delete", "remove"):
+            reads = [o for o in operations if o.f in READS and o.outcome is Outcome.OK]
+            self._deletions += [_Witness(_acknowledged(last), o.invoked) for o in reads[-1:]]
+
+    def threatens(self, fault: Fault) -> bool:
+        """Say whether a fault had any acknowledged data to destroy."""
+        if self._first <= fault.start:
+            return True
+        # What a restarted node acknowledged belongs to its next incarnation.
+        return any(
+            _acknowledged(o) <= _end(fault) and not (fault.restarts and o.node in fault.targets)
+            for o in self.changes
+        )
+
+    def spans(self, fault: Fault, *, healed: bool = True) -> bool:
+        """Say whether data from before a fault was observed after its end, or after its start."""
+        before = fault.start if fault.restarts and self._first <= fault.start else _end(fault)
+        after = fault.end if healed and fault.end is not None else fault.start
+        # That deleted data stays deleted is evidence only where nothing else is left to look at.
+        emptied = not any(w.observed >= after for w in self._witnesses)
+        return any(
+            w.acknowledged <= before and w.observed >= (fault.start if w.consumed else after)
+            for w in (*self._witnesses, *(self._deletions if emptied else ()))
+        ) or any(
+            _was_counted(tally, read, before, reset=fault.restarts)
+            for tally, reads in self._counters
+            for read in reads
+            if read.invoked >= after
+        )
+
+    def unspanned(self, faults: Sequence[Fault], *, healed: bool = True) -> list[Fault]:
+        """Return the faults that had data to destroy, of which none was observed afterwards."""
+        return [f for f in faults if self.threatens(f) and not self.spans(f, healed=healed)]
+
+    def premature(self, faults: Sequence[Fault]) -> Fault | None:
+        """Return a fault that came before all data, unless one of its kind came later too.
+
+        A restart before the first operation may set the scenario up, but cannot be its only test.
+        """
+        severest = [f for f in faults if f.restarts and _end(f) > self._began] or faults
+        return None if not severest or any(map(self.threatens, severest)) else severest[0]
+
+
+def _end(fault: Fault) -> float:
+    return inf if fault.end is None else fault.end
+
+
+def _acknowledged(operation: Operation) -> float:
+    answered = operation.outcome is Outcome.OK and operation.completed is not None
+    return operation.completed or 0.0 if answered else inf
+
+
+def _by_object(history: Iterable[Operation]) -> Iterable[list[Operation]]:
+    found: dict[Hashable, list[Operation]] = defaultdict(list)
+    for operation in history:
+        if operation.outcome is not Outcome.FAIL:
+            payloads = operation.f in _STORES | {"remove", "contains"}
+            named = len(operation.args) > payloads
+            found[canonical(operation.key) if named else None].append(operation)
+    return found.values()
+
+
+def stored(operation: Operation) -> tuple[Hashable, ...]:
+    """Return the values that a read may show of a change: a write may have several parameters."""
+    if operation.f == "delete":
+        return (None,)
+    first = 2 if operation.f == "cas" else 1
+    return tuple(map(canonical, operation.args[first:] or operation.args[-1:]))
+
+
+def _witnesses(operations: Sequence[Operation]) -> Iterator[_Witness]:
+    """Yield for each observation of one object when its oldest data was acknowledged."""
+    since: dict[Hashable, float] = {}
+    for operation in operations:
+        if operation.f in _STORES and operation.args and not changed_nothing(operation):
+            # A value that is written again proves only that its last write survived.
+            written = _acknowledged(operation)
+            if operation.f == "cas" and operation.outcome is Outcome.OK and operation.args[1:]:
+                # A cas succeeds only on the value before it, so its own value vouches for that.
+                written = min(written, since.get(canonical(operation.args[1]), inf))
+                yield _Witness(written, operation.invoked)
+            if (value := stored(operation)[0]) is not None:
+                since[value] = written
+        elif operation.outcome is Outcome.OK:
+            oldest = min((since.get(each, inf) for each in _shown(operation, since)), default=inf)
+            if oldest < inf:
+                yield _Witness(oldest, operation.invoked, operation.f in _TAKES)
+
+
+def _shown(operation: Operation, known: dict[Hashable, float]) -> Iterable[Hashable]:
+    if operation.f in _TAKES:
+        return handed_out(operation)
+    found = canonical(operation.value)
+    if operation.f == "contains":
+        return stored(operation) if found == "true" else ()
+    if operation.f not in READS:
+        return ()
+    if found in known:
+        return (found,)
+    if isinstance(found, str):
+        # A text that is appended to begins with its oldest piece.
+        return [
+            each for each in list(known)[:8] if isinstance(each, str) and found.startswith(each)
+        ]
+    return elements(found)
+
+
+def _shows_a_sum(operation: Operation) -> bool:
+    answered = operation.f in READS | COUNTS and operation.value is not None
+    return answered and not isnan(number(canonical(operation.value)))
+
+
+def _was_counted(tally: Tally, read: Operation, before: float, *, reset: bool) -> bool:
+    """Say whether a read includes the changes before a moment; with `reset`, beyond doubt."""
+    earlier = tally.acknowledged(min((before, 2**62), invocation(read)))
+    value, least, most = number(canonical(read.value)), tally.least(read), tally.most(read)
+    if not reset:
+        return bool(earlier)
+    # Changes of unknown outcome could make up for a counter that began again at zero.
+    return least <= value <= most and not least <= value + earlier <= most

@@ -1,0 +1,77 @@
+"""Gives a healthy system time to converge before what it holds in the end is held against it."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Callable, Hashable
+from dataclasses import replace
+from math import inf
+from typing import TYPE_CHECKING
+
+from planc_runtime.checkers.values import canonical
+from planc_runtime.engine.nodes.texts import number
+from planc_runtime.engine.verdicts.finals import read_again
+from planc_runtime.history.verdict import Result, Verdict
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+CONVERGENCE = 10.0
+"""Seconds that replicas get to agree, and a queue to deliver."""
+_ALONE = 2.0
+"""The same for a single node, which has no replication lag but may still be loading its data."""
+_FIRST_PAUSE = 0.05
+_LONGEST_PAUSE = 2.0
+
+
+def time_left(stage: Stage) -> float:
+    """Return how long one expectation may take without running the scenario into its timeout."""
+    limit = stage.declaration.timeout
+    if limit is None:
+        return inf
+    return max(0.0, number(limit, stage.scope()) * stage.options.stretch - stage.world.now()) / 2
+
+
+async def retries(stage: Stage, seconds: float | None = None) -> AsyncIterator[None]:
+    """Yield after growing pauses, until the time for convergence is over."""
+    if seconds is None:
+        seconds = CONVERGENCE if len(stage.patients()) > 1 else _ALONE
+    now, pause = stage.world.now, _FIRST_PAUSE
+    deadline = now() + min(seconds * stage.options.stretch, time_left(stage))
+    while now() < deadline - _FIRST_PAUSE / 2:
+        await asyncio.sleep(min(pause, deadline - now()))
+        pause = min(2 * pause, _LONGEST_PAUSE)
+        yield
+
+
+async def converged(check: Callable[[], Verdict], stage: Stage) -> Verdict:
+    """Return the verdict of a check, and repeat the final reads for as long as they fail it."""
+    verdict, began = check(), stage.world.now()
+    keys = earlier = _doubted(verdict, stage)
+    if not keys:
+        return verdict
+    async for _ in retries(stage):
+        # A checker may report only the first of many keys that are behind.
+        await read_again(stage, keys if keys & earlier else None)
+        verdict = check()
+        keys, earlier = _doubted(verdict, stage), keys
+        if not keys:
+            return verdict
+    if len(stage.patients()) == 1:
+        return verdict
+    waited = (
+        f"the final reads were repeated for {stage.world.now() - began:.1f} s; "
+        "if the nodes need longer to converge, `wait` before the expectation"
+    )
+    return replace(verdict, evidence=[*verdict.evidence, waited])
+
+
+def _doubted(verdict: Verdict, stage: Stage) -> set[Hashable]:
+    """Return the keys of a failure that rests on final reads."""
+    if verdict.result is not Result.FAILED:
+        return set()
+    proof = [stage.history[index] for index in verdict.data.get("operations", ())]
+    finals = [o for o in proof if o.f == "final_read"]
+    if not finals and verdict.data.get("lost") and len(stage.history.of_operation("final_read")):
+        finals = proof
+    return {canonical(operation.key) for operation in finals}

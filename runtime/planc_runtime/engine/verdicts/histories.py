@@ -1,0 +1,168 @@
+"""Evaluates the expectations on a history: gathers the missing evidence, then runs the checker."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from planc_runtime.checkers import NEED_FINAL_READS, NEED_FINAL_READS_OF_EACH_NODE
+from planc_runtime.checkers.values import canonical
+from planc_runtime.checkers.windowed import windowed
+from planc_runtime.engine.escapes import find_escape
+from planc_runtime.engine.verdicts.checked import checked
+from planc_runtime.engine.verdicts.convergence import converged, retries
+from planc_runtime.engine.verdicts.draining import drain
+from planc_runtime.engine.verdicts.finals import read_called, read_finals, read_survivors
+from planc_runtime.engine.verdicts.logic import OPPOSITE, worst
+from planc_runtime.engine.verdicts.periods import no_mark, shared_history
+from planc_runtime.engine.verdicts.spanning import (
+    OF_MESSAGES,
+    durable_across,
+    faults_of,
+    kept_across,
+    lacks_survivors,
+)
+from planc_runtime.engine.verdicts.windows import unless_silent
+from planc_runtime.history.history import History
+from planc_runtime.history.judged import judged_operation
+from planc_runtime.history.operation import Operation
+from planc_runtime.history.verdict import Result, Verdict
+from planc_runtime.history.windows import Window
+from planc_runtime.plan.expectations import AcknowledgedWrites, HistoryIs
+from planc_vocabulary.windows import IN_A_WINDOW
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+LOST = "no-acknowledged-write-lost"
+_STRETCHED = "a change from outside the window is shown as a client of its own, and may end later"
+_SURVIVOR_PATIENCE = 5.0
+"""Seconds to wait for a restarted cluster where the property itself does not ask for reads."""
+
+
+async def history_is(wanted: HistoryIs, window: Window | None, stage: Stage) -> Verdict:
+    """Evaluate `history is PROPERTY`, over the whole run or a window."""
+    if window is None:
+        verdict = await _of_the_run(wanted, stage)
+    else:
+        verdict = await _of_a_window(wanted, window, stage)
+    return verdict if wanted.holds else _weakness(verdict, f"not {wanted.prop}")
+
+
+async def _of_the_run(wanted: HistoryIs, stage: Stage) -> Verdict:
+    prop, options = wanted.prop, {} if wanted.model is None else {"model": wanted.model}
+    if _has_own_model(wanted):
+        if prop in NEED_FINAL_READS:
+            await read_finals(stage)
+        return await _checked(wanted, _history(wanted, stage), stage)
+
+    def check() -> Verdict:
+        return checked(prop, _history(wanted, stage), options, stage)
+
+    each_node = prop in NEED_FINAL_READS_OF_EACH_NODE
+    reads_finals = each_node or prop in NEED_FINAL_READS
+    if reads_finals:
+        await read_finals(stage, each_node=each_node)
+    if prop in OF_MESSAGES | {"ordered-per-sender"}:
+        await drain(stage)
+    verdict = await converged(check, stage) if reads_finals else check()
+    passed = prop == "linearizable" and verdict.result is Result.PASSED
+    if passed and lacks_survivors(_history(wanted, stage), stage):
+        await read_survivors(stage, _SURVIVOR_PATIENCE)
+        await drain(stage)
+        verdict = check()
+    return kept_across(prop, verdict, _history(wanted, stage), stage)
+
+
+async def _of_a_window(wanted: HistoryIs, window: Window, stage: Stage) -> Verdict:
+    prop, whole = wanted.prop, _history(wanted, stage)
+    if prop not in IN_A_WINDOW:
+        return Verdict(Result.INCONCLUSIVE, f"{prop} needs the whole run", prop)
+    # Calls before and after the load belong to a window as well.
+    timeline = replace(stage.timeline(), start=0.0, end=stage.world.now())
+    try:
+        history = windowed(whole, timeline, window, prop, own_model=_has_own_model(wanted))
+    except KeyError as missing:
+        return Verdict(Result.INCONCLUSIVE, no_mark(missing), prop)
+    if not len(history):
+        return Verdict(Result.INCONCLUSIVE, f"no operation was made {window}", prop)
+    verdict = await _checked(wanted, history, stage)
+    if verdict.result is Result.FAILED:
+        verdict = replace(verdict, evidence=[*verdict.evidence, _STRETCHED])
+    return unless_silent(verdict, whole, window, stage)
+
+
+def _history(wanted: HistoryIs, stage: Stage) -> History:
+    """Return the operations that an expectation is about."""
+    history = shared_history(wanted.workload, stage)
+    if wanted.workload is None or wanted.prop not in OF_MESSAGES | {"ordered-per-sender"}:
+        return history
+    # A queue without a name belongs to its only producer, whoever has taken its messages out.
+    own = {id(operation) for operation in history}
+    puts = [id(o) in own for o in stage.history if _is_unnamed(o, "enqueue", 1)]
+    if not puts or not all(puts):
+        return history
+    return stage.history.where(lambda o: id(o) in own or _is_unnamed(o, "dequeue", 0))
+
+
+def _is_unnamed(operation: Operation, verb: str, arguments: int) -> bool:
+    judged = judged_operation(operation)
+    return judged.f == verb and len(judged.args) == arguments
+
+
+def _has_own_model(wanted: HistoryIs) -> bool:
+    return ":" in (wanted.model or "")
+
+
+async def _checked(wanted: HistoryIs, history: History, stage: Stage) -> Verdict:
+    """Run a checker; a model of the user's own, `module:function`, runs where their Python does."""
+    prop, model = wanted.prop, wanted.model
+    if model is None or not _has_own_model(wanted):
+        return checked(prop, history, {} if model is None else {"model": model}, stage)
+    verdict = await stage.authors.judge(prop, history, model, stage.folders())
+    if verdict is not None:
+        return verdict
+    return checked(prop, history, {"model": find_escape(model, stage.folders())}, stage)
+
+
+def _weakness(verdict: Verdict, wanted: str) -> Verdict:
+    """Turn a verdict round: a known weakness must show, and its evidence is what was wanted."""
+    return replace(verdict, result=OPPOSITE[verdict.result], wanted=wanted)
+
+
+async def acknowledged_writes(wanted: AcknowledgedWrites, stage: Stage) -> Verdict:
+    """Evaluate `no acknowledged write is lost`, or that some is."""
+    unavailable = await read_finals(stage)
+    called = [] if unavailable and stage.workloads else await read_called(stage)
+    if unavailable is not None and not called:
+        return Verdict(Result.INCONCLUSIVE, unavailable, wanted.describe())
+    verdicts = [_of_calls(each, stage) for each in called]
+    if any(verdict.result is Result.FAILED for verdict in verdicts):
+        async for _ in retries(stage):
+            called = await read_called(stage)
+            verdicts = [_of_calls(each, stage) for each in called]
+            if all(verdict.result is not Result.FAILED for verdict in verdicts):
+                break
+    keys = {canonical(operation.key) for each in called for operation in each}
+
+    def of_loads() -> History:
+        if not keys:
+            return stage.history
+        return stage.history.where(
+            lambda o: bool(o.workload) or o.f == "final_read" or canonical(o.key) not in keys
+        )
+
+    if stage.workloads:
+        options = {"faults": faults_of(stage)}
+        verdicts.insert(
+            0, await converged(lambda: checked(LOST, of_loads(), options, stage), stage)
+        )
+    verdict = durable_across(worst(*verdicts), [of_loads(), *called], stage)
+    return _weakness(verdict, wanted.describe()) if wanted.lost else verdict
+
+
+def _of_calls(history: History, stage: Stage) -> Verdict:
+    """Judge what calls wrote. They have no places in the history that a report could point at."""
+    verdict = checked(LOST, history, {"faults": faults_of(stage)}, stage)
+    data = {k: v for k, v in verdict.data.items() if k not in ("operations", "evidence")}
+    return replace(verdict, measured=f"of what calls wrote: {verdict.measured}", data=data)

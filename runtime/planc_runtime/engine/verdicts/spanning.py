@@ -1,0 +1,109 @@
+"""Turns a pass into inconclusive where its evidence does not span the faults of the run."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from planc_runtime.checkers.fencing import is_accepted
+from planc_runtime.checkers.spans import Evidence, Fault
+from planc_runtime.faults.ledger import BY_START
+from planc_runtime.history.history import History
+from planc_runtime.history.judged import judged_form
+from planc_runtime.history.operation import READS
+from planc_runtime.history.verdict import Result, Verdict
+from planc_runtime.protocols.evidence import Hold
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+OF_MESSAGES = frozenset({"at-least-once", "exactly-once", "queue-total"})
+_OF_DATA = OF_MESSAGES | {"linearizable", "set-total", "counter-total"}
+"""Properties that a system breaks if it forgets its data."""
+_OF_SEQUENCES = {"unique-ids": "id", "fenced": "token"}
+"""Properties that a system breaks if it begins to count again."""
+
+
+def faults_of(stage: Stage) -> list[Fault]:
+    """Return the faults that were injected into nodes until now."""
+    return [
+        Fault(
+            each.record.name,
+            each.record.start,
+            each.record.end,
+            tuple(each.record.targets),
+            restarts=each.kind in BY_START,
+            alone=len(stage.patients()) == 1,
+            line=each.record.line,
+        )
+        for each in stage.ledger.troubles
+        if each.record.hold is not Hold.SKIPPED and each.kind != "start"
+    ]
+
+
+def durable_across(verdict: Verdict, histories: Sequence[History], stage: Stage) -> Verdict:
+    """Return a verdict on durability if data from before each fault was read after it."""
+    faults = faults_of(stage)
+    if verdict.result is not Result.PASSED or not faults:
+        return verdict
+    evidence = Evidence(map(judged_form, histories))
+    if unspanned := evidence.unspanned(faults):
+        return _doubted(verdict, _not_read_back(unspanned[0], evidence))
+    if early := evidence.premature(faults):
+        reason = f"no write had been acknowledged before {early}, so it had nothing to lose"
+        return _doubted(verdict, f"{reason}: inject it later, or write first")
+    return verdict
+
+
+def lacks_survivors(history: History, stage: Stage) -> bool:
+    """Say whether some restart is not followed by a read of data from before it."""
+    restarts = [fault for fault in faults_of(stage) if fault.restarts and fault.end is not None]
+    return bool(restarts) and bool(Evidence([judged_form(history)]).unspanned(restarts))
+
+
+def kept_across(prop: str, verdict: Verdict, history: History, stage: Stage) -> Verdict:
+    """Return a verdict on a property if the run could show that a restart makes the system forget.
+
+    Of the restarts that one statement injects, one is enough.
+    """
+    restarts = [fault for fault in faults_of(stage) if fault.restarts and fault.end is not None]
+    if verdict.result is not Result.PASSED or not restarts:
+        return verdict
+    if prop in _OF_DATA:
+        evidence = Evidence([judged_form(history)])
+        threats = [fault for fault in restarts if evidence.threatens(fault)]
+        tested = {fault.line for fault in threats if evidence.spans(fault, healed=False)}
+        untested = [fault for fault in threats if fault.line not in tested]
+        return _doubted(verdict, _not_read_back(untested[0], evidence)) if untested else verdict
+    if noun := _OF_SEQUENCES.get(prop):
+        issued = [
+            o.invoked
+            for o in judged_form(history)
+            if is_accepted(o) and o.value is not None and o.f not in READS
+            if prop != "fenced" or o.f == "acquire"
+        ]
+        threats = [fault for fault in restarts if min(issued) < fault.start] if issued else []
+        tested = {fault.line for fault in threats if max(issued) >= fault.start}
+        if untested := [fault for fault in threats if fault.line not in tested]:
+            reason = f"no {noun} was given out after {untested[0]}, so none could be repeated"
+            return _doubted(verdict, f"{reason}: let the load go on after the restart")
+    return verdict
+
+
+def _not_read_back(fault: Fault, evidence: Evidence) -> str:
+    verbs = {operation.f for operation in evidence.changes}
+    if verbs <= {"enqueue", "push"}:
+        return (
+            f"no message that was acknowledged before {fault} came out after it, so a loss could "
+            "not be seen: let a backlog build up, with more producers than consumers"
+        )
+    if verbs <= {"increment", "decrement"}:
+        fix = "count more before the fault, and read after it"
+    else:
+        fix = "write a key before the fault, do not overwrite it, and read it afterwards"
+    return f"nothing that was acknowledged before {fault} was read back after it: {fix}"
+
+
+def _doubted(verdict: Verdict, reason: str) -> Verdict:
+    """Return an inconclusive verdict, without the power of a pass that proved nothing."""
+    return Verdict(Result.INCONCLUSIVE, reason, verdict.wanted)
