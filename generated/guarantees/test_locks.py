@@ -27,19 +27,28 @@ doors = planc.workload(
     keys=planc.keys(3, "uniform"),
 )  # :12
 
+writers = planc.workload(
+    "writers",
+    on=house,
+    client=locks.files,
+    clients=2,
+    think=0.02,
+    keys=planc.keys(3, "uniform", name="doors"),
+)  # :21
+
 
 @planc.scenario(
     PLAN,
     "nobody gets a lease while somebody else has it",
     clusters=[house],
-    catches=["looks_then_grants", "anyone_releases", "counts_anew"],
+    catches=["looks_then_grants", "anyone_releases"],
     timeout=60.0,
     needs=["pause", "slow"],
-)  # :20
+)  # :28
 async def test_nobody_gets_a_lease_while_somebody_else_has_it(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(doors, seconds=5.0) as run:  # :24
+    async with s.run(doors, seconds=5.0) as run:  # :32
         run.at(
             1.0,
             planc.slow(
@@ -48,11 +57,24 @@ async def test_nobody_gets_a_lease_while_somebody_else_has_it(
                 jitter=0.02,
                 seconds=1.0,
             ),
-        )  # :25
-        run.at(3.0, planc.pause(planc.all_of(house), seconds=1.0))  # :26
-    await s.expect(planc.history().is_("mutually-exclusive"))  # :29
-    await s.expect(planc.history().is_("linearizable", model="lease"))  # :30
-    await s.expect(planc.history().is_("fenced"))  # :31
+        )  # :33
+        run.at(3.0, planc.pause(planc.all_of(house), seconds=1.0))  # :34
+    await s.expect(planc.history().is_("mutually-exclusive"))  # :37
+    await s.expect(planc.history().is_("linearizable", model="lease"))  # :38
+
+
+@planc.scenario(
+    PLAN,
+    "tokens grow, and a file refuses the stale ones",
+    clusters=[house],
+    catches=["counts_anew", "takes_old_tokens"],
+    timeout=60.0,
+    needs=["pause"],
+)  # :41
+async def test_tokens_grow_and_a_file_refuses_the_stale_ones(s: planc.Scenario) -> None:
+    async with s.run(doors, writers, seconds=3.0) as run:  # :45
+        run.at(1.0, planc.pause(planc.all_of(house), seconds=1.0))  # :46
+    await s.expect(planc.history().is_("fenced"))  # :49
 
 
 @planc.scenario(
@@ -62,12 +84,12 @@ async def test_nobody_gets_a_lease_while_somebody_else_has_it(
     catches=["asks_the_wall_clock"],
     timeout=60.0,
     needs=["jump"],
-)  # :34
+)  # :52
 async def test_a_lease_lasts_as_long_when_the_clock_is_set(s: planc.Scenario) -> None:
-    await s.call(locks.keys, "acquire", "door", "ann", 10, on=house)  # :38
-    await s.do(planc.jump(planc.node(house, "n1"), 3600.0))  # :39
-    second = await s.call(locks.keys, "acquire", "door", "ben", 10, on=house)  # :40
-    await s.expect(second["outcome"] == "fail")  # :41
+    await s.call(locks.keys, "acquire", "door", "ann", 10, on=house)  # :56
+    await s.do(planc.jump(planc.node(house, "n1"), 3600.0))  # :57
+    second = await s.call(locks.keys, "acquire", "door", "ben", 10, on=house)  # :58
+    await s.expect(second["outcome"] == "fail")  # :59
 
 
 @planc.scenario(
@@ -76,14 +98,14 @@ async def test_a_lease_lasts_as_long_when_the_clock_is_set(s: planc.Scenario) ->
     clusters=[house],
     catches=["takes_old_tokens"],
     timeout=60.0,
-)  # :44
+)  # :62
 async def test_who_slept_through_the_end_of_a_lease_writes_no_more(
     s: planc.Scenario,
 ) -> None:
-    ann = await s.call(locks.keys, "acquire", "file", "ann", 1, on=house)  # :48
-    await s.wait(1.5)  # :49
-    ben = await s.call(locks.keys, "acquire", "file", "ben", 10, on=house)  # :50
-    await s.call(locks.files, "write", "file", "by ben", ben, on=house)  # :51
-    late = await s.call(locks.files, "write", "file", "by ann", ann, on=house)  # :52
-    await s.expect(ben > ann)  # :54
-    await s.expect(late["outcome"] == "fail")  # :55
+    ann = await s.call(locks.keys, "acquire", "file", "ann", 1, on=house)  # :66
+    await s.wait(1.5)  # :67
+    ben = await s.call(locks.keys, "acquire", "file", "ben", 10, on=house)  # :68
+    await s.call(locks.files, "write", "file", "by ben", ben, on=house)  # :69
+    late = await s.call(locks.files, "write", "file", "by ann", ann, on=house)  # :70
+    await s.expect(ben > ann)  # :72
+    await s.expect(late["outcome"] == "fail")  # :73

@@ -25,6 +25,8 @@ CORRECTED = {
     # Some of its faults are on links and lookups that nobody uses meanwhile.
     ("faults/tour", "test_links_suffer"): "inconclusive",
     ("faults/tour", "test_clocks_disks_and_names_suffer"): "inconclusive",
+    # It expects `fenced` and never sends a write with a token.
+    ("guarantees/locks", "test_nobody_gets_a_lease_while_somebody_else_has_it"): "inconclusive",
 }
 """Verdicts of then that were wrong, by plan and test: what they are today."""
 

@@ -149,7 +149,7 @@ def test_tokens_grow_and_older_ones_are_refused() -> None:
         op(2, "write", "x", "b", 2, at=(6, 7)),
         op(1, "write", "x", "a", 1, at=(8, 9)),
     ]
-    assert judge("fenced", *grants, writes[0]).result is Result.PASSED
+    assert judge("fenced", *grants, writes[0]).result is Result.INCONCLUSIVE
     verdict = judge("fenced", *grants, *writes)
     assert verdict.result is Result.FAILED
     assert (
@@ -158,6 +158,27 @@ def test_tokens_grow_and_older_ones_are_refused() -> None:
     )
     refused = replace(writes[1], outcome=Outcome.FAIL)
     assert judge("fenced", *grants, writes[0], refused).result is Result.PASSED
+
+
+@pytest.mark.parametrize(
+    ("outcome", "error"),
+    [
+        (Outcome.FAIL, "never sent: no client was free"),
+        (Outcome.FAIL, "connection refused"),
+        (Outcome.FAIL, "503"),
+        (Outcome.FAIL, "429"),
+        (Outcome.UNKNOWN, "500"),
+    ],
+)
+def test_a_stale_token_that_the_resource_never_looked_at_proves_nothing(
+    outcome: Outcome, error: str
+) -> None:
+    grants = [acquire(1, 0, value=1), acquire(2, 5, value=2)]
+    newer = op(2, "write", "x", "b", 2, at=(6, 7))
+    stale = replace(op(1, "write", "x", "a", 1, at=(8, 9)), outcome=outcome, error=error)
+    verdict = judge("fenced", *grants, newer, stale)
+    assert verdict.result is Result.INCONCLUSIVE
+    assert "`fail on`" in verdict.measured
 
 
 @pytest.mark.parametrize("token", [1, 0])

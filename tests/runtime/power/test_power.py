@@ -75,6 +75,12 @@ def fought_for(n: int) -> Made:
             op(2, "release", "l", at=(at + 8, at + 9))]  # fmt: skip
 
 
+def written_late(n: int) -> Made:
+    at = 10 * n
+    stale = failed(1, "write", "l", "old", 2 * n + 1, at=(at + 7.3, at + 7.4), error="409")
+    return [*fought_for(n), op(2, "write", "l", "new", 2 * n + 2, at=(at + 7.1, at + 7.2)), stale]
+
+
 def watched(n: int) -> Made:
     return [write(1, n, 10 * n), op(5, "watch", "x", at=(10 * n + 2, 10 * n + 3), value=[n])]
 
@@ -118,7 +124,7 @@ HONEST: dict[str, History] = {
     "counter-total": history(op(1, "increment", "c", 2, at=(0, 1)), read(2, 2, 3, "c")),
     "bank-total": each(4, moved),
     "mutually-exclusive": each(3, fought_for),
-    "fenced": each(3, fought_for),
+    "fenced": each(3, written_late),
     "watch-ordered": each(5, watched),
     "watch-complete": each(5, watched),
     "replicas-equal": history(write(1, 7, 0), final(7, "x", node="n1"), final(7, "x", node="n2")),

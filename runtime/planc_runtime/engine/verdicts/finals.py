@@ -294,7 +294,9 @@ async def read_called(stage: Stage) -> list[History]:
             if key in readers:
                 where = endpoints_of(readers[key], cluster, stage)
                 stream = ("final reads of calls", write.index)
-                reader = _Reader(stage, readers[key], where, history, stream).beginning_at(write.node)
+                reader = _Reader(stage, readers[key], where, history, stream).beginning_at(
+                    write.node
+                )
                 await reader.read([(write.key,)], patience=deadline - stage.world.now())
         found += [history] if last else []
     return found
