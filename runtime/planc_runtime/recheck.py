@@ -23,7 +23,8 @@ from planc_runtime.checkers.linearizable import MODELS
 from planc_runtime.checkers.transactions.levels import LEVELS
 from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.history import History, Result, Verdict
-from planc_runtime.history.foreign import Undecided
+from planc_runtime.history.foreign import Import, Undecided
+from planc_runtime.history.foreign.workloads import GENERATE, unknown_names, unsupported
 from planc_runtime.history.judged import judged_form
 from planc_runtime.history.reading import is_of_another_tool, read_histories
 from planc_runtime.power import with_power
@@ -73,19 +74,29 @@ def main(arguments: list[str] | None = None) -> int:
             print("\n".join(_listed()))
             return 0
         wanted = _properties(options.property or ())
-        histories = read(options.history, keyed=_KEYED[options.keyed])
+        importing = Import(options.ignore, verbatim=":" in (options.model or ""))
+        histories = read(options.history, keyed=_KEYED[options.keyed], importing=importing)
+        imported = is_of_another_tool(options.history)
+        if imported:
+            _require_understood(options.history, histories[0][1], wanted, importing)
+        elif options.ignore:
+            raise CannotRun("--ignore is for histories of other tools", help="use --workload")
+        defaults = _jepsen_defaults(histories[0][1]) if imported and not importing.verbatim else {}
         if options.workload:
             histories = _of_workload(histories, options.workload)
         asked = [(name, history, wanted or [usual(history)]) for name, history in histories]
         given = _given(options, [each for _, _, properties in asked for each in properties])
         results = [
-            _judge(name, history, each, given, options)
+            _judge(name, history, each, {**defaults.get(each, {}), **given}, options, importing)
             for name, history, properties in asked
             for each in properties
         ]
     except PlancError as error:
         print(f"error: {error.message}\nhelp: {error.help}", file=sys.stderr)
         return 2
+    if options.format == "text":
+        for note in importing.notes:
+            print(f"note: {quoted(note)}")
     if EVERY in (options.property or ()):
         return 0 if Result.PASSED in results and Result.FAILED not in results else 1
     return 0 if all(result is Result.PASSED for result in results) else 1
@@ -105,11 +116,36 @@ def _parser() -> argparse.ArgumentParser:
         choices=("yes", "no"),
         help="of a history of Jepsen's: values are pairs of a key and a value",
     )
+    parser.add_argument("--ignore", action="append", default=[], metavar="F",
+                        help="of a history of Jepsen's: leave out these operations")  # fmt: skip
     parser.add_argument("--states", type=int, default=STATES, help="how many to visit at most")
     parser.add_argument("--seconds", type=float, help="how long to try at most")
     parser.add_argument("--memory", type=float, metavar="MIB", help="how much to hold at most")
     parser.add_argument("--format", choices=("text", "json"), default="text")
     return parser
+
+
+def _require_understood(
+    path: Path, history: History, wanted: Sequence[str], importing: Import
+) -> None:
+    """Raise CannotRun for an imported workload that a checker would mistake for another one."""
+    if importing.verbatim or list(wanted) == ["unique-ids"]:
+        return  # A model of the user's own, and unique-ids, take operations of any name.
+    if (what := unsupported(history.operations)) is not None:
+        raise CannotRun(
+            f"{path}: planc does not understand {quoted(what)}",
+            help="judge it by a model of your own with --model MODULE:FUNCTION, or leave out "
+            "operations that change nothing with --ignore NAME",
+        )
+    for name, times in unknown_names(history).items():
+        importing.notes.append(f"`{name}` was left out: it always failed ({times:,} in all)")
+
+
+def _jepsen_defaults(history: History) -> dict[str, dict[str, Any]]:
+    """Return by property what Jepsen's checkers assume: no overdrafts, and counters from zero."""
+    counts = any(operation.f in ("increment", "decrement") for operation in history)
+    from_zero = ["counter-total", *(("linearizable", "sequential") if counts else ())]
+    return {"bank-total": {"overdraft": False}, **{name: {"initial": 0} for name in from_zero}}
 
 
 def usual(history: History) -> str:
@@ -118,6 +154,8 @@ def usual(history: History) -> str:
     verbs = {operation.f for operation in judged}
     if verbs == {"txn"}:
         return "strict-serializable"
+    if verbs == {GENERATE}:
+        return "unique-ids"
     balances = any(o.f == "read" and isinstance(o.value, dict) for o in judged if not o.args)
     return "bank-total" if "transfer" in verbs or balances else "linearizable"
 
@@ -160,9 +198,6 @@ def _given(options: argparse.Namespace, wanted: Sequence[str]) -> dict[str, Any]
             raise CannotRun(
                 f"{value!r} is no {name}", help=f"write {name}={_EXAMPLES[known[name]]}"
             )
-    if "bank-total" in wanted and is_of_another_tool(options.history):
-        # Jepsen's bank has no overdrafts unless it is told so.
-        given.setdefault("overdraft", False)
     if options.model:
         given["model"] = _model(options.model)
     return given
@@ -197,16 +232,20 @@ def _model(name: str) -> Any:
     return found
 
 
-def read(path: Path, *, keyed: bool | None = None) -> list[tuple[str, History]]:
+def read(
+    path: Path, *, keyed: bool | None = None, importing: Import | None = None
+) -> list[tuple[str, History]]:
     """Read a history; one that was joined from several scenarios comes back in its parts."""
     try:
-        return list(read_histories(path, keyed=keyed).items())
+        return list(read_histories(path, keyed=keyed, importing=importing).items())
     except Undecided as error:
         raise CannotRun(f"{path}: {error}", help="say --keyed yes, or --keyed no") from error
     except OSError as error:
         raise CannotRun(f"{path}: {error.strerror}", help="name a history.jsonl") from error
     except TooNew as error:
         raise CannotRun(f"{path}: {error}") from error
+    except RecursionError as error:
+        raise CannotRun(f"{path} is not a history: it is nested too deep") from error
     except ValueError as error:
         raise CannotRun(
             f"{path} is not a history: {error}",
@@ -229,6 +268,7 @@ def _judge(
     wanted: str,
     given: Mapping[str, Any],
     options: argparse.Namespace,
+    importing: Import,
 ) -> Result:
     budget = Budget(options.states, options.seconds, options.memory)
     verdict = HISTORY_CHECKS[wanted](history, options=given, budget=budget)
@@ -239,7 +279,8 @@ def _judge(
     asked = options.property or ()
     alone = EVERY not in asked and (len(asked) == 1 or (not asked and wanted == "linearizable"))
     if options.format == "json":
-        print(json.dumps(_record(name, wanted, verdict), default=str))
+        notes = {"notes": importing.notes} if importing.notes else {}
+        print(json.dumps(_record(name, wanted, verdict) | notes, default=str))
     else:
         print("\n".join(_lines(name, "" if alone else wanted, verdict)))
     return verdict.result

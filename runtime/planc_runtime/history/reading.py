@@ -14,7 +14,7 @@ from math import isfinite
 from pathlib import Path
 from typing import Any, TextIO
 
-from planc_runtime.history.foreign import events_in, history_of, is_foreign
+from planc_runtime.history.foreign import Import, events_in, history_of, is_foreign
 from planc_runtime.history.history import History
 from planc_runtime.history.jsonl import of_row
 from planc_runtime.history.operation import Operation, Outcome
@@ -35,7 +35,9 @@ def is_of_another_tool(path: Path) -> bool:
         return _is_foreign(file)
 
 
-def read_histories(path: Path, *, keyed: bool | None = None) -> dict[str, History]:
+def read_histories(
+    path: Path, *, keyed: bool | None = None, importing: Import | None = None
+) -> dict[str, History]:
     """Return a file's histories by scenario; one that was not joined has the empty name.
 
     A history of another tool is read as its own would; `keyed` says of such a one that its values
@@ -44,7 +46,8 @@ def read_histories(path: Path, *, keyed: bool | None = None) -> dict[str, Histor
     """
     with _opened(path) as file:
         if _is_foreign(file):
-            return {"": history_of(events_in("".join(_texts(file))), keyed=keyed)}
+            events = events_in("".join(_texts(file)))
+            return {"": history_of(events, keyed=keyed, importing=importing)}
         return _own(file)
 
 

@@ -37,6 +37,12 @@ def main(arguments: Sequence[str]) -> int:
         choices=("yes", "no"),
         help="of a history of Jepsen's: values are pairs of a key and a value",
     )
+    parser.add_argument(
+        "--ignore",
+        action="append",
+        metavar="F",
+        help="of a history of Jepsen's: leave out the operations of this name; may be repeated",
+    )
     parser.add_argument("--states", type=whole_number(1), help="how many to visit at most")
     parser.add_argument("--seconds", type=whole_number(1), help="how long to try at most")
     parser.add_argument("--memory", type=whole_number(1), metavar="MIB", help="hold at most")
@@ -58,7 +64,7 @@ def main(arguments: Sequence[str]) -> int:
     for name in ("model", "workload", "keyed", "states", "seconds", "memory", "format"):
         if (value := getattr(options, name)) is not None:
             command += [f"--{name}", str(value)]
-    for name in ("property", "option"):
+    for name in ("property", "option", "ignore"):
         for value in getattr(options, name) or ():
             command += [f"--{name}", value]
     return subprocess.run(command, check=False).returncode

@@ -1,8 +1,8 @@
 """EDN, the notation that Clojure programs write their data in, as far as histories go.
 
-Keywords and symbols become texts, vectors and lists become lists, and a tagged element
-(`#jepsen.history.Op{...}`) is the element. The libraries there are take a minute for a history that
-is read here in seconds, and refuse tags that they do not know.
+Keywords and symbols become texts, vectors and lists become lists, sets become sorted lists, and a
+tagged element (`#jepsen.history.Op{...}`) is the element. The libraries there are take a minute for
+a history that is read here in seconds, and refuse tags that they do not know.
 """
 
 from __future__ import annotations
@@ -30,6 +30,10 @@ _ESCAPES = {"n": "\n", "t": "\t", "r": "\r", "b": "\b", "f": "\f"}
 _ESCAPE = re.compile(r"\\(u[0-9a-fA-F]{4}|.)", re.DOTALL)
 _LETTERS = {"newline": "\n", "space": " ", "tab": "\t", "return": "\r"}
 _CLOSING = {"[": "]", "(": ")", "{": "}", "#{": "}"}
+
+
+class EdnSet(list[Any]):
+    """A set. Its elements are sorted, so that equal sets are equal lists."""
 
 
 def forms(text: str) -> Iterator[Any]:
@@ -111,8 +115,23 @@ def _collected(opening: str, elements: list[Any]) -> Any:
         if len(elements) % 2:
             raise ValueError(f"a map has the key {elements[-1]!r} and no value for it")
         return dict(zip(map(_key, elements[::2]), elements[1::2], strict=True))
-    return elements
+    return EdnSet(sorted(elements, key=_rank)) if opening == "#{" else elements
+
+
+def _rank(element: Any) -> tuple[int, Any]:
+    """Return the place of an element in a set: numbers come first, by size."""
+    return (0, element) if type(element) in (int, float) else (1, text_of(element))
+
+
+def text_of(element: Any) -> str:
+    """Return a text for an element that does not depend on the order of its maps."""
+    if isinstance(element, dict):
+        entries = sorted(f"{key!r}: {text_of(value)}" for key, value in element.items())
+        return f"{{{', '.join(entries)}}}"
+    if isinstance(element, list):
+        return f"[{', '.join(map(text_of, element))}]"
+    return repr(element)
 
 
 def _key(element: Any) -> Any:
-    return element if element.__hash__ is not None else str(element)
+    return element if element.__hash__ is not None else text_of(element)

@@ -7,19 +7,42 @@ that of the file, whatever their times say.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
+from collections import Counter
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from itertools import count
 from typing import Any
 
+from planc_runtime.history.foreign.drains import with_drains_expanded
+from planc_runtime.history.foreign.edn import text_of
 from planc_runtime.history.foreign.values import Spelling, spelling_of
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation, Outcome
+from planc_vocabulary import VERBS, verb_called
 
 _ENDINGS = {"ok": Outcome.OK, "fail": Outcome.FAIL, "info": Outcome.UNKNOWN}
 TYPES = ("invoke", *_ENDINGS)
 _NANOSECONDS = 1e9
 _STEP = 0.001
 """Seconds between two events that have no times."""
+_NAMED = 5
+
+
+@dataclass(slots=True)
+class Import:
+    """The options of one import, and its notes on what was left out or assumed."""
+
+    ignored: Collection[str] = ()
+    """Names of operations to leave out."""
+    verbatim: bool = False
+    """Whether drains stay single operations, as a model of the user's own expects them."""
+    notes: list[str] = field(default_factory=list)
+
+
+def name_of(f: str) -> str:
+    """Return the name of an operation; `compare-and-set` is Clojure's spelling of a known one."""
+    plain = f.replace("-", "_")
+    return plain if plain == "final_read" or verb_called(plain) in VERBS else f
 
 
 @dataclass(slots=True)
@@ -37,11 +60,12 @@ class Event:
     @classmethod
     def of_row(cls, row: Mapping[str, Any]) -> Event:
         value, time = row.get("value"), row.get("time")
+        process = row.get("process")
         return cls(
             type=row["type"],
-            f=str(row.get("f") or ("txn" if isinstance(value, list) else "unnamed")),
+            f=name_of(str(row.get("f") or ("txn" if isinstance(value, list) else "unnamed"))),
             value=value,
-            process=row.get("process"),
+            process=text_of(process) if isinstance(process, list | dict) else process,
             key=row.get("key"),
             time=time if isinstance(time, (int, float)) else None,
             error=row.get("error"),
@@ -58,40 +82,77 @@ class _Pair:
     completed: Event | None = None
 
 
-def history_of(events: Iterable[Event], *, keyed: bool | None = None) -> History:
+def history_of(
+    events: Iterable[Event], *, keyed: bool | None = None, importing: Import | None = None
+) -> History:
     """Return the history that events tell of; those of a nemesis are left out.
 
     `keyed` says whether values are pairs of a key and a value, as those of `jepsen.independent`.
     Raises ValueError where that has to be said.
     """
-    told = [event for event in events if event.process != "nemesis"]
-    pairs = _paired(told)
+    importing = importing or Import()
+    kept = _kept(events, importing)
+    pairs = _paired(kept, _numbers(kept, importing.notes))
     if not pairs:
         raise ValueError("there is no operation in it")
     spelling = spelling_of([(pair.invoked, pair.completed) for pair in pairs], keyed)
-    moments = _moments(told)
-    return History([_operation(n, pair, spelling, moments) for n, pair in enumerate(pairs)])
+    if keyed is None and spelling.keyed:
+        importing.notes.append(
+            "values were read as pairs of a key and a value; --keyed no reads them whole"
+        )
+    moments = _moments(kept)
+    operations = [_operation(n, pair, spelling, moments) for n, pair in enumerate(pairs)]
+    return History(operations if importing.verbatim else with_drains_expanded(operations))
 
 
-def _paired(events: Iterable[Event]) -> list[_Pair]:
+def _kept(events: Iterable[Event], importing: Import) -> list[Event]:
+    """Return the events of the clients, and note which others were left out."""
+    kept, left_out = [], Counter[str]()
+    ignored = set(map(name_of, importing.ignored))
+    for event in events:
+        if event.process == "nemesis":
+            left_out["the nemesis"] += 1
+        elif event.f in ignored:
+            left_out[f"`{event.f}`"] += 1
+        else:
+            kept.append(event)
+    for name, times in left_out.items():
+        events_were = f"event of {name} was" if times == 1 else f"events of {name} were"
+        importing.notes.append(f"{times:,} {events_were} left out")
+    return kept
+
+
+def _numbers(events: Sequence[Event], notes: list[str]) -> dict[Any, int]:
+    """Return a number for each process: its own where it has one."""
+    names = dict.fromkeys(event.process for event in events if event.process is not None)
+    numbers: dict[Any, int] = {name: name for name in names if type(name) is int}
+    for name in names:
+        if isinstance(name, str) and name.isdecimal() and int(name) not in numbers:
+            numbers[name] = int(name)
+    others = [name for name in names if name not in numbers]
+    numbers |= zip(others, count(max(numbers.values(), default=-1) + 1), strict=False)
+    if others:
+        renamed = ", ".join(f"{name} is client {numbers[name]}" for name in others[:_NAMED])
+        notes.append(f"process {renamed}{', and so on' * (len(others) > _NAMED)}")
+    return numbers
+
+
+def _paired(events: Iterable[Event], numbers: Mapping[Any, int]) -> list[_Pair]:
     """Join each completion to the invocation before it; one without any may have begun at once."""
     pairs: list[_Pair] = []
     open_: dict[Any, _Pair] = {}
-    numbers: dict[Any, int] = {}
+    # An operation without a process is a client of its own.
+    spare = count(max(numbers.values(), default=-1) + 1)
     for place, event in enumerate(events):
-        if event.type == "invoke":
-            # Who has no name is a client of his own with each operation.
-            name = event.process if event.process is not None else ("nobody", place)
-            pair = _Pair(event, place, numbers.setdefault(name, len(numbers)))
-            open_[event.process] = pair
+        pair = None if event.type == "invoke" else open_.pop(event.process, None)
+        if pair is None:
+            pair = _Pair(None, 0, next(spare) if event.process is None else numbers[event.process])
             pairs.append(pair)
-            continue
-        found = open_.pop(event.process, None)
-        if found is None:
-            name = event.process if event.process is not None else ("nobody", place)
-            found = _Pair(None, 0, numbers.setdefault(name, len(numbers)))
-            pairs.append(found)
-        found.completed, found.ended = event, place
+        if event.type == "invoke":
+            pair.invoked, pair.began = event, place
+            open_[event.process] = pair
+        else:
+            pair.completed, pair.ended = event, place
     return sorted(pairs, key=lambda pair: pair.began)
 
 

@@ -8,13 +8,14 @@ from collections.abc import Iterator
 from typing import Any
 
 from planc_runtime.history.foreign.edn import forms
-from planc_runtime.history.foreign.events import TYPES, Event
+from planc_runtime.history.foreign.events import TYPES, Event, name_of
 
 _LOGGED = re.compile(
     r"^(?:.*?\s)??:?(?P<process>\d+|nemesis)\s+:(?P<type>invoke|ok|fail|info)\s+:(?P<f>\S+)"
     r"(?:\s+(?P<rest>.*\S))?\s*$"
 )
 """A line of Jepsen's log or of its history.txt: process, type, operation, value, an error."""
+_EVENT = re.compile(r"\t:(invoke|ok|fail|info)\t")
 _WHITE = re.compile(r"\s*")
 _LOOKED_AT = 100
 """Lines at the beginning of a log of which one must be an operation."""
@@ -73,15 +74,20 @@ def _of_rows(elements: Iterator[Any]) -> Iterator[Event]:
 
 def _logged(text: str) -> Iterator[Event]:
     """Yield what a log tells of operations; other lines are none of ours."""
-    for line in text.splitlines():
+    for number, line in enumerate(text.split("\n"), start=1):
         if (found := _LOGGED.match(line)) is None:
+            if _EVENT.search(line):
+                raise ValueError(
+                    f"line {number} is an operation without a process number or an `f`"
+                )
             continue
+        process = found["process"]
         value, *error = [*_told(found["rest"] or "nil"), None][:2]
         yield Event(
             type=found["type"],
-            f=found["f"],
+            f=name_of(found["f"]),
             value=value,
-            process=found["process"],
+            process=int(process) if process.isdecimal() else process,
             error=error[0] if error else None,
         )
 

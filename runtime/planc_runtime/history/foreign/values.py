@@ -12,14 +12,16 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
+from planc_runtime.history.foreign.edn import EdnSet, text_of
 from planc_vocabulary import VERBS, verb_called
 
 if TYPE_CHECKING:
     from planc_runtime.history.foreign.events import Event
 
-_RETURNS = frozenset({"read", "dequeue", "pop", "acquire", "release", "read_all", "watch"})
+_RETURNS = frozenset({"read", "dequeue", "pop", "acquire", "release", "read_all", "watch", "drain"})
 """Verbs whose completion says what was found."""
-_STEPS = frozenset({"r", "w", "append", "read", "write"})
+_COUNTS = frozenset({"increment", "decrement"})
+_STEPS = ("r", "w", "append", "read", "write")
 _LEAST, _MOST = 2, 3
 """Parts of a step of a transaction: what is done, the key, the value."""
 
@@ -43,13 +45,17 @@ class Spelling:
     """Values are pairs of a key and a value."""
     counts: bool
     """To add is to count."""
+    lists_are_messages: bool = False
+    """A list that comes out of a queue is one message, and not a batch of them."""
 
     def read(self, event: Event, ok: Event | None) -> Said:
         """Return what an event asks for, and what its ok completion answered."""
         asked, found = event.value, None if ok is None else ok.value
         if is_transaction(asked) or is_transaction(found):
-            steps = _steps(asked if is_transaction(asked) else found)
-            return Said("txn", (steps,), None if ok is None else _steps(found))
+            steps = _steps(asked or found)
+            # A completion without a value confirms the writes, and says nothing of the reads.
+            written = [step for step in steps if step[0] != "r"] if is_transaction(steps) else []
+            return Said("txn", (steps,), None if ok is None else _steps(found or written))
         key: tuple[Any, ...] = () if event.key is None else (event.key,)
         if self.keyed:
             key, asked = _parted(asked)
@@ -61,36 +67,78 @@ class Spelling:
 
     def _said(self, f: str, key: tuple[Any, ...], asked: Any, found: Any) -> Said:
         verb = verb_called(f)
-        if f == "add" and self.counts:
-            return Said("increment", (*key, asked))
+        if asked is None and verb not in _RETURNS and verb in VERBS:
+            asked = found  # The client chose the value, and recorded it with the completion.
+        if verb in _COUNTS or (f == "add" and self.counts):
+            name = "increment" if f == "add" else f
+            return Said(name, key if asked is None else (*key, asked))
+        if self.lists_are_messages:
+            asked, found = _messages(verb, asked, found)
         if verb in _RETURNS:
             return Said(f, key, found)
+        if verb == "cas" and _is_pair(asked):
+            return Said(f, (*key, *asked), True if found is not None else None)
         if verb == "cas":
-            both = asked if isinstance(asked, list) and len(asked) == 2 else [asked, None]
-            return Said(f, (*key, *both), True if found is not None else None)
+            return Said(f, ([*key, asked] if key else asked,))
         if verb == "transfer" and isinstance(asked, dict):
             return Said(f, tuple(asked.get(name) for name in ("from", "to", "amount")))
+        if verb == "delete" and key:
+            return Said(f, key)
         if verb in VERBS:
             return Said(f, (*key, asked) if asked is not None or key else ())
         return Said(f, key if asked is None else (*key, asked), found)
 
 
+def _messages(verb: str, asked: Any, found: Any) -> tuple[Any, Any]:
+    """Replace the messages that are lists by their texts."""
+
+    def message(value: Any) -> Any:
+        return text_of(value) if isinstance(value, list) else value
+
+    if verb == "drain" and isinstance(found, list):
+        return asked, type(found)(map(message, found))
+    return (message(asked), message(found)) if verb in ("enqueue", "dequeue") else (asked, found)
+
+
 def spelling_of(pairs: Sequence[tuple[Event | None, Event | None]], keyed: bool | None) -> Spelling:
     """Return how a history writes its operations; raises ValueError where it could be either."""
+    events = [event for pair in pairs for event in pair if event is not None]
+    found = [each.value for each in events if each.type == "ok" and verb_called(each.f) == "read"]
     if keyed is None:
         keyed = _keyed([invoked for invoked, _ in pairs if invoked is not None])
-    found = [ok.value for _, ok in pairs if ok is not None and ok.type == "ok" and ok.f == "read"]
-    told = [_parted(value)[1] if keyed else value for value in found]
-    adds = any(event.f == "add" for pair in pairs for event in pair if event is not None)
-    return Spelling(keyed, adds and any(type(value) in (int, float) for value in told))
+        if keyed and not all(value is None or _is_pair(value) for value in found):
+            raise Undecided(
+                "its requests look like pairs of a key and a value, but not its results"
+            )
+
+    def values(of: Iterable[Any]) -> list[Any]:
+        return [_parted(value)[1] if keyed else value for value in of]
+
+    names = {event.f for event in events}
+    numbers = any(type(value) in (int, float) for value in values(found))
+    counts = bool(names & _COUNTS) or ("add" in names and numbers)
+    messages = values(event.value for event in events if verb_called(event.f) == "enqueue")
+    lists = any(isinstance(each, list) and not _has_steps(each) for each in messages)
+    return Spelling(keyed, counts, lists)
+
+
+def _has_steps(message: list[Any]) -> bool:
+    """Say whether a message is really a list of steps, as in the kafka workload."""
+    return any(isinstance(step, list) and step[:1] in (["send"], ["poll"]) for step in message)
+
+
+def _is_pair(value: Any) -> bool:
+    return isinstance(value, list) and len(value) == 2 and not isinstance(value, EdnSet)
 
 
 def _keyed(invoked: Iterable[Event]) -> bool:
     """Say whether all values are pairs of a key and a value."""
     values = [(verb_called(event.f), event.value) for event in invoked]
-    if not values or not all(isinstance(v, list) and len(v) == 2 for _, v in values):
+    if not values or not all(_is_pair(value) for _, value in values):
         return False
-    if all(is_transaction(value) for _, value in values):
+    if all(is_transaction(value) or _has_steps(value) for _, value in values):
+        return False
+    if any(verb == "txn" and isinstance(value[0], list) for verb, value in values):
         return False
     reads = [value for verb, value in values if verb in _RETURNS]
     if reads:
@@ -103,7 +151,7 @@ def _keyed(invoked: Iterable[Event]) -> bool:
 
 def _parted(value: Any) -> tuple[tuple[Any, ...], Any]:
     """Return the key of a pair, and its value."""
-    if isinstance(value, list) and len(value) == 2:
+    if _is_pair(value):
         return (value[0],), value[1]
     return (), value
 
@@ -117,8 +165,9 @@ def _is_step(step: Any) -> bool:
     return isinstance(step, list) and _LEAST <= len(step) <= _MOST and step[0] in _STEPS
 
 
-def _steps(value: Any) -> list[list[Any]]:
+def _steps(value: Any) -> Any:
+    """Return the steps of a transaction in one form; anything else stays as it is."""
     names = {"read": "r", "write": "w"}
     if not is_transaction(value):
-        return []
+        return value
     return [[names.get(step[0], step[0]), step[1], (*step[2:], None)[0]] for step in value]
