@@ -12,6 +12,7 @@ from collections.abc import Awaitable, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
+from planc_runtime.clients.replies import text_of
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation as Recorded
 from planc_runtime.plan.library import declared
@@ -72,6 +73,9 @@ async def recorded(
     """Await a call, and keep it in the history where judges have to know it."""
     if not (_concerns_a_load(stage, client, name, args) or _is_the_history(stage, client, name)):
         return await call
+    if client.over == "redis":
+        # Bytes are recorded in the form in which a read returns them, so that they compare equal.
+        args = [text_of(each) if isinstance(each, bytes) else each for each in args]
     meaning = client.operations[name].meaning
     now = stage.world.now()
     operation = Recorded(

@@ -17,7 +17,11 @@ from planc_runtime.power.inventions.answers import (
     replicas_behind,
 )
 from planc_runtime.power.inventions.counters import lost_counts, wrong_counts
-from planc_runtime.power.inventions.elements import missing_at_the_end, missing_elements
+from planc_runtime.power.inventions.elements import (
+    missing_at_the_end,
+    missing_elements,
+    missing_in_last_reads,
+)
 from planc_runtime.power.inventions.holders import late_writes, repeated_tokens, two_owners
 from planc_runtime.power.inventions.messages import (
     lost_messages,
@@ -113,7 +117,7 @@ _METHODS: Mapping[str, Method] = {
     ),
     "unique-ids": Method((repeated_ids,), "no two ids were given out. It takes more operations"),
     "set-total": Method(
-        (missing_at_the_end,),
+        (missing_in_last_reads,),
         "no element had to be there in the end. It takes some that nobody removes",
         early=False,
     ),

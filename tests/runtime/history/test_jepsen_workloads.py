@@ -175,6 +175,13 @@ def test_sets_in_any_order(recheck: Recheck, seed: int) -> None:
     )
 
 
+def test_the_last_read_of_a_set_proves_something(recheck: Recheck) -> None:
+    events = done(0, "add", 1) + done(1, "read", None, frozenset({1})) + done(0, "add", 2)
+    found = recheck(events + done(1, "read", None, frozenset({1, 2})), "--property", "set-total")
+    assert found["result"] == "passed"
+    assert "2 of 2 missing elements" in found["measured"]
+
+
 def test_evidence_has_the_process_numbers_of_the_file(recheck: Recheck) -> None:
     events = done(12, "write", 1) + done(0, "write", 2) + done(5, "read", None, 1)
     for text in {text_of(events, random.Random(seed)) for seed in range(8)}:

@@ -11,7 +11,7 @@ from dataclasses import replace
 from typing import Any
 
 from planc_runtime.checkers.linearizable.containers import elements
-from planc_runtime.checkers.order import precedes
+from planc_runtime.checkers.order import invocation, precedes
 from planc_runtime.checkers.values import canonical
 from planc_runtime.history import Operation, Outcome
 from planc_runtime.history.operation import READS
@@ -32,7 +32,16 @@ def missing_at_the_end(recorded: Recorded) -> Iterator[Invention]:
     return _missing(recorded, frozenset({"final_read"}))
 
 
-def _missing(recorded: Recorded, names: frozenset[str]) -> Iterator[Invention]:
+def missing_in_last_reads(recorded: Recorded) -> Iterator[Invention]:
+    """Like `missing_at_the_end`; without final reads it uses the last read of each set."""
+    if any(o.f == "final_read" for o in recorded.operations):
+        return missing_at_the_end(recorded)
+    return _missing(recorded, frozenset({"read"}), only_last=True)
+
+
+def _missing(
+    recorded: Recorded, names: frozenset[str], *, only_last: bool = False
+) -> Iterator[Invention]:
     spoken = [o for o in recorded.operations if o.f in _CHANGES or o.f in names]
     if not any(o.f in ADDS for o in spoken):
         return iter(())
@@ -40,6 +49,8 @@ def _missing(recorded: Recorded, names: frozenset[str]) -> Iterator[Invention]:
     def of(operations: Sequence[Operation]) -> Iterator[Invention]:
         changes = by((o for o in operations if o.f in _CHANGES and o.args), _element)
         reads = [o for o in operations if o.f in names and o.outcome is Outcome.OK]
+        if only_last:
+            reads = sorted(reads, key=invocation)[-1:]
         for read in shuffled(reads, recorded.rng):
             held = {_element(read)} if read.f == "contains" else elements(canonical(read.value))
             held = {e for e in held if any(map(recorded.was_exposed, changes.get(e, ())))}
