@@ -79,7 +79,7 @@ async def test_a_killed_leader_is_replaced_and_writes_succeed_again_within(
     needs=["crash", "partition_one_way"],
 )  # :52
 async def test_leaders_are_killed_again_and_again_under_load(s: planc.Scenario) -> None:
-    async with s.run(registers, seconds=22.0) as run:  # :57
+    async with s.run(registers, seconds=23.9) as run:  # :57
         run.do(
             planc.repeat_every(
                 3.0,

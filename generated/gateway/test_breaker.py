@@ -33,6 +33,15 @@ traders = planc.workload(
     mix={"quote": 1.0},
 )  # :19
 
+refusable_traders = planc.workload(
+    "refusable_traders",
+    on=gate,
+    client=gateway.refusable_clerk,
+    clients=30,
+    rate=30.0,
+    mix={"quote": 1.0},
+)  # :26
+
 
 @planc.scenario(
     PLAN,
@@ -42,29 +51,29 @@ traders = planc.workload(
     catches=["half_open_to_all"],
     timeout=60.0,
     needs=["pause"],
-)  # :26
+)  # :33
 async def test_after_five_failures_nobody_asks_but_one_request_now_and(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(traders, seconds=9.0) as run:  # :31
-        run.at(2.0, planc.pause(planc.node(market, "market"), seconds=3.0))  # :32
-        run.at(3.0, planc.do_mark("open"))  # :33
-        run.at(5.0, planc.do_mark("back"))  # :34
-        run.at(6.0, planc.do_mark("closed"))  # :35
-        run.at(8.0, planc.do_mark("end"))  # :36
+    async with s.run(traders, seconds=9.0) as run:  # :38
+        run.at(2.0, planc.pause(planc.node(market, "market"), seconds=3.0))  # :39
+        run.at(3.0, planc.do_mark("open"))  # :40
+        run.at(5.0, planc.do_mark("back"))  # :41
+        run.at(6.0, planc.do_mark("closed"))  # :42
+        run.at(8.0, planc.do_mark("end"))  # :43
     await s.expect(
         planc.matches(
             planc.log_of(planc.node(gate, "gate")),
             "(?s)closed -> open.*open -> half-open.*half-open -> closed",
         ),
-    )  # :38
-    await s.expect(planc.status_of(planc.node(gate, "gate"))["tries"] <= 5)  # :39
+    )  # :45
+    await s.expect(planc.status_of(planc.node(gate, "gate"))["tries"] <= 5)  # :46
     await s.expect(
         planc.error_rate(window=planc.between_marks("open", "back")) == 1.0,
-    )  # :40
+    )  # :47
     await s.expect(
         planc.error_rate(window=planc.between_marks("closed", "end")) == 0.0,
-    )  # :41
+    )  # :48
 
 
 @planc.scenario(
@@ -75,7 +84,7 @@ async def test_after_five_failures_nobody_asks_but_one_request_now_and(
     catches=["impatient"],
     timeout=60.0,
     needs=["crash"],
-)  # :44
+)  # :51
 async def test_with_backoff_each_pause_is_twice_as_long_as_the_one_before(
     s: planc.Scenario,
 ) -> None:
@@ -83,13 +92,13 @@ async def test_with_backoff_each_pause_is_twice_as_long_as_the_one_before(
         "gate",
         planc.nodes(1, gateway.gateway, name="gate"),
         set={"exchange": planc.url(market, "http"), "recovery": "backoff"},
-    )  # :48
-    async with s.run(traders, seconds=14.0) as run:  # :54
-        run.at(2.0, planc.crash(planc.node(market, "market"), seconds=6.0))  # :55
-    await s.expect(planc.status_of(planc.node(gate, "gate"))["tries"] <= 5)  # :57
+    )  # :55
+    async with s.run(traders, seconds=14.0) as run:  # :61
+        run.at(2.0, planc.crash(planc.node(market, "market"), seconds=6.0))  # :62
+    await s.expect(planc.status_of(planc.node(gate, "gate"))["tries"] <= 5)  # :64
     await s.expect(
         planc.status_of(planc.node(gate, "gate"))["breaker"] == "closed",
-    )  # :58
+    )  # :65
 
 
 @planc.scenario(
@@ -100,7 +109,7 @@ async def test_with_backoff_each_pause_is_twice_as_long_as_the_one_before(
     catches=["all_at_once"],
     timeout=60.0,
     needs=["pause"],
-)  # :61
+)  # :68
 async def test_coming_back_gradually_a_service_gets_half_of_its_requests(
     s: planc.Scenario,
 ) -> None:
@@ -108,23 +117,23 @@ async def test_coming_back_gradually_a_service_gets_half_of_its_requests(
         "gate",
         planc.nodes(1, gateway.gateway, name="gate"),
         set={"exchange": planc.url(market, "http"), "recovery": "gradual"},
-    )  # :65
-    async with s.run(traders, seconds=13.0) as run:  # :71
-        run.at(2.0, planc.pause(planc.node(market, "market"), seconds=2.0))  # :72
-        run.at(5.0, planc.do_mark("soon"))  # :73
-        run.at(7.0, planc.do_mark("later"))  # :74
-        run.at(10.0, planc.do_mark("at last"))  # :75
-        run.at(12.0, planc.do_mark("end"))  # :76
+    )  # :72
+    async with s.run(traders, seconds=13.0) as run:  # :78
+        run.at(2.0, planc.pause(planc.node(market, "market"), seconds=2.0))  # :79
+        run.at(5.0, planc.do_mark("soon"))  # :80
+        run.at(7.0, planc.do_mark("later"))  # :81
+        run.at(10.0, planc.do_mark("at last"))  # :82
+        run.at(12.0, planc.do_mark("end"))  # :83
     await s.expect(
         planc.goodput(window=planc.between_marks("soon", "later")) < 22.0,
-    )  # :78
+    )  # :85
     await s.expect(
         planc.near(
             planc.goodput(window=planc.between_marks("at last", "end")),
             30.0,
             0.05,
         ),
-    )  # :79
+    )  # :86
 
 
 @planc.scenario(
@@ -135,7 +144,7 @@ async def test_coming_back_gradually_a_service_gets_half_of_its_requests(
     catches=["tries_with_requests"],
     timeout=60.0,
     needs=["pause"],
-)  # :82
+)  # :89
 async def test_by_its_health_a_service_comes_back_before_anybody_has_to_try(
     s: planc.Scenario,
 ) -> None:
@@ -143,15 +152,16 @@ async def test_by_its_health_a_service_comes_back_before_anybody_has_to_try(
         "gate",
         planc.nodes(1, gateway.gateway, name="gate"),
         set={"exchange": planc.url(market, "http"), "recovery": "health"},
-    )  # :86
-    async with s.run(traders, seconds=9.0) as run:  # :92
-        run.at(2.0, planc.pause(planc.node(market, "market"), seconds=3.0))  # :93
-        run.at(3.0, planc.do_mark("open"))  # :94
-        run.at(6.0, planc.do_mark("closed"))  # :95
-        run.at(8.0, planc.do_mark("end"))  # :96
+    )  # :93
+    async with s.run(refusable_traders, seconds=6.0) as run:  # :99
+        run.at(2.0, planc.pause(planc.node(market, "market"), seconds=3.0))  # :100
+        run.at(3.0, planc.do_mark("open"))  # :101
+    s.mark("closed")  # :103
+    async with s.run(traders, seconds=3.0) as run:  # :104
+        run.at(2.0, planc.do_mark("end"))  # :105
     await s.expect(
         planc.latency("max", window=planc.between_marks("open", "end")) < 0.1,
-    )  # :98
+    )  # :107
     await s.expect(
         planc.error_rate(window=planc.between_marks("closed", "end")) == 0.0,
-    )  # :99
+    )  # :108

@@ -40,7 +40,7 @@ modest = planc.workload(
 reports = planc.workload(
     "reports",
     on=gate,
-    client=gateway.clerk,
+    client=gateway.refusable_clerk,
     clients=60,
     mix={"report": 1.0},
 )  # :32
@@ -48,7 +48,7 @@ reports = planc.workload(
 many_reports = planc.workload(
     "many_reports",
     on=gates,
-    client=gateway.clerk,
+    client=gateway.refusable_clerk,
     clients=60,
     rate=50.0,
     mix={"report": 1.0},

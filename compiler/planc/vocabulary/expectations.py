@@ -77,7 +77,7 @@ MEASURES: dict[str, MeasureWord] = {
     for word in (
         MeasureWord(
             "latency", "pNN latency | mean latency | max latency", "duration",
-            "the time from when an operation was due until its answer",
+            "the time from when an operation was due until it was served",
         ),
         MeasureWord(
             "staleness", "pNN staleness | mean staleness | max staleness", "duration",
@@ -99,12 +99,11 @@ MEASURES: dict[str, MeasureWord] = {
         ),
         MeasureWord(
             "downtime", "downtime", "duration",
-            "all times together, above 0.5 s each, in which somebody waited and nobody was served",
-            False,
+            "the total of the outages longer than 0.5 s, of all operations or of one kind",
         ),
         MeasureWord(
             "recovery", "recovery after each fault", "duration",
-            "the longest time without service that a fault began; of all faults the worst", False,
+            "the time until every kind of operation is served again; of all faults the longest",
         ),
         MeasureWord(
             "send lag", "send lag", "duration",

@@ -330,12 +330,34 @@ clerk = planc.client(
     timeout=1.0,
 )  # :121
 
+refusable_clerk = planc.client(
+    "refusable_clerk",
+    over="http",
+    port="http",
+    operations=[
+        planc.operation(
+            "report",
+            [],
+            planc.http("GET", "/report"),
+            fails_when=planc.var("code") == 503,
+        ),
+        planc.operation(
+            "quote",
+            [],
+            planc.http("GET", "/quote"),
+            returns=planc.var("json")["price"],
+            fails_when=planc.var("code") == 503,
+        ),
+    ],
+    timeout=1.0,
+)  # :128
+
 anybody = planc.client(
     "anybody",
     over="http",
     port="https",
     operations=[planc.operation("health", [], planc.http("GET", "/health"))],
-)  # :127
+)  # :134
 
 with_tls_1_3 = planc.client(
     "with_tls_1_3",
@@ -343,7 +365,7 @@ with_tls_1_3 = planc.client(
     port="https",
     operations=[planc.operation("health", [], planc.http("GET", "/health"))],
     tls=planc.tls(version="1.3"),
-)  # :131
+)  # :138
 
 with_tls_1_2 = planc.client(
     "with_tls_1_2",
@@ -351,7 +373,7 @@ with_tls_1_2 = planc.client(
     port="https",
     operations=[planc.operation("health", [], planc.http("GET", "/health"))],
     tls=planc.tls(version="1.2"),
-)  # :136
+)  # :143
 
 with_tls_1_1 = planc.client(
     "with_tls_1_1",
@@ -359,7 +381,7 @@ with_tls_1_1 = planc.client(
     port="https",
     operations=[planc.operation("health", [], planc.http("GET", "/health"))],
     tls=planc.tls(version="1.1"),
-)  # :141
+)  # :148
 
 colleague = planc.client(
     "colleague",
@@ -367,7 +389,7 @@ colleague = planc.client(
     port="https",
     operations=[planc.operation("health", [], planc.http("GET", "/health"))],
     tls=planc.tls(shows="mutual"),
-)  # :146
+)  # :153
 
 latecomer = planc.client(
     "latecomer",
@@ -375,7 +397,7 @@ latecomer = planc.client(
     port="https",
     operations=[planc.operation("health", [], planc.http("GET", "/health"))],
     tls=planc.tls(shows="expired"),
-)  # :151
+)  # :158
 
 stranger = planc.client(
     "stranger",
@@ -383,4 +405,4 @@ stranger = planc.client(
     port="https",
     operations=[planc.operation("health", [], planc.http("GET", "/health"))],
     tls=planc.tls(shows="foreign"),
-)  # :156
+)  # :163

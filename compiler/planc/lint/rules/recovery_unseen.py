@@ -1,7 +1,7 @@
 """
 Recovery is seen by those who ask. If the load ends two seconds after the last fault began, no
 recovery of it can be measured as longer than two seconds, and `recovery after each fault < 3s`
-holds of a system that never comes back.
+is inconclusive for a system that never comes back, instead of failing.
 """
 
 from __future__ import annotations

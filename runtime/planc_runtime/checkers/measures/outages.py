@@ -102,6 +102,8 @@ def _is_expected(kind: KindService, fault: FaultWindow, load: float) -> bool:
 
 
 def _not_recovered(outage: Outage) -> str:
+    if outage.kind and not outage.certain:
+        return f"the last {outage.kind} of the load was not served; {_RUN_LONGER}"
     what = f"{outage.kind} " if outage.kind else "the service "
     after = show(outage.length, "s")
     return f"{what}had not recovered after {after}, when the load ended; {_RUN_LONGER}"
@@ -125,8 +127,9 @@ def downtime(operations: Sequence[Operation], spans: Intervals, timeline: Timeli
     for service in (whole, *kinds):
         for start, end in spans.spans:
             for outage in service.outages(start, end, GRACE):
-                inside = _clipped(outage, end, timeline)
-                possible.append(inside)
+                inside = _clipped(outage, end)
+                # An outage that outlasted the load may count in full.
+                possible.append(inside if end < timeline.end else outage)
                 if not outage.kind or (inside.certain and service.was_served(-inf, outage.start)):
                     observed.append(inside)
     total = _total((outage.start, outage.end) for outage in observed)
@@ -143,14 +146,15 @@ def downtime(operations: Sequence[Operation], spans: Intervals, timeline: Timeli
     found = Measurement(total, "s", len(operations), lines or [quiet])
     if lasting is not None:
         return found.widened(Bounds(low, inf), _not_recovered(lasting))
-    return found.widened(Bounds(low, high), _TOO_SPARSE)
+    outlasted = any(outage.end > timeline.end and outage.length > GRACE for outage in possible)
+    reason = f"an outage outlasted the load; {_RUN_LONGER}" if outlasted else _TOO_SPARSE
+    return found.widened(Bounds(low, high), reason)
 
 
-def _clipped(outage: Outage, end: float, timeline: Timeline) -> Outage:
-    """Cut an outage at the end of a window. It stays open only if the load ends there too."""
+def _clipped(outage: Outage, end: float) -> Outage:
+    """Cut an outage at the end of a window."""
     certain = [(a, min(b, end)) for a, b in outage.certain if a < end]
-    is_open = outage.is_open and end >= timeline.end
-    return replace(outage, end=min(outage.end, end), certain=certain, is_open=is_open)
+    return replace(outage, end=min(outage.end, end), certain=certain, is_open=False)
 
 
 def _total(spans: Iterable[Span]) -> float:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from math import isinf
+from math import inf, isinf
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.checkers.measures import Measurement, measure, of_metric, show
@@ -75,7 +75,18 @@ def _of_metric(wanted: Measure, window: Window | None, stage: Stage) -> Measurem
     name = str(value_of(wanted.metric, scope))
     spans = stage.timeline().intervals(wanted.window or window or Window())
     scraped = stage.scraper.scraped(_nodes(wanted, stage), name, plain)
-    return of_metric(name, wanted.stat or "", scraped, spans)
+    found = of_metric(name, wanted.stat or "", scraped, spans)
+    # A node that ran without a fault has to hold too, so it must have been read.
+    faults = stage.timeline().faults
+    excused = {target for fault in faults for target in fault.targets}
+    for node in _nodes(wanted, stage):
+        is_read = node.name not in scraped or scraped[node.name].moments
+        if node.starts and not is_read and excused.isdisjoint((node.name, node.machine)):
+            reason = (
+                f"the metrics of {node.name} could never be read; check `metrics` of its service"
+            )
+            found = found.widened(Bounds(-inf, inf), reason)
+    return found
 
 
 def _nodes(wanted: Measure, stage: Stage) -> list[ClusterNode]:
@@ -170,8 +181,9 @@ def _verdict(
         nodes = {node: found.of_node(node) for node in found.each}
         rank = {node: _WORST_FIRST.index(compare(each.interval)) for node, each in nodes.items()}
         node = min(nodes, key=lambda name: (rank[name], -(nodes[name].value or 0.0)))
-        found, where = nodes[node], f" on {node}"
-        data["value"] = found.value
+        if found.within is None or compare(nodes[node].interval) is not Result.PASSED:
+            found, where = nodes[node], f" on {node}"
+            data["value"] = found.value
     result, (low, high) = compare(found.interval), found.interval
     text = ", ".join(filter(None, (f"{wanted.describe()} was {found.text}{where}", found.note)))
     if result is Result.PASSED:
