@@ -18,11 +18,14 @@ from planc_runtime.engine.run import run_scenario
 from planc_vocabulary.controls.settings import SURVEY
 
 
-def campaign(project: Path, text: str, only: Collection[str] = (), backend: str = "sim") -> Results:
+def create_project(folder: Path) -> Path:
+    shutil.copytree(SERVICES, folder / "plans", dirs_exist_ok=True)
+    (folder / "planc.yaml").write_text("plans: plans\n")
+    return folder
+
+
+def campaign(project: Path, text: str, only: Collection[str] = ()) -> Results:
     """Run a plan healthy and under its controls. `only` limits them, to save time."""
-    if not (project / "plans").exists():
-        shutil.copytree(SERVICES, project / "plans")
-        (project / "planc.yaml").write_text("plans: plans\n")
     (project / "plans/cell.plan").write_text(text)
     with contextlib.chdir(project):
         output = io.StringIO()
@@ -34,7 +37,7 @@ def campaign(project: Path, text: str, only: Collection[str] = (), backend: str 
 
         def run_test(test, control, reports):
             chosen = {"survey": True} if control == SURVEY else {"control": control}
-            options = Options(backend=backend, seed=0, reports=reports, **chosen)
+            options = Options(seed=0, reports=reports, **chosen)
             name = tests[test]
             return run_scenario(module[name].planc_scenario, {}, options, Test(name))[1]
 
@@ -48,4 +51,4 @@ def campaign(project: Path, text: str, only: Collection[str] = (), backend: str 
                 for batch in batches
             ]
 
-        return run_campaign(run, [backend], project / "reports")
+        return run_campaign(run, ["sim"], project / "reports")
