@@ -17,7 +17,7 @@ workload traffic on one {
 }
 scenario "weak <b>" {
   call kv.write("a", "1")
-  expect call kv.read("a") has status == 200
+  expect call kv.read("a") has code == 200
 }
 scenario "nothing to break" {
   expect log(n1) == ""

@@ -38,17 +38,23 @@ scenario "cell" {{
 """
 
 
-@pytest.fixture(scope="module")
-def project(tmp_path_factory):
-    return create_project(tmp_path_factory.mktemp("controls"))
+@pytest.fixture
+def new_project(tmp_path_factory):
+    """The runtime caches a plan's lines by its path, so each plan needs a folder of its own."""
+    return lambda: create_project(tmp_path_factory.mktemp("controls"))
 
 
 @pytest.fixture
-def results(project):
+def project(new_project):
+    return new_project()
+
+
+@pytest.fixture
+def results(new_project):
     """Return the result and its detail by expectation and control."""
 
     def run(body, *only, **options):
-        (scenario,) = campaign(project, plan(body, **options), only).scenarios
+        (scenario,) = campaign(new_project(), plan(body, **options), only).scenarios
         return {
             (pair.expectation.removeprefix("expect "), pair.control): pair
             for pair in scenario.pairs
@@ -66,7 +72,7 @@ def outcomes(pairs):
     ("after_the_crash", "result"),
     [
         ('expect call api.read("a") has value == "1"', "detected"),
-        ('expect call api.read("a") has status == 200', "survived"),
+        ('expect call api.read("a") has code == 200', "survived"),
     ],
 )
 def test_lost_data_survives_exactly_where_a_real_loss_passes(
@@ -121,19 +127,15 @@ def test_a_staleness_limit_longer_than_the_run_survives(results):
 def test_the_direction_of_a_comparison_selects_the_control(results):
     body = """run traffic for 5s { at 1s crash n1 for 2s }
       expect availability during faults < 50%
-      expect 90% <= availability before faults
-      expect not (error rate before faults > 10%)
+      expect availability before faults >= 90%
       expect error rate before faults == 0%
-      expect max latency before faults > 0ms
-      expect availability before faults > 90% or max latency before faults < 1s"""
+      expect max latency before faults > 0ms"""
 
     assert outcomes(results(body)) == {
         ("availability during faults < 50%", "false-successes"): "detected",
-        ("90% <= availability before faults", "error-responses"): "detected",
-        ("not (error rate before faults > 10%)", "error-responses"): "detected",
+        ("availability before faults >= 90%", "error-responses"): "detected",
         ("error rate before faults == 0%", "error-responses"): "detected",
         ("max latency before faults > 0ms", ""): "no control",
-        ("availability before faults > 90% or max latency before faults < 1s", ""): "no control",
     }
 
 
@@ -203,7 +205,7 @@ def test_a_read_on_another_node_must_notice_isolated_replicas(results):
 
 def test_find_largest_has_the_controls_of_its_block(results):
     body = """for r in [10/s, 20/s] find largest {
-        run traffic at r for 1s
+        run traffic for 1s at r
         expect availability > 90%
       }"""
 

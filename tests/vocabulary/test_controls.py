@@ -31,7 +31,9 @@ def test_every_measure_declares_a_control_or_why_it_has_none():
 
 
 def test_the_declared_controls_are_exactly_the_implemented_ones():
-    declared = set().union(*PROPERTY_CONTROLS.values(), *map(controls_of, MEASURE_CONTROLS.values()))
+    declared = set().union(
+        *PROPERTY_CONTROLS.values(), *map(controls_of, MEASURE_CONTROLS.values())
+    )
 
     assert declared == CONTROLS.keys() == DEFECTS.keys()
     assert set().union(*(control.verbs for control in CONTROLS.values())) <= VERBS.keys()

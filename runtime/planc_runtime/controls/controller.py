@@ -30,7 +30,6 @@ from planc_runtime.plan.nouns import Client
 from planc_runtime.plan.spot import Spot
 from planc_runtime.protocols.client import Reply
 from planc_runtime.protocols.evidence import Hold
-from planc_runtime.protocols.outcome import Outcome
 from planc_vocabulary.controls.settings import RECORD, parse_control
 
 Exchange = Callable[[], Awaitable[dict[str, Any]]]
@@ -101,7 +100,7 @@ class Controller:
             return await request.send()
         reply = await (self._defect.handle(request) if self._defect else request.send())
         if line := request.origin.line:
-            ok, now = reply.outcome is Outcome.OK, self._run.world.now()
+            ok, now = reply.succeeded, self._run.world.now()
             has_value = ok and reply.value is not None
             call = LoggedCall(line, request.verb, request.key, now, ok, has_value, reply.node)
             self._log.calls.append(call)

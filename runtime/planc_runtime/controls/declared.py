@@ -20,7 +20,6 @@ from planc_runtime.plan.expectations import (
     NotSlower,
 )
 from planc_runtime.plan.expr import Binary, value_of
-from planc_runtime.plan.forms import Both, Either, Negate
 from planc_runtime.plan.nouns import Workload
 from planc_runtime.plan.scope import Missing
 from planc_vocabulary.controls.catalog import CONTROLS
@@ -31,8 +30,6 @@ from planc_vocabulary.controls.declarations import (
 )
 from planc_vocabulary.controls.settings import ControlSettings
 
-_MIRRORED = {"<": ">", "<=": ">=", ">": "<", ">=": "<="}
-_NEGATED = {"<": ">=", "<=": ">", ">": "<=", ">=": "<", "==": "!=", "!=": "=="}
 _EXPECTS_VIOLATION = Requirements(exempt="it expects a violation, which a defect cannot remove")
 _NO_FAULT = "the scenario injects no fault"
 _MARGIN = 1.2
@@ -51,31 +48,23 @@ class Derivation:
         self._line = line
         self._measured = measured
 
-    def of(self, expectation: Any, window: Window | None, *, negated: bool = False) -> Requirements:
+    def of(self, expectation: Any, window: Window | None) -> Requirements:
         if not any(isinstance(part, Judged) for part in subexpressions(expectation)):
             return condition_requirements(expectation, self._line, self._calls, self._run)
         match expectation:
-            case Negate(inner=inner):
-                return self.of(inner, window, negated=not negated)
-            case Both(left=left, right=right):
-                sides = [self.of(side, window, negated=negated) for side in (left, right)]
-                any_side_suffices = isinstance(expectation, Either) != negated
-                return _intersection(*sides) if any_side_suffices else _union(*sides)
-            case HistoryIs() if expectation.holds != negated:
+            case HistoryIs(holds=True):
                 return self._property(expectation.prop, expectation.workload, window)
-            case AcknowledgedWrites() if expectation.lost == negated:
+            case AcknowledgedWrites(lost=False):
                 return self._property("no-lost-writes", None, None)
             case HistoryIs() | AcknowledgedWrites():
                 return _EXPECTS_VIOLATION
-            case Binary(symbol=symbol, left=left, right=right) if symbol in _NEGATED:
-                if not isinstance(left, Measure):
-                    left, symbol, right = right, _MIRRORED.get(symbol, symbol), left
-                return self._limit(left, _NEGATED[symbol] if negated else symbol, right, window)
-            case Near(measure=measure, target=target, share=share) if not negated:
+            case Binary(symbol=symbol, left=Measure() as measure, right=limit):
+                return self._limit(measure, symbol, limit, window)
+            case Near(measure=Measure() as measure, target=target, share=share):
                 return self._limit(measure, "==", target, window, share)
-            case NotSlower(measure=Measure() as measure) if not negated:
+            case NotSlower(measure=Measure() as measure):
                 return self._baseline(measure, expectation.by, window)
-            case IllegalRefused() if not negated:
+            case IllegalRefused():
                 lines = self._calls.explorations
                 settings = ControlSettings("false-successes", load=False, lines=lines)
                 return Requirements((Requirement(settings, Subject(lines=lines)),))
@@ -127,15 +116,13 @@ class Derivation:
     # --- measures
 
     def _limit(
-        self, measure: Any, symbol: str, limit: Any, window: Window | None, tolerance: Any = 0
+        self, measure: Measure, symbol: str, limit: Any, window: Window | None, tolerance: Any = 0
     ) -> Requirements:
-        if not isinstance(measure, Measure):
-            return Requirements()
         declared = _declaration(measure)
         if declared.exempt:
             return Requirements(exempt=declared.exempt)
         if (number := self._number(limit)) is None:
-            return Requirements(exempt="it compares two measures, and a control changes both")
+            return Requirements(exempt="its limit is not a number")
         subject = self._subject(measure, window)
         names = _controls_against(declared, measure, symbol, number)
         highest = number * (1 + (self._number(tolerance) or 0))
@@ -230,14 +217,3 @@ def _late_share(stat: str | None) -> float:
     if stat is None or not stat.startswith("p"):
         return 1.0
     return min(1.0, max(0.001, round(5 * (1 - float(stat[1:]) / 100), 6)))
-
-
-def _union(left: Requirements, right: Requirements) -> Requirements:
-    return Requirements(left.items + right.items, left.exempt)
-
-
-def _intersection(left: Requirements, right: Requirements) -> Requirements:
-    """Keep the controls that break both sides of an `or`."""
-    one, other = ({each.control for each in side.items if each.relevant} for side in (left, right))
-    items = tuple(each for each in left.items + right.items if each.control in one & other)
-    return Requirements(items, "no control breaks both of its alternatives")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from planc_runtime.controls.defects.base import Effect
-from planc_runtime.history.windows import Timeline, Window, WindowKind
+from planc_runtime.history.windows import Intervals, Timeline, Window, WindowKind
 from planc_vocabulary.controls.settings import ControlSettings
 
 
@@ -28,7 +28,7 @@ class Subject:
             spans = timeline.intervals(self.window)
         except KeyError:
             return False
-        return any(spans.touches(effect.start, effect.end) for effect in matching)
+        return any(_is_inside(effect, spans, self.window.kind) for effect in matching)
 
     def _matches(self, effect: Effect) -> bool:
         origin = effect.origin
@@ -37,6 +37,14 @@ class Subject:
             and (not self.lines or origin.line in self.lines)
             and self.operation in ("", effect.operation)
         )
+
+
+def _is_inside(effect: Effect, spans: Intervals, kind: WindowKind) -> bool:
+    """Apply the rules by which `history.windows` assigns an operation to a window."""
+    if effect.origin is None or kind is WindowKind.DURING_FAULTS:
+        return spans.touches(effect.start, effect.end)
+    by_start = kind in (WindowKind.AFTER_HEAL, WindowKind.BETWEEN)
+    return spans.contains(effect.start) and (by_start or spans.contains(effect.end))
 
 
 @dataclass(frozen=True, slots=True)

@@ -86,7 +86,7 @@ class FalseSuccesses(_Selective):
     async def alter(self, request: Request) -> Reply:
         start = self.now()
         reply = await self.send(request)
-        if reply.outcome is Outcome.OK:
+        if reply.succeeded:
             return reply
         self.record(request, start)
         return self.success(request)
