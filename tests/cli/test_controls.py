@@ -56,7 +56,7 @@ def test_a_surviving_expectation_is_reported_everywhere_and_can_be_replayed(regi
     for pair in pairs:
         path, _, anchor = pair["report"].partition("#")
         assert f'href="{pair["report"]}"' in page
-        assert f'id="{anchor.replace("%2B", "+")}"' in (folder / path).read_text()
+        assert f'id="{anchor}"' in (folder / path).read_text()
     (detected,) = (pair for pair in pairs if pair["result"] == "detected")
 
     replayed = planc(*shlex.split(detected["replay"])[1:])

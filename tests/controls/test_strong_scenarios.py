@@ -11,8 +11,9 @@ from .campaigns import campaign, create_project
 
 # The family, the one expectation to keep or None for all, and the controls that must be detected.
 CASES = [
-    ("register", None, "lost-data no-recovery dropped-writes stale-reads late-responses error-responses"),
+    ("register", None, "lost-data no-recovery dropped-writes stale-reads late-responses"),
     ("sessions", None, "stale-reads dropped-writes"),
+    ("backlog", None, "late-responses error-responses"),
     ("replicated", "history is replicas-equal", "isolated-replicas"),
     ("baseline", None, "slowdown brownout"),
     ("counter", "history is counter-total", "duplicated-requests lost-data"),

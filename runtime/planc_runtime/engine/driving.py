@@ -39,6 +39,7 @@ async def drive_workload(
     nodes = await asked(workload, stage)
     parts = _processes(workload, spec.clients, stage)
     clients = [client_spec(client, stage, workload.timeout, part) for part in range(parts)]
+    clients = [stage.controls.intercepted(each, client, workload.name) for each in clients]
     where = endpoints(client, served_by(client, nodes) or nodes, stage)
     members = []
     for position in range(spec.clients):
@@ -47,7 +48,8 @@ async def drive_workload(
         members.append(Member(position, clients[position % parts], stage.world.host(name)))
     crew = Crew(stage, spec, members, where, stage.values, stage.processes)
     await stage.ledger.reach()
-    if parts > 1 and not _works_elsewhere(client, stage):
+    # A control keeps its state in this process, so its load is not forked.
+    if parts > 1 and not _works_elsewhere(client, stage) and not stage.controls.applies_defect:
         from planc_runtime.engine.crews import drive_apart
 
         return await drive_apart(crew, parts, seconds, until)

@@ -67,11 +67,9 @@ def client_spec(
         },
         isolation=None if client.isolation is None else filled(client.isolation, scope),
     )
-    return (
-        spec
-        if client.python is None
-        else stage.authors.client(spec, client.python, folders, part, host)
-    )
+    if client.python is not None:
+        spec = stage.authors.client(spec, client.python, folders, part, host)
+    return stage.controls.intercepted(spec, client)
 
 
 def _wire(client: Client, stage: Stage) -> Callable[[clients.ClientSpec], Any] | None:

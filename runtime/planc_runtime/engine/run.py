@@ -169,6 +169,8 @@ async def check(stage: Stage, script: Script) -> None:
     stage.tell("scenario", phase="check")
     await script.judge_monitors()
     outcome.conclude(stage)
+    with writing(stage.folder):
+        await stage.controls.finish()
     because = stage.summary.because
     stage.tell("scenario", phase="done", verdict=stage.summary.verdict.value, because=because)
 

@@ -223,7 +223,8 @@ class Script:
     async def explore(self, machine: Machine, steps: Any) -> None:
         spot = here()
         count = int(number(steps, self._stage.scope()))
-        found = await explore(machine, count, self._stage, self._steps)
+        with self._stage.controls.exploration(spot):
+            found = await explore(machine, count, self._stage, self._steps)
         self._stage.judged(spot, f"explore {machine.name} for {count} steps", found.verdict())
 
     async def play(
@@ -261,7 +262,8 @@ class Script:
 
     async def _ask(self, step: Step, *, must: bool) -> Expr:
         """Take a `call`, `http` or `exec` step on every node that it names."""
-        answers = await on_each_node(step, self._stage, partial(self._ask_one, must=must))
+        with self._stage.controls.calls_of(step.spot, examined=not must):
+            answers = await on_each_node(step, self._stage, partial(self._ask_one, must=must))
         if len(answers) == 1:
             return next(iter(answers.values()))
         return CommonAnswer(None, None, step.spot, answers)
@@ -296,20 +298,23 @@ class Script:
 
     async def _eventually(self, spot: Spot | None, condition: Any, within: Any) -> None:
         seconds = number(within, self._stage.scope())
-        verdict = await conditions.eventually(condition, seconds, self._stage)
         words = f"eventually within {seconds:g}s {describe(condition)}"
-        self._stage.judged(spot, words, verdict, Concern.LIVENESS)
+        with self._stage.controls.check(spot, condition):
+            verdict = await conditions.eventually(condition, seconds, self._stage)
+            self._stage.judged(spot, words, verdict, Concern.LIVENESS)
 
     async def _stays(self, spot: Spot | None, condition: Any, seconds: Any) -> None:
         length = number(seconds, self._stage.scope())
         record = partial(self._stage.judged, spot, f"stays for {length:g}s {describe(condition)}")
-        record(await conditions.stays(condition, length, self._stage, cut=record))
+        with self._stage.controls.check(spot, condition):
+            record(await conditions.stays(condition, length, self._stage, cut=record))
 
     async def _expect(self, spot: Spot | None, expectation: Any, window: Window | None) -> None:
-        verdict = await judge(expectation, window, self._stage)
         words = f"expect {describe(expectation)}"
         words = words if window is None else f"{words} {window}"
-        self._stage.judged(spot, words, verdict, concern_of(expectation))
+        with self._stage.controls.check(spot, expectation, window):
+            verdict = await judge(expectation, window, self._stage)
+            self._stage.judged(spot, words, verdict, concern_of(expectation))
         if self._stage.since > -math.inf and not is_guarantee(expectation):
             self._thresholds.append(self._stage.summary.expectations[-1])
 

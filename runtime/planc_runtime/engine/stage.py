@@ -14,6 +14,7 @@ from random import Random
 from types import MappingProxyType
 from typing import TYPE_CHECKING, Any
 
+from planc_runtime.controls.controller import Controller
 from planc_runtime.debugger import look
 from planc_runtime.engine.absences import Absences
 from planc_runtime.engine.changes import Called
@@ -124,6 +125,7 @@ class Stage:
     view: StageView = field(init=False)
     observer: Observer = field(init=False)
     ledger: Ledger = field(init=False)
+    controls: Controller = field(init=False)
     gauges: Gauges = field(init=False)
     strain: Strain = field(init=False)
     scraper: Scraper = field(init=False)
@@ -142,7 +144,8 @@ class Stage:
         self.papers = Papers(self)
         self.absences = Absences(self)
         self.observer = Observer(self)
-        self.ledger = Ledger(self)
+        self.controls = Controller(self, self.options.control, survey=self.options.survey)
+        self.ledger = Ledger(self, injected=self.controls.fault_injected)
         self.gauges = Gauges(self)
         self.strain = Strain(self.world.now)
         self.scraper = Scraper(self)
@@ -188,10 +191,12 @@ class Stage:
         )
         for cluster in clusters:
             await lay_normal_links(cluster, self.clusters[cluster.name], self)
-        await together(start_cluster(cluster, self) for cluster in clusters)
+        with self.controls.setup():
+            await together(start_cluster(cluster, self) for cluster in clusters)
         for cluster in clusters:
             await self.observer.first_sight(self.clusters[cluster.name])
             self.scraper.watch(self.clusters[cluster.name])
+        await self.controls.nodes_ready([n for each in clusters for n in self.clusters[each.name]])
 
     def nodes_of(self, cluster: str) -> Sequence[ClusterNode]:
         return self.clusters.get(cluster, ())

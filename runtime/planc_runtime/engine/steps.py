@@ -166,7 +166,12 @@ class Steps:
         tls = papers.of_anybody() if papers.wanted() else None
         asked = f"{request.method} {request.path}"
         try:
-            fields = await self.as_tester(send(request, seconds, tls), host)
+            fields = await self._stage.controls.http(
+                request.method,
+                request.path,
+                seconds,
+                lambda: self.as_tester(send(request, seconds, tls), host),
+            )
         except TimeoutError:
             said = f"no whole answer within {seconds:g} s"
             raise Unanswered(f"{asked} got no answer: {said}", help="", late=True) from None

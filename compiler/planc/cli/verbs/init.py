@@ -66,5 +66,6 @@ def _next_steps(folder: Path) -> None:
         ("planc run", "runs the plan on the simulator"),
         ("planc run --on local", "runs it on real processes"),
         ("planc mutate", "shows that the scenarios catch the planted bug"),
+        ("planc mutate --controls", "shows that each expectation can fail"),
     ):
-        print(f"  {here}{command:<22} # {sentence}")
+        print(f"  {here}{command:<23} # {sentence}")

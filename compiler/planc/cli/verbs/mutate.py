@@ -1,6 +1,7 @@
 """`planc mutate`: do the scenarios catch the bugs they say they catch?
 
 One healthy run, then one per planted bug. Each run has reports of its own below reports/mutate/.
+With `--controls`, the defects are planc's own and are applied from outside.
 """
 
 from __future__ import annotations
@@ -12,10 +13,12 @@ from planc.cli import CLEAN, FINDINGS
 from planc.cli.console import rich_console
 from planc.cli.errors import UsageError
 from planc.cli.machine import require
-from planc.cli.parser import Parser, backend_name, whole_number
+from planc.cli.parser import Parser, backend_name, expression, whole_number
 from planc.cli.project import Compiled, Project
 from planc.cli.running import matrix_files
 from planc.cli.running.catches import catches_in
+from planc.cli.running.controls import FOLDER as CONTROLS
+from planc.cli.running.controls import try_controls
 from planc.cli.running.gone import JUNIT
 from planc.cli.running.matrix import build
 from planc.cli.running.matrix_table import show
@@ -29,6 +32,12 @@ def main(arguments: Sequence[str]) -> int:
     backends = options.on or [project.config.backend]
     if options.source and len(backends) > 1:
         raise UsageError("`--source` runs on one backend", f"write `--on {backends[0]}`")
+    if options.source and options.controls:
+        raise UsageError(
+            "`--source` cannot be combined with `--controls`", "run one after the other"
+        )
+    if options.k and not options.controls:
+        raise UsageError("`-k` needs `--controls`", "name the plans to run instead")
     for backend in backends:
         require(backend)
     compiled = project.compile(options.paths, options.output_format)
@@ -37,6 +46,8 @@ def main(arguments: Sequence[str]) -> int:
     compiled.require_modules()
     folder = project.reports(options.reports) / "mutate"
     with alone(folder):
+        if options.controls:
+            return try_controls(project.root, compiled, backends, options, folder / CONTROLS)
         if options.source:
             from planc.cli.altering.trying import try_changes
 
@@ -77,6 +88,14 @@ def _parser() -> Parser:
         "-n", type=whole_number(1), default=None, metavar="N", help="runs at the same time"
     )
     parser.add_argument(
+        "--controls",
+        action="store_true",
+        help="apply built-in defects from outside, and check that each expectation fails",
+    )
+    parser.add_argument(
+        "-k", type=expression, metavar="EXPR", help="with --controls, only scenarios that match"
+    )
+    parser.add_argument(
         "--source",
         action="store_true",
         help="change the nodes' own code, a little each time",
@@ -92,4 +111,5 @@ def _parser() -> Parser:
 def _keep_from_collectors(folder: Path) -> None:
     """Leave one junit.xml, the matrix's: the others are full of failures that are wanted."""
     for path in folder.glob(f"*/**/{JUNIT}"):
-        path.unlink(missing_ok=True)
+        if path.parent != folder / CONTROLS:
+            path.unlink(missing_ok=True)
