@@ -58,6 +58,7 @@ _PARTS = {
     "Start": ["tutorial", "concepts", "install"],
     "How to": ["how-to/*", "hunt", "ci/*"],
     "Look up": ["reference/README", "reference/properties", "reference/measures",
+                "reference/http",
                 "reference/functions", "reference/python", "command-line", "gates",
                 "reference/run-files", "reference/backends", "reference/lint",
                 "reference/diagnostics"],

@@ -199,5 +199,6 @@ desk = planc.client(
         ),
     ],
     unknown_on=["timeout", "connection lost", "5xx"],
+    ok_on=["202"],
     timeout=3.0,
 )  # :83

@@ -47,6 +47,8 @@ from planc_vocabulary.operations import VERBS
 CONNECT_SHARE = 0.5
 """Of an operation's time, for one connection to open; the rest is left for another node."""
 _JSON = frozenset({"json"})
+_NEVER_SERVED = frozenset({401, 429, 502, 503, 504})
+"""Statuses with which a service turns a request away without looking at its data."""
 _MOST = 1024
 """Heads of answers that a client knows; many servers begin another one each second."""
 
@@ -219,18 +221,31 @@ class HttpWire:
             lossy = lossy_fields(answer, fields, is_data=operation.verb in READING_VERBS)
         returned = {**fields, **lossy, **scope} if lossy else None
         reply = judged(operation, outcome, {**fields, **scope}, fields, returned)
-        if reply.error not in NOT_THERE:
-            return reply
-        # The history takes a bare 404 for "absent", so every other 404 gets a longer error.
-        if reply.error in self._spec.fail_on:
-            return replace(reply, error=f"{reply.error}, {CALLED_FAILED}")
-        if operation.absent_when is not None:
-            return replace(reply, error=f"{reply.error}, which the client does not call absent")
-        if operation.verb not in VERBS:
-            method = self._request(operation, scope).method
-            if not can_be_absent(operation.verb, method):
-                return replace(reply, error=f"{reply.error} to {method}")
+        if reply.outcome is Outcome.FAIL:
+            reply.error = self._failure(operation, scope, answer.status, reply.error)
         return reply
+
+    def _failure(
+        self, operation: OperationSpec, scope: Scope, status: int, error: str | None
+    ) -> str | None:
+        """Return the error to record, from which the history derives whether it was served.
+
+        It takes a bare 404 for "absent" and a bare CALLED_FAILED for a valid refusal.
+        """
+        if str(status) not in NOT_THERE:
+            unserved = error == CALLED_FAILED and status in _NEVER_SERVED
+            return f"{status}, {error}" if unserved else error
+        method = None if operation.verb in VERBS else self._request(operation, scope).method
+        is_write = not can_be_absent(operation.verb, method)
+        if error == CALLED_FAILED:
+            return f"{status}, {error}" if is_write else error
+        if error not in NOT_THERE:
+            return error
+        if error in self._spec.fail_on:
+            return f"{error}, {CALLED_FAILED}"
+        if operation.absent_when is not None:
+            return f"{error}, which the client does not call absent"
+        return f"{error} to {method}" if is_write and method else error
 
     def resume(self, told: Answer | Exception) -> None:
         """See `PromptWire`."""

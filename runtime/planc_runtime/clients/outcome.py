@@ -148,9 +148,10 @@ def judged(
             return Reply(outcome, value, _refusal(fields), fields=fields)
         value = operation.returns(returned or scope) if operation.returns else None
     except (KeyError, IndexError, TypeError, ValueError, LookupError) as problem:
-        error = f"cannot read the answer: {problem}"
-        worst = Outcome.UNKNOWN if outcome is Outcome.OK else outcome
-        return Reply(worst, error=error, fields=fields)
+        if outcome is not Outcome.OK:
+            # Conditions are written for good responses. An error keeps its own meaning.
+            return Reply(outcome, error=_refusal(fields), fields=fields)
+        return Reply(Outcome.UNKNOWN, error=f"cannot read the answer: {problem}", fields=fields)
     return Reply(Outcome.OK, value=value, fields=fields)
 
 

@@ -131,6 +131,22 @@ def test_the_plans_words_go_before_the_defaults() -> None:
     assert reply.outcome is Outcome.FAIL
 
 
+@pytest.mark.parametrize(
+    ("name", "status", "body", "error"),
+    [
+        ("cas", "400 -", '{"refused": true}', "the plan calls it failed"),
+        ("cas", "503 -", '{"refused": true}', "503, the plan calls it failed"),
+        ("write", "404 -", '{"refused": true}', "404, the plan calls it failed"),
+        ("read", "404 -", "[]", "404"),
+    ],
+)
+def test_fails_when_does_not_hide_the_status(name: str, status: str, body: str, error: str) -> None:
+    read = spec().operations["read"]
+    operation = replace(read, name=name, fails_when=lambda names: names["json"]["refused"])
+    client = replace(spec(), operations={"read": operation})
+    assert asyncio.run(asked(lambda _: answer(status, body), client)).error == error
+
+
 def test_a_plan_can_say_that_404_tells_nothing() -> None:
     said = {404: asyncio.run(asked(lambda _: answer("404 Not Found", "{}"))).error}
     client = spec(fail_on=frozenset({"404"}))

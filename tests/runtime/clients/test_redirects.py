@@ -7,10 +7,12 @@ import random
 import time
 from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
+from typing import Any
 
 import pytest
 
 from planc_runtime.clients import ClientSpec, Endpoint, HttpRequest, OperationSpec, Words, connect
+from planc_runtime.clients.tokens import Login, TokenWire
 from planc_runtime.protocols.client import Reply
 from planc_runtime.protocols.outcome import Outcome
 
@@ -74,6 +76,23 @@ def write(*answers: Answer, route: str = "sticky", **more: object) -> tuple[Repl
 
 def ok(asked: str, ports: list[int]) -> tuple[int, str, str]:
     return 200, "", "{}"
+
+
+def test_a_401_behind_a_303_does_not_repeat_the_write() -> None:
+    enter = OperationSpec("enter", (), lambda _: HttpRequest("POST", "/login"), lambda _: "token")
+    login = Login(ClientSpec("session", "http", {"enter": enter}), "enter", (), lambda _: {})
+    statuses = {"POST /login": 200, "POST /kv/x": 303, "GET /there": 401}
+
+    class LoggedIn(TokenWire):
+        async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Any) -> Reply:
+            await self.prepare(endpoint)
+            return await super().ask(endpoint, operation, scope)
+
+    reply, log = write(
+        lambda asked, _: (statuses[asked], "/there", ""), wire=lambda spec: LoggedIn(spec, login)
+    )
+    assert reply.outcome is Outcome.UNKNOWN
+    assert log == ["n1 POST /login", "n1 POST /kv/x 7", "n1 GET /there"]
 
 
 def test_done_look_there() -> None:
