@@ -34,6 +34,8 @@ if TYPE_CHECKING:
 
 PATIENCE = 15.0
 """Seconds in which a healed cluster must serve again."""
+_SILENCE = 5.0
+"""Further seconds without an answer after which the remaining keys stay unread."""
 PAUSE = 0.1
 PROBE = "planc-probe"
 _STORES = frozenset({"write", "cas", "append"})
@@ -156,16 +158,19 @@ class _Reader:
     ) -> bool:
         """Read keys at any node or at one, and say whether any held something.
 
-        A node that kept silent once is asked for the rest, but not waited for.
+        A node that kept silent once is asked for the rest, but not waited for, and not for ever.
         """
         if not keys:
             return False
         process, found, wait = next(self.stage.processes), False, patience
-        connection = self._connect(node)
+        connection, now = self._connect(node), self.stage.world.now
+        answered = now()
         try:
             for args in keys:
                 last = await self._read(connection, args, process, wait, node)
-                wait = patience if last.outcome is Outcome.OK else 0.0
+                wait, answered = (patience, now()) if last.outcome is Outcome.OK else (0.0, answered)
+                if now() - answered > patience + _SILENCE:
+                    break
                 found = found or last.value is not None
         finally:
             await connection.close()
