@@ -1,0 +1,45 @@
+"""Line and command clients with arguments that are binary, or that cannot be encoded at all."""
+
+from __future__ import annotations
+
+import asyncio
+import random
+import time
+
+import pytest
+
+from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, connect
+from planc_runtime.clients.spec import Command, Line
+from planc_runtime.protocols.outcome import Outcome
+
+ECHO = {
+    "tcp": OperationSpec("echo", ("v",), lambda s: Line(s["v"]), lambda s: s["reply"]),
+    "exec": OperationSpec("echo", ("v",), lambda s: Command(("echo", s["v"]))),
+}
+
+
+@pytest.mark.parametrize(
+    ("over", "text", "outcome"),
+    [
+        ("tcp", "\udcff\udcfe", Outcome.OK),
+        ("tcp", "\ud800", Outcome.FAIL),
+        ("exec", "a\0b", Outcome.FAIL),
+    ],
+    ids=["binary line", "half a character", "NUL in an argument"],
+)
+def test_a_text_is_sent_unchanged_or_not_at_all(over: str, text: str, outcome: Outcome) -> None:
+    async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        writer.write(await reader.readline())
+        writer.close()
+
+    async def run() -> None:
+        async with await asyncio.start_server(serve, "127.0.0.1", 0) as server:
+            nodes = [Endpoint("n1", "127.0.0.1", server.sockets[0].getsockname()[1])]
+            spec = ClientSpec("c", over, {"echo": ECHO[over]}, timeout=30.0)
+            client = connect(spec, nodes, clock=time.monotonic, rng=random.Random(1))
+            reply = await client.invoke("echo", (text,))
+            await client.close()
+        assert reply.outcome is outcome
+        assert reply.value == text or str(reply.error).startswith("cannot be sent")
+
+    asyncio.run(run())
