@@ -25,6 +25,8 @@ scenario "bytes" {
   let back = call kv.read("a")
   call kv.write("b", back)
   expect call kv.read("b") has value == back
+  expect base64(back) == "/wANCsOpgA=="
+  expect unbase64("/wANCsOpgA==") == back
   expect history is linearizable
 }
 """
@@ -35,7 +37,7 @@ def test_bytes_reach_the_history_unchanged(project: Path) -> None:
     blob = b"\xff\x00\r\n\xc3\xa9\x80"
     (project / "plans/blobs.py").write_text(f"def blob():\n    return {blob!r}\n")
     [summary] = ran(project, PLAN, "local")
-    assert [each.result.value for each in summary.expectations] == ["passed"] * 2
+    assert [each.result.value for each in summary.expectations] == ["passed"] * 4
     [history] = read_histories(next(project.glob("reports/**/history.jsonl"))).values()
     values = [each.args[-1] if each.f == "write" else each.value for each in history]
     assert [each.encode("utf-8", "surrogateescape") for each in values] == [blob] * 4

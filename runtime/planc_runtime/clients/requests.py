@@ -158,7 +158,7 @@ def _target(path: str) -> str:
     """Return the request target: percent-encoded, and without a fragment."""
     if path == "*" or _PATH.fullmatch(path):
         return path
-    target = quote(path.partition("#")[0], safe=_UNESCAPED)
+    target = quote(path.partition("#")[0], safe=_UNESCAPED, errors="surrogateescape")
     return target if target.startswith("/") else f"/{target}"
 
 
@@ -177,4 +177,4 @@ def _length(size: int) -> bytes:
 def _body_of(request: HttpRequest) -> bytes:
     if request.has_json:
         return json.dumps(request.json).encode()
-    return b"" if request.body is None else request.body.encode()
+    return b"" if request.body is None else request.body.encode(errors="surrogateescape")

@@ -44,7 +44,7 @@ def address(thing: Any) -> Any:
 
 
 def encoded(text: str, safe: str) -> str:
-    return quote(_LONE_PERCENT.sub("%25", text), safe=safe)
+    return quote(_LONE_PERCENT.sub("%25", text), safe=safe, errors="surrogateescape")
 
 
 def _safe_after(before: str, text: str) -> str:

@@ -52,9 +52,14 @@ def _end(position: int) -> Callable[[Any], Any]:
     return of
 
 
+def _encode(value: Any) -> str:
+    """Text to base64. A binary value of Redis keeps its bytes."""
+    return b64encode(as_text(value).encode(errors="surrogateescape")).decode()
+
+
 def _decode(value: Any) -> Any:
     """base64 to text; what is nothing stays nothing."""
-    return None if value is None else b64decode(value).decode()
+    return None if value is None else b64decode(value).decode(errors="surrogateescape")
 
 
 def _whole(value: Any) -> int:
@@ -222,7 +227,7 @@ def last(x: Any) -> Expr:
 
 def base64(x: Any) -> Expr:
     """Return the base64 of a text."""
-    return Call("base64", lambda value: b64encode(as_text(value).encode()).decode(), (x,))
+    return Call("base64", _encode, (x,))
 
 
 def unbase64(x: Any) -> Expr:
