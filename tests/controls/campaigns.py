@@ -36,8 +36,8 @@ def campaign(project: Path, text: str, only: Collection[str] = ()) -> Results:
         tests = {f"plans/cell.plan::{name}": name for name in module if name.startswith("test_")}
 
         def run_test(test, control, reports):
-            chosen = {"survey": True} if control == SURVEY else {"control": control}
-            options = Options(seed=0, reports=reports, **chosen)
+            applied = None if control == SURVEY else control
+            options = Options(seed=0, reports=reports, control=applied, survey=True)
             name = tests[test]
             return run_scenario(module[name].planc_scenario, {}, options, Test(name))[1]
 

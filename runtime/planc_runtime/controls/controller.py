@@ -18,7 +18,7 @@ from planc_runtime.controls.boundary import (
     intercepted_http,
 )
 from planc_runtime.controls.conditions import CallLog, LoggedCall, subexpressions
-from planc_runtime.controls.declared import Derivation
+from planc_runtime.controls.declared import Derivation, property_of
 from planc_runtime.controls.defects import DEFECTS
 from planc_runtime.controls.records import Check, control_record, survey_record
 from planc_runtime.controls.run import ControlledNode, Run
@@ -30,6 +30,7 @@ from planc_runtime.plan.nouns import Client
 from planc_runtime.plan.spot import Spot
 from planc_runtime.protocols.client import Reply
 from planc_runtime.protocols.evidence import Hold
+from planc_vocabulary.controls.declarations import PROPERTY_CONTROLS
 from planc_vocabulary.controls.settings import RECORD, parse_control
 
 Exchange = Callable[[], Awaitable[dict[str, Any]]]
@@ -43,6 +44,7 @@ class Controller:
         self._enabled = survey or control is not None
         settings = None if control is None else parse_control(control)
         self._defect = None if settings is None else DEFECTS[settings.name](settings, run)
+        self._survey = survey
         self._log = CallLog()
         self._checks: list[Check] = []
         self._setting_up = False
@@ -124,6 +126,16 @@ class Controller:
             self._log.explorations |= {self._run.line(spot).number}
         with self.calls_of(spot, examined=True):
             yield
+
+    def can_skip(self, expectation: Any) -> bool:
+        """Return whether `planc mutate` has no use for the result of a history check.
+
+        A checker can take very long on the history of a defect that does not concern it.
+        """
+        name = property_of(expectation)
+        if not self._survey or self._defect is None or name is None:
+            return False
+        return self._defect.settings.name not in PROPERTY_CONTROLS.get(name, ())
 
     @contextmanager
     def check(

@@ -31,6 +31,7 @@ from planc_vocabulary.controls.declarations import (
 from planc_vocabulary.controls.settings import ControlSettings
 
 _EXPECTS_VIOLATION = Requirements(exempt="it expects a violation, which a defect cannot remove")
+_NO_LOST_WRITES = "no-lost-writes"
 _NO_FAULT = "the scenario injects no fault"
 _MARGIN = 1.2
 """A late response exceeds the limit by this factor."""
@@ -55,7 +56,7 @@ class Derivation:
             case HistoryIs(holds=True):
                 return self._property(expectation.prop, expectation.workload, window)
             case AcknowledgedWrites(lost=False):
-                return self._property("no-lost-writes", None, None)
+                return self._property(_NO_LOST_WRITES, None, None)
             case HistoryIs() | AcknowledgedWrites():
                 return _EXPECTS_VIOLATION
             case Binary(symbol=symbol, left=Measure() as measure, right=limit):
@@ -83,10 +84,10 @@ class Derivation:
             for w in workloads
             for operation in w.mix or w.client.operations
         }
-        if not workloads or name == "no-lost-writes":
+        if not workloads or name == _NO_LOST_WRITES:
             verbs |= {call.verb for call in self._calls.calls}
         # Calls beside a load are often outside its history, so only the load's effects count.
-        scoped = frozenset(w.name for w in workloads if name != "no-lost-writes")
+        scoped = frozenset(w.name for w in workloads if name != _NO_LOST_WRITES)
         items = tuple(
             Requirement(
                 ControlSettings(control),
@@ -107,7 +108,7 @@ class Derivation:
             return ""
         if not kinds:
             return _NO_FAULT
-        if name != "no-lost-writes" and kinds.isdisjoint(STOPPING_FAULTS):
+        if name != _NO_LOST_WRITES and kinds.isdisjoint(STOPPING_FAULTS):
             return "no fault of the scenario stops a node"
         if window and window.kind not in (WindowKind.ALL, WindowKind.AFTER_HEAL):
             return f"it does not check the reads after the faults, only {window}"
@@ -182,6 +183,13 @@ class Derivation:
             return float(value_of(value, self._run.scope()))
         except (Missing, TypeError, ValueError):
             return None
+
+
+def property_of(expectation: Any) -> str | None:
+    """Return the name of the history property that an expectation checks, if it checks one."""
+    if isinstance(expectation, AcknowledgedWrites):
+        return _NO_LOST_WRITES
+    return expectation.prop if isinstance(expectation, HistoryIs) else None
 
 
 def _declaration(measure: Measure) -> MeasureControls:

@@ -33,7 +33,7 @@ class Options:
     control: str | None = None
     """The control to apply, with its settings."""
     survey: bool = False
-    """Whether to record which controls are relevant for each expectation."""
+    """Whether this is a run of `planc mutate --controls`, healthy or under a control."""
 
     @property
     def plants(self) -> list[str]:

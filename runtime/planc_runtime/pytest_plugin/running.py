@@ -54,7 +54,7 @@ def _run(item: pytest.Function, declaration: ScenarioDeclaration) -> ScenarioSum
         reports=Path(get("--planc-reports")),
         plant=get("--planc-plant"),
         control=None if control == SURVEY else control,
-        survey=control == SURVEY,
+        survey=control == SURVEY or bool(get("--planc-control-of")),
         coverage=get("--planc-coverage"),
         stretch=get("--planc-stretch"),
         new_baseline=get("--planc-new-baseline"),
