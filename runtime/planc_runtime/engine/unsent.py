@@ -26,7 +26,7 @@ def why_unsent(client: Client, reply: Reply, stage: Stage) -> str:
         error == "connection refused" or reply.fields.get("exit") == NOT_FOUND
     ):
         return "its program could not be started"
-    if error.startswith(("no token:", "no client:", "never sent:")):
+    if error.startswith(("no token:", "no client:", "never sent:", "cannot be sent:")):
         return error.removeprefix("never sent: ")
     silent = reply.outcome is Outcome.FAIL and error in ("timeout", "no connection")
     faulty = any(each.record.end is None for each in stage.ledger.troubles)

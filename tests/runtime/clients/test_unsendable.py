@@ -5,11 +5,14 @@ from __future__ import annotations
 import asyncio
 import random
 import time
+from types import SimpleNamespace
+from typing import Any
 
 import pytest
 
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, connect
 from planc_runtime.clients.spec import Command, Line
+from planc_runtime.engine.unsent import why_unsent
 from planc_runtime.protocols.outcome import Outcome
 
 ECHO = {
@@ -40,6 +43,10 @@ def test_a_text_is_sent_unchanged_or_not_at_all(over: str, text: str, outcome: O
             reply = await client.invoke("echo", (text,))
             await client.close()
         assert reply.outcome is outcome
-        assert reply.value == text or str(reply.error).startswith("cannot be sent")
+        if outcome is Outcome.OK:
+            assert reply.value == text
+        else:
+            declared: Any = SimpleNamespace(over=over)
+            assert why_unsent(declared, reply, declared).startswith("cannot be sent")
 
     asyncio.run(run())
