@@ -55,7 +55,7 @@ check: $(VENV)/.for-test
 renew: $(VENV)/.for-test
 	$(BIN)/python -m planc_grammar.build
 	$(BIN)/python -m planc_grammar.editors
-	for source in planc_grammar planc.lint planc.vocabulary.backends planc.diagnostics.codes; do \
+	for source in planc_grammar planc.lint planc.vocabulary planc.vocabulary.backends planc.diagnostics.codes; do \
 	    $(BIN)/python -m $$source.reference docs/reference || exit 1; done
 	$(BIN)/planc compile plans
 	sed -i '/^| row/,$$d' docs/catalogue.md

@@ -227,7 +227,7 @@ _HOW_TO_READ = """## How to read a form
 - Words of the language are good names wherever they mean nothing else: `rate`, `client`, `status`.
   Only `any`, `each`, `all`, `others`, `if`, `not`, `true`, `false` and `none` cannot begin an
   expression as names.
-- A file has at most 2 MiB, and 32 brackets in one another."""
+- A file has at most 2 MiB, and 32 brackets in one another. Amounts have [limits](limits.md) too."""
 
 
 def render_index(pages: list[Page]) -> str:

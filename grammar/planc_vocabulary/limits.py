@@ -51,8 +51,8 @@ class Limit:
 
 
 # fmt: off
-NODES = Limit("the number of nodes", 10_000, "`nodes`, `spare`: all clusters of a scenario",
-              "use fewer nodes")
+NODES = Limit("the number of nodes", 10_000,
+              "`nodes`, `spare`: all clusters of a scenario; `hunt.vary`", "use fewer nodes")
 LOCAL_NODES = Limit("the number of nodes on `local`", 254, "all clusters of a scenario",
                     "use fewer nodes, or run the scenario on `sim`")
 CLIENTS = Limit("the number of clients", 100_000, "`clients`: all workloads of a `run`",
@@ -78,7 +78,7 @@ TRANSACTION_STEPS = Limit("the number of steps of a transaction", 100_000, "`ste
 DURATION = Limit("the duration", _YEAR, "`run`, `over`, `at`, `wait`, `stays`; `hunt --for`",
                  "use a shorter time", "duration")
 TIME_BOUND = Limit("the time", 10 * _YEAR,
-                   "`timeout`, `within`, `think`, delays, ramps, `for` of a fault",
+                   "`timeout`, `within`, `think`, delays, ramps, `for` of a fault; `--seconds`",
                    "use a shorter time; a fault that never heals lasts `for good`", "duration")
 INTERVAL = Limit("the interval", 10 * _YEAR, "`every` of `repeat`, `flap`, `metrics` and faults",
                  "use an interval inside these bounds", "duration", least=1e-5)
@@ -103,17 +103,16 @@ CASES = Limit("the number of tests of the scenario", 100_000,
               "use fewer values, or loop inside the scenario")
 TESTS = Limit("the number of tests of the plan", 1_000_000, "all scenarios of a plan",
               "split the plan, or loop inside the scenarios")
-CONSTANT_SIZE = Limit("the size of the value", 2**26,
+CONSTANT_SIZE = Limit("the size of the value", 2**24,
                       "`let`: characters and items, with all names expanded",
                       "build large data in Python, or use `values size`")
-RUNS = Limit("the number of runs", 100_000, "`--repeat`, `repeat` in planc.yaml; `--most`",
+RUNS = Limit("the number of runs", 100_000, "`--repeat`, `repeat` in planc.yaml",
              "use fewer runs")
-SCHEDULES = Limit("the number of schedules", 1_000_000_000, "`hunt --runs`",
-                  "use fewer runs, or limit the time with `--for`")
+CAP = Limit("the cap", 1_000_000_000, "`hunt --runs`, `mutate --most`, `gaps --most`",
+            "use a smaller number")
 STATES = Limit("the number of states", 10**12, "`recheck --states`", "use a smaller budget")
 STRETCH = Limit("the stretch factor", 10_000, "`--stretch`, `stretch` in planc.yaml",
                 "use a factor inside these bounds", least=1)
-SEED = Limit("the seed", 2**63 - 1, "`seed`, `--seed`, `seed` in planc.yaml", "use a smaller seed")
 # fmt: on
 
 LIMITS = tuple(each for each in tuple(globals().values()) if isinstance(each, Limit))

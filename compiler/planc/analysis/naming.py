@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from planc import model as m
 from planc.analysis import members, numbers
-from planc.analysis.problems import Problems
+from planc.analysis.problems import MOST, Problems
 from planc.analysis.scope import Scope
 from planc.analysis.symbols import FileSymbols, Symbol
 from planc.source.span import Span
@@ -50,7 +50,7 @@ class Names:
         return self.of.anything(node.span)
 
     def unknown_name(self, node: n.Name, scope: Scope, what: str = "name") -> None:
-        if scope.is_incomplete() or scope.file.incomplete:
+        if scope.is_incomplete() or scope.file.incomplete or self.problems.many > MOST:
             return
         if node.id.rstrip("0123456789") in self.unsure:
             return
@@ -64,7 +64,7 @@ class Names:
             node.span,
             message,
             node.id,
-            [each for each in scope.known() if not _is_another_node(node.id, each, scope)],
+            (each for each in scope.known() if not _is_another_node(node.id, each, scope)),
             also=_MEASURED,
             help="a node is known by its name in scenarios that use its cluster"
             if _NODE_NAME.fullmatch(node.id)
@@ -73,11 +73,10 @@ class Names:
 
     def owner_of(self, name: str, scope: Scope) -> str | None:
         """Return the name of a cluster of the file that has a node with this name."""
-        for cluster in scope.file.of_kind("cluster"):
-            symbol = scope.file.find(cluster)
-            model = symbol.model if symbol is not None and not symbol.busy else None
+        for symbol in scope.file.clusters:
+            model = None if symbol.busy else symbol.model
             if isinstance(model, m.Cluster) and name in model.node_names:
-                return cluster
+                return symbol.name
         return None
 
     def size(self, value: m.Expression, scope: Scope) -> int:

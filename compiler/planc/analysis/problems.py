@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from functools import cache
+from itertools import islice
 
 from planc.diagnostics import (
     Diagnostic,
@@ -16,7 +17,6 @@ from planc.diagnostics import (
     Related,
     Severity,
     all_codes,
-    did_you_mean,
     nearest,
 )
 from planc.source.span import Span
@@ -30,6 +30,8 @@ def _numbers() -> dict[str, str]:
 MOST = 1000
 _OFFERS = 100
 """After so many mistakes nobody looks for sentences any more."""
+_CANDIDATES = 1000
+"""How many known names an unknown one is compared with."""
 _MISREAD = (
     "not-a-condition", "missing-unit", "one-sided-partition", "not-comparable", "not-nodes",
     "wrong-type",
@@ -102,12 +104,12 @@ class Problems:
         also: Iterable[str] = (),
     ) -> None:
         """Report a word that is not among `known`, with the nearest of them and of `also`."""
-        listable = list(known)
+        listable = list(islice(known, _CANDIDATES if self.many <= _OFFERS else 8))
         candidates = [each for each in (*listable, *also) if each != word]
         meant = nearest(word, candidates)
         fix = (Edit(span, meant),) if meant and span.end - span.start == len(word) else ()
         listed = ", ".join(f"`{each}`" for each in listable[:8])
-        guess = did_you_mean(word, candidates) or help or (f"there is {listed}" if listed else "")
+        guess = f"did you mean `{meant}`?" if meant else help or (listed and f"there is {listed}")
         self.report(name, span, message, help=guess, fix=fix)
 
     @property

@@ -85,7 +85,7 @@ class _Checks:
         services = [each for each in self.items if isinstance(each, m.Explore | m.Play)]
         if found or not (self.calls() or services):
             return found
-        known = [symbol for symbol in self.file.visible() if symbol.kind == "cluster"]
+        known = self.file.clusters
         if len(known) == 1 and isinstance(model := known[0].model, m.Cluster):
             started = needed([model.key], self.of.names.registry)
             return [each for each in started if isinstance(each, m.Cluster)]

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from planc import model as m
 from planc.analysis.problems import Problems
@@ -144,6 +145,11 @@ class FileSymbols:
             found = {**file.symbols, **found}
         own = self.symbols
         return [*own.values(), *(symbol for name, symbol in found.items() if name not in own)]
+
+    @cached_property
+    def clusters(self) -> list[Symbol]:
+        """The clusters that can be named without an alias."""
+        return [symbol for symbol in self.visible() if symbol.kind == "cluster"]
 
     def of_kind(self, kind: str) -> list[str]:
         """Return the names of all things of one kind, those of named libraries with their dot."""

@@ -46,8 +46,7 @@ def mentioned(node: n.Node, file: FileSymbols) -> list[str]:
                 if isinstance(model, m.Workload | m.Machine) and model.cluster:
                     found.setdefault(model.cluster.key)
     if not found:
-        only = [symbol.key for symbol in file.visible() if symbol.kind == "cluster"]
-        return only[:1] if len(only) == 1 else []
+        return [file.clusters[0].key] if len(file.clusters) == 1 else []
     return list(found)
 
 

@@ -9,6 +9,7 @@ from itertools import pairwise
 from typing import Any, NoReturn
 
 from planc.cli.errors import UsageError, suggestion
+from planc_vocabulary.limits import STRETCH, Limit
 
 OUTPUT_FORMATS = ("full", "concise", "json", "github", "gitlab", "sarif")
 DOCUMENTS = ("json", "gitlab", "sarif")
@@ -108,13 +109,19 @@ def factor(text: str) -> float:
         value = float(text)
     except ValueError:
         value = 0.0
-    if not 1 <= value <= 10_000:
-        raise UsageError(f"`{text}` is no factor", "write a number from 1 to 10000")
+    if STRETCH.violation(value):
+        raise UsageError(f"`{text}` is no factor", f"write a number from 1 to {STRETCH.most}")
     return value
 
 
-def whole_number(at_least: int) -> Any:
-    """Return an argparse type: an integer with a lower bound."""
+def limited(limit: Limit, value: float, written: str) -> None:
+    """Raise UsageError for the value of an option that breaks a limit."""
+    if message := limit.violation(value):
+        raise UsageError(f"`{written[:30]}` is too large: {message}", limit.fix)
+
+
+def whole_number(at_least: int, limit: Limit | None = None, unit: int = 1) -> Any:
+    """Return an argparse type: an integer with a lower bound. `unit` converts it for the limit."""
 
     def read(text: str) -> int:
         try:
@@ -123,6 +130,8 @@ def whole_number(at_least: int) -> Any:
             raise UsageError(f"`{text}` is not a whole number") from None
         if value < at_least:
             raise UsageError(f"`{text}` is too small: at least {at_least} is needed")
+        if limit is not None:
+            limited(limit, min(value, 10**30) * unit, text)
         return value
 
     return read

@@ -7,6 +7,7 @@ from typing import Annotated, Any
 from pydantic import AfterValidator, BaseModel, ConfigDict, Field
 
 from planc.config.shares import Share
+from planc_vocabulary import limits
 from planc_vocabulary.severities import SEVERITIES
 
 
@@ -94,8 +95,8 @@ class Profile(Section):
     """How a run is done: each is what the option of `planc run` of that name would say."""
 
     backend: Word | None = None
-    repeat: Annotated[int, Field(ge=1, le=100_000)] | None = None
-    processes: Annotated[int, Field(ge=1, le=1000)] | None = None
+    repeat: Annotated[int, Field(ge=1, le=limits.RUNS.most)] | None = None
+    processes: Annotated[int, Field(ge=1, le=limits.PROCESSES.most)] | None = None
     seed: Annotated[int, Field(ge=0)] | None = None
     tags: Word | None = None
     """pytest's -m."""
@@ -106,7 +107,7 @@ class Profile(Section):
     changed_since: Word | None = None
     """The git ref from which on what has changed is tested."""
     coverage: bool | None = None
-    stretch: Annotated[float, Field(ge=1, le=10_000, strict=False)] | None = None
+    stretch: Annotated[float, Field(ge=1, le=limits.STRETCH.most, strict=False)] | None = None
     """The factor for the length of `run` and `over` blocks and for scenario timeouts."""
     gates: Gates = Gates()
 

@@ -48,6 +48,8 @@ class Names:
     def __init__(self, taken: Iterable[str] = ()) -> None:
         self._taken: set[str] = set(taken)
         self._given: dict[str, str] = {}
+        self._numbers: dict[str, int] = {}
+        """The last suffix that each wanted name got."""
 
     def inside(self, keys: Iterable[str]) -> Names:
         """Return the table of a function that needs the module's names for `keys`.
@@ -82,10 +84,11 @@ class Names:
         return self._given.get(key)
 
     def _free(self, wanted: str) -> str:
-        name, number = wanted, 1
+        name, number = wanted, self._numbers.get(wanted, 1)
         while name in self._taken:
             number += 1
             name = f"{wanted.rstrip('_')}_{number}"
+        self._numbers[wanted] = number
         self._taken.add(name)
         return name
 

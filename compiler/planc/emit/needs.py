@@ -46,7 +46,7 @@ def _after_ready(plan: m.Plan, scenario: m.Scenario) -> tuple[m.AfterReady | Non
 
 def _client(plan: m.Plan, key: str) -> m.Client | None:
     """Return the client that a name stands for or works with."""
-    declared = {each.key: each for each in plan.declarations}.get(key)
+    declared = plan.find(key)
     if isinstance(declared, m.Workload | m.Machine):
         return _client(plan, declared.client.key)
     return declared if isinstance(declared, m.Client) else None

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 from typing import Any
 
 from planc import model as m
@@ -16,6 +17,8 @@ from planc.lint.values import Declarations, number
 
 CONNECTS = ("start", "resume")
 """Words of the vocabulary that undo, and are no trouble themselves."""
+_MOST_STEPS = 20_000
+"""Faults that use each other are expanded only this far: their size can be exponential."""
 
 
 @dataclass
@@ -125,7 +128,7 @@ class Scene:
             if isinstance(each.part, m.Expect) and isinstance(each.part.expectation, kind)
         ]
 
-    @property
+    @cached_property
     def has_escape(self) -> bool:
         """Whether Python of the plan's author acts or judges, of which nothing is known."""
         return any(isinstance(each, m.PythonCall) for each in m.walk(self.scenario))
@@ -253,7 +256,11 @@ class _Reader:
     def use(self, part: m.FaultUse, at: _At) -> None:
         """Enter a declared fault with the arguments it is given."""
         declared = self.scene.known.get(part.key)
-        if not isinstance(declared, m.Fault) or part.key in self.open:
+        if (
+            not isinstance(declared, m.Fault)
+            or part.key in self.open
+            or (self.open and self.order > _MOST_STEPS)
+        ):
             return
         given = dict(zip(part.parameters, part.arguments, strict=False))
         self.open.append(part.key)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from functools import lru_cache
+
 from planc.model.base import Item, Part
 from planc.model.declarations import AnyDeclaration, Cluster
 from planc.model.expressions import Expression
@@ -90,4 +92,13 @@ class Plan(Part):
 
     def declaration(self, key: str) -> AnyDeclaration:
         """Find a declaration by its key; it is there."""
-        return next(each for each in self.declarations if each.key == key)
+        return _by_key(self)[key]
+
+    def find(self, key: str) -> AnyDeclaration | None:
+        """Find a declaration by its key; the clusters of single scenarios are not among them."""
+        return _by_key(self).get(key)
+
+
+@lru_cache(maxsize=4)
+def _by_key(plan: Plan) -> dict[str, AnyDeclaration]:
+    return {each.key: each for each in plan.declarations}

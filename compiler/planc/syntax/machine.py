@@ -26,7 +26,9 @@ class Builder(Protocol):
 class Machine:
     """One parse; `states`, `values`, `starts` and `ends` are parallel stacks."""
 
-    def __init__(self, lexer: Lexer, builder: Builder, rule: str) -> None:
+    def __init__(
+        self, lexer: Lexer, builder: Builder, rule: str, methods: list[Method | None] | None = None
+    ) -> None:
         self.lexer = lexer
         self.rows: list[Row] = _TABLES.states
         self.states = [_TABLES.start[rule]]
@@ -35,7 +37,7 @@ class Machine:
         self.starts = [lexer.start]
         self.ends = [lexer.start]
         self.span = builder.span
-        self.methods = [
+        self.methods = methods or [
             builder.method(rule.method) if rule.method and not rule.unwrap else None
             for rule in _RULES
         ]
@@ -171,7 +173,10 @@ def _spliced(rule: Rule, children: list[Any]) -> list[Any]:
     kept: list[Any] = []
     for index, spliced, nones in rule.kept:
         kept.extend([None] * nones)
-        if spliced:
+        if spliced and not kept:
+            # A repetition is left-recursive. Copying it for each item would take quadratic time.
+            kept = children[index]
+        elif spliced:
             kept.extend(children[index])
         else:
             kept.append(children[index])

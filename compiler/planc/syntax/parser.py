@@ -9,7 +9,7 @@ from planc.source.file import SourceFile
 from planc.syntax.build_declarations import Declarations
 from planc.syntax.file_order import check_order
 from planc.syntax.lexer import Lexer, TooDeep, Unopened
-from planc.syntax.machine import Machine
+from planc.syntax.machine import Machine, Method
 from planc.syntax.nodes import Declaration, Expr, File, Header, Node
 
 if TYPE_CHECKING:
@@ -149,12 +149,16 @@ class TreeBuilder(Declarations):
     def __init__(self, source: SourceFile, found: list[Diagnostic]) -> None:
         super().__init__(source, found)
         self.long_texts = False
+        self._methods: list[Method | None] | None = None
+        """Shared by all interpolations: looking them up costs more than parsing one."""
 
     def parse_hole(self, start: int, end: int) -> Expr | None:
         lexer = Lexer(self.source, start, end, inside_text=True)
         self.long_texts |= end - start > 150
+        machine = Machine(lexer, self, "interpolation", self._methods)
+        self._methods = machine.methods
         try:
-            return cast(Expr, Machine(lexer, self, "interpolation").run(self._wrong_hole))
+            return cast(Expr, machine.run(self._wrong_hole))
         except _WrongHole as wrong:
             self.found.append(wrong.diagnostic)
             return None

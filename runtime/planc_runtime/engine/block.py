@@ -24,9 +24,11 @@ from planc_runtime.faults.agenda import Entry
 from planc_runtime.faults.ledger import finished
 from planc_runtime.faults.perform import Performer
 from planc_runtime.plan.actions import Action
+from planc_runtime.plan.limits import limited
 from planc_runtime.plan.nouns import Workload
 from planc_runtime.plan.spot import Spot, here
 from planc_runtime.workloads import Load
+from planc_vocabulary import limits
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -201,4 +203,5 @@ async def block(
     # What repeats goes on for longer; what has a moment keeps it, and what must come about.
     stretch = stage.options.stretch if until is None else 1.0
     length = None if seconds is None else number(seconds, stage.scope()) * stretch
+    limited(limits.DURATION if until is None else limits.TIME_BOUND, length or 0.0)
     await collected.carry_out(workloads, length, rate, until)

@@ -15,9 +15,12 @@ from planc_runtime.engine.nodes.texts import number
 from planc_runtime.engine.reserving import disown_rejected, with_evidence
 from planc_runtime.errors import StepFailed
 from planc_runtime.plan.expr import describe
+from planc_runtime.plan.limits import limited
 from planc_runtime.plan.nouns import Client, Workload
 from planc_runtime.protocols.backend import RunsErrands
 from planc_runtime.workloads.client import Load
+from planc_runtime.workloads.spec import LoadSpec
+from planc_vocabulary import limits
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -34,6 +37,7 @@ async def drive_workload(
 ) -> Load:
     """Return what a workload did; see `workloads.drive` for `seconds` and `until`."""
     spec, client = load_spec(workload, stage, rate), workload.client
+    _check_limits(spec, seconds if until is None else None)
     spec = replace(spec, values=replace(spec.values, generated=generated))
     spec = with_evidence(spec, workload, stage, seconds)
     nodes = await asked(workload, stage)
@@ -60,11 +64,26 @@ async def drive_workload(
     return load
 
 
+def _check_limits(spec: LoadSpec, seconds: float | None) -> None:
+    """Raise CannotRun for a load that is too large. `seconds` is None if it may end earlier."""
+    size = limited(limits.VALUE_SIZE, spec.values.high or spec.values.low or 0)
+    limited(limits.BYTES_IN_FLIGHT, limited(limits.CLIENTS, spec.clients) * size)
+    limited(limits.of_keys(spec.keys.distribution), spec.keys.count)
+    limited(limits.TRANSACTION_STEPS, spec.steps.high)
+    limited(limits.OPERATIONS, spec.limit or 0)
+    if spec.rate is not None:
+        limited(limits.RATE, max(spec.rate.start, spec.rate.end))
+        due = round(min(spec.rate.due(seconds or 0.0), spec.most))
+        limited(limits.BYTES_WRITTEN, limited(limits.OPERATIONS, due) * size)
+
+
 def _processes(workload: Workload, clients: int, stage: Stage) -> int:
     """Return how many share a load. A simulation has all the time it needs, and one order."""
     if not isinstance(asyncio.get_running_loop(), asyncio.SelectorEventLoop):
         return 1
-    return max(1, min(int(number(workload.processes, stage.scope())), clients))
+    return max(
+        1, min(int(limited(limits.PROCESSES, number(workload.processes, stage.scope()))), clients)
+    )
 
 
 def _works_elsewhere(client: Client, stage: Stage) -> bool:

@@ -15,7 +15,7 @@ from planc_runtime.plan.expr import Known, describe, evaluate, value_of
 from planc_runtime.plan.forms import Text
 from planc_runtime.plan.nodeset import Each, NodeSet
 from planc_runtime.plan.scope import Missing
-from planc_runtime.plan.targets import nodes_in
+from planc_runtime.plan.targets import nodes_in, with_port
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -63,7 +63,8 @@ async def _by_node(step: Step, stage: Stage) -> tuple[dict[str, Step], bool]:
     target = step.options["on"]
     if target is None:
         return {"": step}, False
-    found = await _resolved(target, stage)
+    port = step.arguments[0].port if step.kind == "call" else None
+    found = await _resolved(with_port(target, port), stage)
     check_counts(step.spot, step.describe(), [target], stage)
     arguments = step.arguments
     # A spare that was never started is not a member yet.

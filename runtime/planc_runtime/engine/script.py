@@ -34,6 +34,7 @@ from planc_runtime.plan.actions import Action, Step
 from planc_runtime.plan.answers import AbsentAnswer, CommonAnswer, UnsentAnswer
 from planc_runtime.plan.endings import UNSENT_HELP
 from planc_runtime.plan.expr import Answer, Expr, Known, describe, evaluate, value_of
+from planc_runtime.plan.limits import limited
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.nouns import (
     Client,
@@ -47,6 +48,7 @@ from planc_runtime.plan.nouns import (
 from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.spot import Spot, here, result_is_kept
+from planc_vocabulary import limits
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -146,7 +148,7 @@ class Script:
         return made
 
     async def wait(self, seconds: Any) -> None:
-        await asyncio.sleep(number(seconds, self._stage.scope()))
+        await asyncio.sleep(limited(limits.DURATION, number(seconds, self._stage.scope())))
 
     async def wait_until(self, condition: Any, within: Any) -> None:
         self._tell(here(), f"wait until {describe(condition)}")
@@ -184,7 +186,10 @@ class Script:
         python: str | None = None,
     ) -> AsyncIterator[AbstractAsyncContextManager[Expr]]:
         scope = self._stage.scope()
-        wanted: dict[str, Any] = {"seed": self._stage.seed, "count": int(number(count, scope))}
+        wanted: dict[str, Any] = {
+            "seed": self._stage.seed,
+            "count": int(limited(limits.GENERATED, number(count, scope))),
+        }
         wanted |= order(declarations.described(like, unlike, python), self._stage)
         return Trials(self._stage, here(), name, wanted)
 
@@ -196,7 +201,7 @@ class Script:
         return found.holds
 
     def times(self, n: Any) -> Iterator[int]:
-        spot, count = here(), int(value_of(n, self._stage.scope()))
+        spot, count = here(), limited(limits.REPEATS, int(value_of(n, self._stage.scope())))
         self._stage.agenda.loop(spot, self._loop_text(spot), count)
         return iter(range(count))
 
@@ -222,7 +227,7 @@ class Script:
 
     async def explore(self, machine: Machine, steps: Any) -> None:
         spot = here()
-        count = int(number(steps, self._stage.scope()))
+        count = int(limited(limits.REPEATS, number(steps, self._stage.scope())))
         with self._stage.controls.exploration(spot):
             found = await explore(machine, count, self._stage, self._steps)
         self._stage.judged(spot, f"explore {machine.name} for {count} steps", found.verdict())
@@ -290,21 +295,21 @@ class Script:
         return Answer(reply.value, None, step.spot, beside)
 
     async def _wait_until(self, condition: Any, within: Any) -> None:
-        seconds = number(within, self._stage.scope())
+        seconds = limited(limits.TIME_BOUND, number(within, self._stage.scope()))
         since = self._stage.world.now()
         after, last = await conditions.becomes_true(condition, seconds, self._stage, since)
         if after is None:
             raise not_in_time(last, seconds, since, self._stage)
 
     async def _eventually(self, spot: Spot | None, condition: Any, within: Any) -> None:
-        seconds = number(within, self._stage.scope())
+        seconds = limited(limits.TIME_BOUND, number(within, self._stage.scope()))
         words = f"eventually within {seconds:g}s {describe(condition)}"
         with self._stage.controls.check(spot, condition):
             verdict = await conditions.eventually(condition, seconds, self._stage)
             self._stage.judged(spot, words, verdict, Concern.LIVENESS)
 
     async def _stays(self, spot: Spot | None, condition: Any, seconds: Any) -> None:
-        length = number(seconds, self._stage.scope())
+        length = limited(limits.DURATION, number(seconds, self._stage.scope()))
         record = partial(self._stage.judged, spot, f"stays for {length:g}s {describe(condition)}")
         with self._stage.controls.check(spot, condition):
             record(await conditions.stays(condition, length, self._stage, cut=record))

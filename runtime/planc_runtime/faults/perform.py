@@ -42,11 +42,13 @@ from planc_runtime.plan.actions import (
     When,
 )
 from planc_runtime.plan.expr import Expr, Known, evaluate, let, value_of
+from planc_runtime.plan.limits import limited
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.targets import Several
 from planc_runtime.protocols.backend import Lease
 from planc_runtime.protocols.evidence import installed
+from planc_vocabulary import limits
 from planc_vocabulary.faults import FAULTS
 
 Spawn = Callable[[Coroutine[Any, Any, None]], object]
@@ -117,7 +119,7 @@ class Performer:
                 complete()
                 await self._one_by_one(self._pick(action))
             case Repeat():
-                times = int(value_of(action.times, self._site.scope()))
+                times = limited(limits.REPEATS, int(value_of(action.times, self._site.scope())))
                 await self._loop(entry, range(times), lambda _: action.actions)
             case RepeatEvery():
                 self._in_background(_blamed(action, self._repeat(action, entry)))

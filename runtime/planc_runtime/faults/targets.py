@@ -12,10 +12,13 @@ from planc_runtime.faults.site import Patient, Site
 from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.expr import Expr, value_of
 from planc_runtime.plan.forms import Range
+from planc_runtime.plan.limits import limited
 from planc_runtime.plan.nouns import Mock
 from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.spot import Spot
 from planc_runtime.plan.targets import AnyOf, Others, Several, nodes_in
+from planc_vocabulary import limits
+from planc_vocabulary.faults import FAULTS
 
 PATIENCE = 5.0
 """Seconds in which a target (a leader) may still come to be before the statement is skipped."""
@@ -92,6 +95,10 @@ def _victims(fault: Fault, site: Site, rng: Random, began: float) -> Victims:
             raise Missing(f"{target.describe()} is nobody")
     scope = site.scope(rng)
     amounts = {name: drawn(value_of(v, scope), rng) for name, v in fault.params.items()}
+    if limit := limits.of_fault(fault.kind, FAULTS[fault.kind].amount):
+        main = next(iter(amounts.values()), None)
+        if isinstance(main, int | float) and main:
+            limited(limit, main)
     return Victims(sides, amounts)
 
 
@@ -121,7 +128,7 @@ def seconds_of(duration: Any, site: Site, rng: Random) -> float | None:
     found = drawn(value_of(duration, site.scope(rng)), rng)
     if not isinstance(found, int | float) or found < 0:
         raise PlancError(f"{found!r} is not a duration")
-    return float(found)
+    return limited(limits.TIME_BOUND, float(found))
 
 
 def _is_others(target: Expr) -> bool:

@@ -8,6 +8,9 @@ under the names that it gives them.
 from __future__ import annotations
 
 import argparse
+from argparse import ArgumentTypeError
+from collections.abc import Callable
+from dataclasses import replace
 
 import pytest
 
@@ -25,8 +28,20 @@ from planc_runtime.pytest_plugin.running import (
     pytest_runtest_makereport as pytest_runtest_makereport,
 )
 from planc_runtime.pytest_plugin.session import SESSION, Session
+from planc_vocabulary.limits import RUNS, STRETCH, Limit
 from planc_vocabulary.plants import AddPlant
 from planc_vocabulary.simulator import VERSIONS
+
+
+def _within(limit: Limit, kind: Callable[[str], float]) -> Callable[[str], float]:
+    """Return an argparse type: a number inside its limit."""
+
+    def number(text: str) -> float:
+        if message := limit.violation(value := kind(text)):
+            raise ArgumentTypeError(f"{message}; {limit.fix}")
+        return value
+
+    return number
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -53,9 +68,19 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         "--planc-control-of", action="append", metavar="PLAN::TEST=NAME",
         help="the control of one test, with its settings",
     )  # fmt: skip
-    option("--planc-repeat", type=int, default=1, metavar="N", help="run each scenario N times")
     option(
-        "--planc-stretch", type=float, default=1.0, metavar="F", help="blocks last F times as long"
+        "--planc-repeat",
+        type=_within(RUNS, int),
+        default=1,
+        metavar="N",
+        help="run each scenario N times",
+    )
+    option(
+        "--planc-stretch",
+        type=_within(replace(STRETCH, least=None), float),
+        default=1.0,
+        metavar="F",
+        help="blocks last F times as long",
     )
     option("--planc-new-baseline", action="store_true", help="forget the runs kept as a baseline")
     option("--planc-coverage", action="store_true", help="measure the coverage of the nodes' code")

@@ -63,10 +63,6 @@ def place(cluster: str, lines: Iterable[tuple[m.Nodes, m.Service, int]]) -> Node
     return Nodes(tuple(placed))
 
 
-def with_port(nodes: Nodes, port: str) -> Nodes:
-    return nodes.where(lambda node: port in node.service.port_names())
-
-
 def require_port(findings: Findings, nodes: Nodes, port: str, span: Span, name: str) -> None:
     """Report a target that lacks a port. Of several nodes, a run uses those that have it."""
     lacking = nodes.where(lambda node: port not in node.service.port_names())

@@ -256,24 +256,12 @@ class Statements:
             self._reach(call.client, on, call.span)
         if isinstance(call, m.HttpCall):
             limited(of, limits.TIME_BOUND, call.timeout, names)
-            self._check_url(call.url, names)
         if isinstance(call, m.ClientCall | m.HttpCall) and call.origin is not None:
             origin = of.nodes(call.origin, names)
             if origin is not None and origin.several:
                 message = f"a call comes from one node, and these are {len(origin.members)}"
                 help = "write `from any 1 of ...`, or name the node"
                 self.findings.failure("several-nodes", call.origin.span, message, help)
-
-    def _check_url(self, url: m.Expression, names: Names) -> None:
-        for part in url.parts[:2] if isinstance(url, m.Template) else ():
-            if isinstance(part, m.Apply) and part.function in ("url", "endpoint"):
-                if type(found := self.of.value(part, names)) is tuple:
-                    message = f"a request has one address, and these are {len(found)}"
-                    help = f"write `{part.function}(any 1 of ..., PORT)`, or name the node"
-                    self.findings.failure("several-nodes", part.span, message, help)
-                return
-            if part not in ("http://", "https://"):
-                return
 
     def _reach(self, reference: m.Reference, on: Value, span: Span) -> None:
         """Check that a client finds its port on the given nodes, or on any if `on` is None."""

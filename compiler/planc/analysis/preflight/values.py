@@ -10,7 +10,7 @@ from planc import model as m
 from planc.analysis import numbers
 from planc.analysis.members import NODE_FIELDS
 from planc.analysis.preflight.findings import Findings, Reach
-from planc.analysis.preflight.nodes import Nodes, one, require_only_port, require_port, with_port
+from planc.analysis.preflight.nodes import Nodes, one, require_only_port, require_port
 from planc.source.span import Span
 
 Value = Any
@@ -332,7 +332,7 @@ class Evaluator:
             )
 
     def _address(self, apply: m.Apply, names: Names) -> Value:
-        """Check the port of `url` or `endpoint`. Several nodes give a list of addresses."""
+        """Check the port of `url` or `endpoint`."""
         target, *rest = apply.arguments
         nodes = self.for_port(target, names)
         port = self.value(rest[0], names) if rest else None
@@ -343,8 +343,7 @@ class Evaluator:
             require_only_port(self.findings, nodes, apply.span, help)
         else:
             require_port(self.findings, nodes, port, apply.span, "unknown-port")
-            nodes = with_port(nodes, port)
-        return (UNKNOWN,) * len(nodes.members) if nodes.several else UNKNOWN
+        return UNKNOWN
 
 
 def as_nodes(value: Value) -> Nodes | None:

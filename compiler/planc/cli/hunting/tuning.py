@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from planc.cli.errors import UsageError, suggestion
 from planc.cli.hunting.starts import Load, Start
 from planc.vocabulary.units import UNITS
+from planc_vocabulary import limits
 
 NODES = "nodes"
 _AMOUNT = r"\s*(\d+(?:\.\d+)?)([A-Za-z%/]*)\s*"
@@ -90,6 +91,8 @@ def ranges(said: Mapping[str, str], starts: Sequence[Start]) -> Iterator[Range]:
                 f"planc.yaml: `hunt.vary`: `{text}` is no range for `{name}`",
                 "write the least and the most, as in `3..5` or `100ms..2s`",
             )
+        if name == NODES and (message := limits.NODES.violation(float(values[-1]))):
+            raise UsageError(f"planc.yaml: `hunt.vary`: {message}", limits.NODES.fix)
         yield Range(name, values)
 
 

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from planc.cli.errors import UsageError, suggestion
 from planc.cli.parser import Parser, expression, factor, one_of, whole_number
+from planc_vocabulary import limits
 from planc_vocabulary.controls.catalog import CONTROLS
 from planc_vocabulary.controls.settings import parse_control
 from planc_vocabulary.plants import AddPlant
@@ -29,6 +30,13 @@ def split(arguments: Sequence[str]) -> tuple[list[str], list[str]]:
         return own, []
     at = own.index("--")
     return own[:at], own[at + 1 :]
+
+
+def _processes(text: str) -> str:
+    """Be an argparse type: a number of processes, or a word of pytest-xdist such as `auto`."""
+    if text.isdecimal():
+        whole_number(0, limits.PROCESSES)(text)
+    return text
 
 
 def _require_xdist() -> None:
@@ -91,10 +99,15 @@ def parser_of_run() -> Parser:
         "--changed-since", metavar="REF", help="only what a change since that commit can affect"
     )
     parser.add_argument("-x", action="store_true", help="stop at the first failure")
-    parser.add_argument("-n", metavar="N", help="run in N processes (needs pytest-xdist)")
+    parser.add_argument(
+        "-n", type=_processes, metavar="N", help="run in N processes (needs pytest-xdist)"
+    )
     parser.dask()
     parser.add_argument(
-        "--repeat", type=whole_number(1), metavar="N", help="N times; shows flake rates"
+        "--repeat",
+        type=whole_number(1, limits.RUNS),
+        metavar="N",
+        help="N times; shows flake rates",
     )
     parser.add_argument(
         "--stretch",

@@ -21,6 +21,7 @@ from planc.cli.running.place import shown
 from planc.cli.sources.footprints import Footprint, footprints
 from planc.cli.sources.kinds import Kind, is_of_tests, kind_of, outermost
 from planc.cli.sources.tree import Tree
+from planc_vocabulary import limits
 
 FORMATS = ("text", "json")
 _MEASURE = "planc run --coverage"
@@ -35,7 +36,7 @@ _NAMED = 3
 def main(arguments: Sequence[str]) -> int:
     parser = Parser("gaps", (__doc__ or "").partition("\n")[0])
     parser.add_argument("--reports", type=Path, metavar="DIR")
-    parser.add_argument("--most", type=whole_number(1), default=20, metavar="N",
+    parser.add_argument("--most", type=whole_number(1, limits.CAP), default=20, metavar="N",
                         help="so many of each kind (default: 20)")  # fmt: skip
     parser.add_argument(
         "--format", type=one_of("format", FORMATS), default="text", metavar="|".join(FORMATS)

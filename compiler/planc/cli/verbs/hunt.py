@@ -23,11 +23,12 @@ from planc.cli.hunting.starts import Start
 from planc.cli.hunting.trying import trying_here
 from planc.cli.hunting.tuning import ranges
 from planc.cli.machine import require
-from planc.cli.parser import Parser, whole_number
+from planc.cli.parser import Parser, limited, whole_number
 from planc.cli.project import Project
 from planc.cli.running.session import stopping
 from planc.files import write_whole
 from planc.vocabulary.units import UNITS
+from planc_vocabulary import limits
 from planc_vocabulary.plants import OnePlant
 
 if TYPE_CHECKING:
@@ -120,10 +121,15 @@ def _parser() -> Parser:
     parser.set_defaults(on="sim")
     parser.add_argument("--for", dest="lasts", type=_seconds, metavar="TIME",
                         help="how long, as 10m, 90s or 8h (default: 10m)")  # fmt: skip
-    parser.add_argument("--runs", type=whole_number(1), metavar="N", help="how many schedules")
+    parser.add_argument(
+        "--runs", type=whole_number(1, limits.CAP), metavar="N", help="how many schedules"
+    )
     parser.add_argument("--seed", type=whole_number(0), help="for the same schedules again")
     parser.add_argument(
-        "-n", type=whole_number(1), metavar="N", help="runs at the same time (default: all cores)"
+        "-n",
+        type=whole_number(1, limits.PROCESSES),
+        metavar="N",
+        help="runs at the same time (default: all cores)",
     )
     parser.dask()
     parser.add_argument("--plant", action=OnePlant, metavar="BUG", help="switch a planted bug on")
@@ -145,6 +151,7 @@ def _seconds(text: str) -> float:
         value = 0.0
     if not 0 < value < float("inf"):
         raise UsageError(f"`{text}` is no time", "write it as 90s, 10m or 8h")
+    limited(limits.DURATION, value, text)
     return value
 
 

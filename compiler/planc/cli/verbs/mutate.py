@@ -24,6 +24,7 @@ from planc.cli.running.matrix import build
 from planc.cli.running.matrix_table import show
 from planc.cli.running.place import alone, shown
 from planc.cli.running.planting import Planting
+from planc_vocabulary import limits
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -85,7 +86,11 @@ def _parser() -> Parser:
     )
     parser.add_argument("--seed", type=whole_number(0), help="of every run")
     parser.add_argument(
-        "-n", type=whole_number(1), default=None, metavar="N", help="runs at the same time"
+        "-n",
+        type=whole_number(1, limits.PROCESSES),
+        default=None,
+        metavar="N",
+        help="runs at the same time",
     )
     parser.add_argument(
         "--controls",
@@ -101,7 +106,11 @@ def _parser() -> Parser:
         help="change the nodes' own code, a little each time",
     )
     parser.add_argument(
-        "--most", type=whole_number(1), default=40, metavar="N", help="changes of --source"
+        "--most",
+        type=whole_number(1, limits.CAP),
+        default=40,
+        metavar="N",
+        help="changes of --source",
     )
     parser.add_argument("--reports", type=Path, metavar="DIR")
     parser.output_format()

@@ -12,6 +12,7 @@ from pathlib import Path
 
 from planc.cli.errors import UsageError
 from planc.cli.parser import Parser, whole_number
+from planc_vocabulary import limits
 
 MODULE = "planc_runtime.recheck"
 
@@ -43,9 +44,15 @@ def main(arguments: Sequence[str]) -> int:
         metavar="F",
         help="of a history of Jepsen's: leave out the operations of this name; may be repeated",
     )
-    parser.add_argument("--states", type=whole_number(1), help="how many to visit at most")
-    parser.add_argument("--seconds", type=whole_number(1), help="how long to try at most")
-    parser.add_argument("--memory", type=whole_number(1), metavar="MIB", help="hold at most")
+    parser.add_argument(
+        "--states", type=whole_number(1, limits.STATES), help="how many to visit at most"
+    )
+    parser.add_argument(
+        "--seconds", type=whole_number(1, limits.TIME_BOUND), help="how long to try at most"
+    )
+    parser.add_argument(
+        "--memory", type=whole_number(1, limits.MEMORY, 2**20), metavar="MIB", help="hold at most"
+    )
     parser.add_argument("--format", choices=("text", "json"), help="json: a line per verdict")
     options = parser.read(arguments)
     if options.list:

@@ -40,10 +40,10 @@ def check(plan: Subject) -> Iterator[Finding]:
     for scene in plan.scenes:
         final = [each for each, _, _ in scene.expectations((m.ExpectHistory, m.ExpectMeasure))]  # type: ignore[arg-type]
         last_load = max((load.block.order for load in scene.loads), default=0)
-        after = [each.part for each in scene.judged if each.order > last_load]
+        after = {id(each.part) for each in scene.judged if each.order > last_load}
         seen: dict[Any, m.Expect] = {}
         for each in final:
-            if each not in after:
+            if id(each) not in after:
                 continue
             means = shape(each.expectation)
             if means in seen:
@@ -53,25 +53,19 @@ def check(plan: Subject) -> Iterator[Finding]:
 
 
 def _implied(expectations: list[m.Expect]) -> Iterator[Finding]:
-    for one in expectations:
-        tighter = next((other for other in expectations if _tighter(other, one)), None)
-        if tighter is not None:
-            yield _finding(one, tighter, "is implied by a tighter one")
-
-
-def _tighter(one: m.Expect, other: m.Expect) -> bool:
-    """Say whether the limit of `one` implies that of `other`."""
-    a, b = one.expectation, other.expectation
-    if not isinstance(a, m.ExpectMeasure) or not isinstance(b, m.ExpectMeasure) or a is b:
-        return False
-    if shape(a.measure) != shape(b.measure):
-        return False
-    mine, yours = number(a.value), number(b.value)
-    if mine is None or yours is None or mine == yours:
-        return False
-    if a.form in _DOWN and b.form in _DOWN:
-        return mine < yours
-    return a.form in _UP and b.form in _UP and mine > yours
+    """Report each limit that the tightest limit of the same measure and direction implies."""
+    limits: dict[Any, list[tuple[float, m.Expect]]] = {}
+    for each in expectations:
+        limit = each.expectation
+        if isinstance(limit, m.ExpectMeasure) and limit.form in (*_DOWN, *_UP):
+            value, sign = number(limit.value), 1 if limit.form in _DOWN else -1
+            if value is not None:
+                limits.setdefault((shape(limit.measure), sign), []).append((sign * value, each))
+    for group in limits.values():
+        least, tightest = min(group, key=lambda row: row[0])
+        for value, each in group:
+            if value > least:
+                yield _finding(each, tightest, "is implied by a tighter one")
 
 
 def _finding(each: m.Expect, other: m.Expect, how: str) -> Finding:

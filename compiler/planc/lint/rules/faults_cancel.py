@@ -7,7 +7,6 @@ not running. The plan reads harder than the run is.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from itertools import combinations
 
 from planc.diagnostics import Related
 from planc.lint.rule import Finding, rule
@@ -50,14 +49,24 @@ _OF_RUNNING = (
 def check(plan: Subject) -> Iterator[Finding]:
     for scene in plan.scenes:
         timed = [each for each in scene.strikes if each.start is not None and each.certain]
-        for one, other in combinations(sorted(timed, key=lambda each: each.start or 0.0), 2):
-            if one.block is other.block and (why := _cancel(scene, one, other)):
+        for one, other in _overlapping(timed):
+            if why := _cancel(scene, one, other):
                 yield Finding(
                     other.place.span,
                     why,
                     related=(Related(one.place.span, "the other one"),),
                     help="move one of them, or give it another target",
                 )
+
+
+def _overlapping(faults: list[Strike]) -> Iterator[tuple[Strike, Strike]]:
+    """Yield each fault with every later one that begins before it ends."""
+    active: list[Strike] = []
+    for fault in sorted(faults, key=lambda each: (each.block.order, each.start or 0.0)):
+        start = fault.start or 0.0
+        active = [each for each in active if each.block is fault.block and (each.end or 0) > start]
+        yield from ((each, fault) for each in active)
+        active.append(fault)
 
 
 def _cancel(scene: Scene, one: Strike, other: Strike) -> str:

@@ -6,6 +6,7 @@ plan declares for itself is looked at.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator
 
 from planc.diagnostics import Edit
@@ -51,11 +52,12 @@ _Named = (
 )
 def check(plan: Subject) -> Iterator[Finding]:
     implied = {key for scene in plan.plan.scenarios for key in (*scene.clusters, *scene.mocks)}
-    for node in plan.file.tree.declarations:
+    uses = [said([node]) for node in plan.file.tree.declarations]
+    users = Counter(name for names in uses for name in names)
+    for node, own in zip(plan.file.tree.declarations, uses, strict=True):
         if not isinstance(node, _Named) or f"{plan.plan.path}#{node.name.id}" in implied:
             continue
-        elsewhere = [each for each in plan.file.tree.declarations if each is not node]
-        if node.name.id not in said(elsewhere):
+        if users[node.name.id] == (node.name.id in own):
             kind = type(node).__name__.removesuffix("Declaration").lower()
             yield Finding(
                 node.name.span,

@@ -15,10 +15,10 @@ from planc_runtime.engine.modules import project_path
 from planc_runtime.engine.nodes.commands import run_beside
 from planc_runtime.engine.nodes.copies import copies_of
 from planc_runtime.engine.nodes.needs import check_needs, program_folders, program_of
-from planc_runtime.engine.nodes.plants import planted
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.order import clusters_in, first_ones
 from planc_runtime.engine.nodes.papers import SECRET
+from planc_runtime.engine.nodes.plants import planted
 from planc_runtime.engine.nodes.readiness import log_tail, wait_ready
 from planc_runtime.engine.nodes.texts import filled, filled_all, number, plain, words
 from planc_runtime.engine.nodes.users import as_user
@@ -26,6 +26,7 @@ from planc_runtime.engine.workshop.authors import OBSERVER, TESTER
 from planc_runtime.errors import CannotRun, NotSupported, PlancError, StepFailed
 from planc_runtime.faults.links import both_ways
 from planc_runtime.plan.expr import Refusal
+from planc_runtime.plan.limits import limited
 from planc_runtime.plan.nouns import (
     Cluster,
     Nodes,
@@ -37,6 +38,7 @@ from planc_runtime.plan.scope import Scope
 from planc_runtime.protocols.backend import BringsPrograms, ExplainsLacks, HasLinks, World
 from planc_runtime.protocols.node import Launch, NodeInfo, Peer, Placement, StopPolicy
 from planc_runtime.protocols.rules import LinkRule
+from planc_vocabulary import limits
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -83,7 +85,7 @@ def _named(cluster: Cluster, scope: Scope) -> Iterator[tuple[str, Nodes]]:
     """Yield names in order: n1, n2, ... without `as`; gw, or gw1, gw2, ... with `as gw`."""
     numbered = 0
     for members in cluster.members:
-        count = int(number(members.count, scope))
+        count = int(limited(limits.NODES, number(members.count, scope)))
         for position in range(1, count + 1):
             if members.name is None:
                 numbered += 1

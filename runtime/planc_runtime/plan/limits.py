@@ -1,0 +1,17 @@
+"""Checks amounts that only a run knows against the limits that the compiler uses."""
+
+from __future__ import annotations
+
+from typing import TypeVar
+
+from planc_runtime.errors import CannotRun
+from planc_vocabulary.limits import Limit
+
+Number = TypeVar("Number", int, float)
+
+
+def limited(limit: Limit, value: Number) -> Number:
+    """Return the value. Raises CannotRun if it breaks the limit."""
+    if message := limit.violation(value):
+        raise CannotRun(message, help=limit.fix)
+    return value
