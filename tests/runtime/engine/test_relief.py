@@ -177,6 +177,7 @@ async def watched(step: float, busy: float) -> list[tuple[float, float]]:
         (0.003, ASKED.format('planc.latency("p50") < 0.0001'), "inconclusive"),
         (0.00005, ASKED.format('planc.latency("p50") < 0.0001'), "failed"),
         (0.06, ASKED.format("planc.throughput() >= 100.0"), "inconclusive"),
+        (0.03, ASKED.format("planc.throughput() >= 100.0"), "inconclusive"),
         (0.003, ASKED.format("planc.throughput() >= 100.0"), "failed"),
         (0.06, ASKED.format('planc.latency("p50") > 0.0001'), "passed"),
         (0.06, TWO_LEADERS, "inconclusive"),

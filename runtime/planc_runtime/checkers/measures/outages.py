@@ -68,8 +68,9 @@ def _recovery(
     outages = list(whole.outages(fault.start, end, whole.longest_gap(fault.start, end) / 2))
     possible = list(outages)
     expected = [kind for kind in kinds if _is_expected(kind, fault, load)]
+    known = max((outage.length for outage in outages), default=0.0)
     for kind in expected:
-        found = list(kind.outages(fault.start, end, 0.0))
+        found = list(kind.outages(fault.start, end, known))
         possible += found
         if kind.was_served(-inf, fault.start):
             outages += [outage for outage in found if outage.certain]

@@ -102,8 +102,8 @@ class Lens:
 class _UncontendedLens(Lens):
     """The run as it might have been, at best, if the nodes had never waited for a CPU."""
 
-    def __init__(self, breathless: Iterable[tuple[float, float]], waits: CpuWaits) -> None:
-        self._overloaded = Lens([*breathless, *waits.starved])
+    def __init__(self, discounted: Iterable[tuple[float, float]], waits: CpuWaits) -> None:
+        self._overloaded = Lens(discounted)
         self._waits = waits
         lost = ((end - waited, end) for _, end, waited in waits.periods)
         super().__init__([*self._overloaded.breathless.spans, *lost])
@@ -130,9 +130,11 @@ def judged_twice(judge: Callable[[Lens], Verdict], stage: Stage) -> Verdict:
     verdict, waits = _unless_overloaded(judge, stage), stage.strain.nodes
     if verdict.result is not Result.FAILED or not waits.periods:
         return verdict
-    if judge(_UncontendedLens(stage.strain.spans, waits)).result is Result.FAILED:
-        return verdict
     load = timeline_of(None, stage)
+    ends = (o.completed for o in stage.measured_history if o.workload and o.completed)
+    starved = waits.starved(load.start, max(load.end, max(ends, default=0.0)))
+    if judge(_UncontendedLens([*stage.strain.spans, *starved], waits)).result is Result.FAILED:
+        return verdict
     measured = f"{verdict.measured}, but {waits.report(load.start, load.end)}"
     return replace(verdict, result=Result.INCONCLUSIVE, measured=measured)
 

@@ -14,8 +14,10 @@ PERIOD = 0.1
 """The least number of seconds between two readings."""
 _COST = 0.01
 """The share of one CPU that the readings may take; they get rarer with the number of threads."""
-STARVED = 0.5
+_STARVED = 0.5
 """The share of a period in which nodes must have waited for the whole period to be discounted."""
+_SLOWED = 0.25
+"""The same for a whole load or a whole deadline."""
 _NEGLIGIBLE = 0.01
 """The share that nodes wait on an idle machine as well."""
 ADVICE = "run it on a less busy machine, or with fewer scenarios in parallel"
@@ -48,10 +50,17 @@ class CpuWaits:
             began = now
             await asyncio.sleep(max(PERIOD, (time.thread_time() - cpu) / _COST))
 
-    @property
-    def starved(self) -> list[tuple[float, float]]:
-        """The periods that nodes mostly spent waiting. Queues that build up then are no fault."""
-        return [(a, b) for a, b, waited in self.periods if waited >= STARVED * (b - a)]
+    def starved(self, start: float, end: float) -> list[tuple[float, float]]:
+        """Return the spans to discount whole, given when the load ran.
+
+        A service that lacks CPU time builds up queues, which delay requests far more than the wait.
+        """
+        spans = [(a, b) for a, b, waited in self.periods if waited >= _STARVED * (b - a)]
+        return [*spans, (start, end)] if self.slowed(start, end) else spans
+
+    def slowed(self, start: float, end: float) -> bool:
+        """Say whether nodes waited for a large share of the time between two moments."""
+        return self.around(start, end) > _SLOWED * max(end - start, PERIOD)
 
     def around(self, start: float, end: float) -> float:
         """Return the most that nodes can have waited between two moments."""

@@ -26,8 +26,6 @@ LATE = 0.005
 """Seconds by which timers are late on an idle machine as well."""
 MOSTLY = 0.5
 """The share of a time from which on it is planc's want of time that counts, and not the system."""
-SLOWED = 0.25
-"""The share of a time that nodes must have waited for a CPU to excuse a missed deadline."""
 _SCHEDULED = Path("/proc/thread-self/schedstat")
 
 
@@ -56,7 +54,7 @@ class Strain:
         share = Intervals.union(self.spans).within(since, now).duration / max(now - since, PERIOD)
         if share > MOSTLY:
             return f"but {self.whose} had no time to spare in {share:.0%} of that time"
-        if self.nodes.around(since, now) > SLOWED * max(now - since, PERIOD):
+        if self.nodes.slowed(since, now):
             return f"but {self.nodes.report(since, now)}"
         return ""
 
