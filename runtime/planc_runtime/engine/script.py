@@ -315,6 +315,8 @@ class Script:
             record(await conditions.stays(condition, length, self._stage, cut=record))
 
     async def _expect(self, spot: Spot | None, expectation: Any, window: Window | None) -> None:
+        if self._stage.controls.can_skip(expectation):
+            return
         words = f"expect {describe(expectation)}"
         words = words if window is None else f"{words} {window}"
         with self._stage.controls.check(spot, expectation, window):
