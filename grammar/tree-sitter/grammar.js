@@ -232,6 +232,7 @@ module.exports = grammar({
       $.setting_auth,
       $.setting_connect,
       $.setting_isolation,
+      $.setting_lease,
       $.client_token,
       $.client_tls,
     ),
@@ -259,6 +260,8 @@ module.exports = grammar({
     setting_connect: $ => seq('connect', list($.named)),
 
     setting_isolation: $ => seq('isolation', $._expr),
+
+    setting_lease: $ => seq('lease', 'for', $._expr),
 
     client_token: $ => seq('auth', 'call', $.plain, '(', optional($.arguments), ')'),
 
@@ -1090,6 +1093,7 @@ module.exports = grammar({
 
     operation_word: $ => choice(
       'absent',
+      'lease',
       'ok',
     ),
 

@@ -20,13 +20,16 @@ from typing import Any
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.linearizable import MODELS
+from planc_runtime.checkers.spans import Fault
 from planc_runtime.checkers.transactions.levels import LEVELS
+from planc_runtime.engine.verdicts.spanning import durable_across, faults_of
 from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.history import History, Result, Verdict
 from planc_runtime.history.foreign import Import, Undecided
 from planc_runtime.history.foreign.workloads import GENERATE, unknown_names, unsupported
 from planc_runtime.history.judged import judged_form
 from planc_runtime.history.reading import is_of_another_tool, read_histories
+from planc_runtime.history.summary import ScenarioSummary
 from planc_runtime.power import with_power
 from planc_runtime.protocols.text import beginning
 from planc_vocabulary.formats import TooNew
@@ -39,6 +42,7 @@ STATES = 10_000_000
 SHOWN = 12
 """Lines of evidence."""
 EVERY = "all"
+DURABILITY = "no-acknowledged-write-lost"
 _KEYED = {"yes": True, "no": False, None: None}
 OPTIONS: Mapping[str, Mapping[str, type]] = {
     "linearizable": {"initial": object},
@@ -271,7 +275,10 @@ def _judge(
     importing: Import,
 ) -> Result:
     budget = Budget(options.states, options.seconds, options.memory)
+    faults = _faults_beside(options.history, history) if wanted == DURABILITY else []
+    given = {**given, "faults": faults} if faults else given
     verdict = HISTORY_CHECKS[wanted](history, options=given, budget=budget)
+    verdict = durable_across(verdict, [history], faults)
     rng = Random(f"power/{wanted}")
     told = with_power(wanted, verdict, history, options=given, rng=rng, budget=budget)
     # Whoever asks about a recorded history gets the answer; what it is worth stands beside it.
@@ -284,6 +291,17 @@ def _judge(
     else:
         print("\n".join(_lines(name, "" if alone else wanted, verdict)))
     return verdict.result
+
+
+def _faults_beside(path: Path, history: History) -> list[Fault]:
+    """Return the faults that met a scenario's history, if its summary is in the same folder."""
+    try:
+        summary = ScenarioSummary.read(path.parent)
+    except (OSError, ValueError):
+        return []
+    last = max((operation.invoked for operation in history), default=0.0)
+    faults = faults_of(summary.faults, len(summary.nodes)) if path.name == "history.jsonl" else []
+    return [fault for fault in faults if fault.start <= last]
 
 
 def _record(name: str, wanted: str, verdict: Verdict) -> dict[str, Any]:

@@ -68,6 +68,7 @@ class _Client:
         fail, unknown = self.outcomes()
         statuses = declared_statuses(self.body, node)
         token = client_token(self.body, self.calls, self.scope, node.protocol)
+        operations = self.operations()
         return m.Client(
             span=node.span,
             key=self.symbol.key,
@@ -76,12 +77,13 @@ class _Client:
             over=node.protocol,
             port=node.port.id if node.port else None,
             python=self.python(),
-            operations=self.operations(),
+            operations=operations,
             fail_on=fail,
             unknown_on=unknown,
             ok_on=statuses["ok_on"],
             absent_on=statuses["absent_on"],
             absent_when=self.absent_when(),
+            lease=self.lease(operations),
             timeout=self.timeout(),
             route=self.route(),
             headers=headers_with(token, (*self.headers(token), *self.basic())),
@@ -259,6 +261,19 @@ class _Client:
             )
             return None
         return self.when(node, with_words(self.scope, self.protocol.answer))
+
+    def lease(self, operations: tuple[m.Operation, ...]) -> float | None:
+        node = self.body.setting("lease")
+        if node is None:
+            return None
+        if not self.body.broken and not any(o.means.startswith("acquire(") for o in operations):
+            self.problems.report(
+                "foreign-setting",
+                node.span,
+                f"`lease` says how long a lock lasts, and {self.body.what} acquires none",
+                help="write `as acquire` after the operation that takes the lock",
+            )
+        return self.of.number(node, self.scope, "duration", "the lease", positive=True)
 
     def timeout(self) -> float | None:
         node = self.body.setting("timeout")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from math import inf
 from typing import Any
 
 from planc import model as m
@@ -229,6 +230,11 @@ def client(differ: Differ, old: m.Client, new: m.Client) -> None:
     texts = (f"{timeouts[0]:g}s", f"{timeouts[1]:g}s")
     verdict = by_size(timeouts[0], timeouts[1], WEAKER)
     differ.add(verdict, "timeout", f"the timeout of {name}", old, new, texts=texts)
+    # A holder has to be alone for as long as its lease lasts: without one, until it releases.
+    leases = [inf if each.lease is None else each.lease for each in (old, new)]
+    texts = (_lease_text(old), _lease_text(new))
+    verdict = by_size(leases[0], leases[1], STRONGER)
+    differ.add(verdict, "client", f"`lease` of {name}", old, new, texts=texts)
     # What may have happened has to be reckoned with, but can never be held against a system.
     for field, verdict in (
         ("unknown_on", by_set(old.unknown_on, new.unknown_on, WEAKER)),
@@ -245,6 +251,10 @@ def client(differ: Differ, old: m.Client, new: m.Client) -> None:
     rows(differ, "client", f"the headers of {name}", old, new, "headers")
     rows(differ, "client", f"`connect` of {name}", old, new, "connect")
     named(differ, "client", f"an operation of {name}", old, new, "operations")
+
+
+def _lease_text(client: m.Client) -> str:
+    return "until released" if client.lease is None else f"{client.lease:g}s"
 
 
 def _by_accepted(old: tuple[int, ...], new: tuple[int, ...]) -> Verdict | None:

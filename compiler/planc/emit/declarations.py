@@ -139,7 +139,7 @@ class Declarations:
         for word, statuses in (("ok_on", node.ok_on), ("absent_on", node.absent_on)):
             found += [keyword(word, strings(tuple(map(str, statuses))))] if statuses else []
         found += self.of.options(absent_when=node.absent_when)
-        found += constants({"timeout": node.timeout, "route": node.route})
+        found += constants({"timeout": node.timeout, "route": node.route, "lease": node.lease})
         found += [keyword("headers", headers(self.of, node.headers))] if node.headers else []
         found += self.pairs("connect", node.connect)
         found += self.of.options(isolation=node.isolation)

@@ -191,6 +191,7 @@ class Client(Declaration):
     ok_on: tuple[int, ...] = ()
     absent_on: tuple[int, ...] = ()
     absent_when: Expression | None = None
+    lease: float | None = None
     timeout: float | None = None
     route: str | None = None
     headers: tuple[tuple[Expression, Expression], ...] = ()

@@ -167,7 +167,10 @@ def ordered_per_sender(history: History, *, options: Mapping[str, Any], budget: 
                 compared += before is not None
                 latest[put.process] = (position, put, take)
     if not compared:
-        return inconclusive(wanted, "no consumer got two messages of one sender")
+        return inconclusive(
+            wanted,
+            "no consumer got two messages of one sender: use fewer clients, or run longer",
+        )
     return passed(wanted, f"{plural(compared, 'pair')} of messages came in the order of sending")
 
 

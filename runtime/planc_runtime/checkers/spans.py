@@ -36,7 +36,7 @@ class Fault:
     restarts: bool = False
     """Whether its targets lose their memory."""
     alone: bool = False
-    """Whether its target is the only node of its cluster."""
+    """Whether its target is the only node of the scenario."""
     line: str = ""
 
     def __str__(self) -> str:

@@ -149,6 +149,7 @@ async def drive(stage: Stage, script: Script, parameters: Mapping[str, Any]) -> 
     began = stage.world.now()
     try:
         async with asyncio.timeout(seconds) as time_limit:
+            stage.time_limit.timeout = time_limit
             await declaration.body(script, **bound(declaration, parameters))
     except TimeoutError as late:
         if not time_limit.expired():
@@ -156,6 +157,8 @@ async def drive(stage: Stage, script: Script, parameters: Mapping[str, Any]) -> 
         told, excuse = f"it did not end within {seconds:g} s", stage.strain.excuse(began)
         over = Inconclusive(f"can't tell: {told}, {excuse}") if excuse else outcome.OutOfTime(told)
         raise over.with_traceback(late.__traceback__) from late
+    finally:
+        stage.time_limit.timeout = None
 
 
 async def heal(stage: Stage) -> None:

@@ -30,6 +30,7 @@ from planc_runtime.engine.nodes.bringup import (
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.papers import Papers
 from planc_runtime.engine.options import Options
+from planc_runtime.engine.time_limit import TimeLimit
 from planc_runtime.engine.watching.arrivals import Arrivals
 from planc_runtime.engine.watching.gauges import Gauges
 from planc_runtime.engine.watching.metrics import Scraper
@@ -110,6 +111,7 @@ class Stage:
     """What calls have changed, by cluster."""
     grants: dict[str, Grants] = field(default_factory=dict)
     """The fencing tokens that loads have got, by the name of their keys."""
+    time_limit: TimeLimit = field(default_factory=TimeLimit)
     hushed: bool = False
     """Whether steps and expectations are not told: of hundreds that are tried, few matter."""
     workloads: list[Workload] = field(default_factory=list)

@@ -228,6 +228,7 @@ def client(
     ok_on: Sequence[str] = (),
     absent_on: Sequence[str] = (),
     absent_when: Any = None,
+    lease: float | None = None,
 ) -> Client:
     """Declare how to talk to a cluster."""
     for status in absent_on:
@@ -252,6 +253,7 @@ def client(
         spot=here(),
         ok_on=tuple(ok_on),
         absent_when=absent_when,
+        lease=lease,
     )
 
 

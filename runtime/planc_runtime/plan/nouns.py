@@ -219,6 +219,8 @@ class Client:
     ok_on: tuple[str, ...] = ()
     absent_when: Any = None
     """The condition that a response meets where the key does not exist."""
+    lease: float | None = None
+    """Seconds after which the server ends a lock by itself."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)

@@ -5,11 +5,9 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Callable, Hashable
 from dataclasses import replace
-from math import inf
 from typing import TYPE_CHECKING
 
 from planc_runtime.checkers.values import canonical
-from planc_runtime.engine.nodes.texts import number
 from planc_runtime.engine.verdicts.finals import read_again
 from planc_runtime.history.verdict import Result, Verdict
 
@@ -24,20 +22,12 @@ _FIRST_PAUSE = 0.05
 _LONGEST_PAUSE = 2.0
 
 
-def time_left(stage: Stage) -> float:
-    """Return how long one expectation may take without running the scenario into its timeout."""
-    limit = stage.declaration.timeout
-    if limit is None:
-        return inf
-    return max(0.0, number(limit, stage.scope()) * stage.options.stretch - stage.world.now()) / 2
-
-
 async def retries(stage: Stage, seconds: float | None = None) -> AsyncIterator[None]:
     """Yield after growing pauses, until the time for convergence is over."""
     if seconds is None:
         seconds = CONVERGENCE if len(stage.patients()) > 1 else _ALONE
     now, pause = stage.world.now, _FIRST_PAUSE
-    deadline = now() + min(seconds * stage.options.stretch, time_left(stage))
+    deadline = now() + seconds
     while now() < deadline - _FIRST_PAUSE / 2:
         await asyncio.sleep(min(pause, deadline - now()))
         pause = min(2 * pause, _LONGEST_PAUSE)

@@ -12,7 +12,7 @@ from planc_runtime.clients.spec import Endpoint
 from planc_runtime.engine.changes import close
 from planc_runtime.engine.load import client_spec, served_by
 from planc_runtime.engine.reserving import operation_of
-from planc_runtime.engine.verdicts.convergence import CONVERGENCE, retries, time_left
+from planc_runtime.engine.verdicts.convergence import CONVERGENCE, retries
 from planc_runtime.engine.verdicts.finals import endpoints_of
 from planc_runtime.history.judged import judged_form
 from planc_runtime.history.operation import Operation as Recorded
@@ -41,7 +41,7 @@ class _Consumer:
 
 async def drain(stage: Stage) -> None:
     """Dequeue until every queue is empty, and while messages are missing, for a bounded time."""
-    deadline = stage.world.now() + min(_LONGEST, time_left(stage))
+    deadline = stage.world.now() + _LONGEST
     for queue, consumer in _queues(stage):
         if queue.missing() or not queue.drained:
             await _empty(consumer, consumer.endpoints, set(queue.takes), deadline, stage)

@@ -6,6 +6,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from planc_runtime.checkers import NEED_FINAL_READS, NEED_FINAL_READS_OF_EACH_NODE
+from planc_runtime.checkers.spans import Fault
 from planc_runtime.checkers.values import canonical
 from planc_runtime.checkers.windowed import windowed
 from planc_runtime.engine.escapes import find_escape
@@ -13,6 +14,7 @@ from planc_runtime.engine.verdicts.checked import checked
 from planc_runtime.engine.verdicts.convergence import converged, retries
 from planc_runtime.engine.verdicts.draining import drain
 from planc_runtime.engine.verdicts.finals import read_called, read_finals, read_survivors
+from planc_runtime.engine.verdicts.leases import OF_LOCKS, with_lease_hint, with_leases
 from planc_runtime.engine.verdicts.logic import OPPOSITE, worst
 from planc_runtime.engine.verdicts.periods import no_mark, shared_history
 from planc_runtime.engine.verdicts.spanning import (
@@ -42,23 +44,27 @@ _SURVIVOR_PATIENCE = 5.0
 
 async def history_is(wanted: HistoryIs, window: Window | None, stage: Stage) -> Verdict:
     """Evaluate `history is PROPERTY`, over the whole run or a window."""
-    if window is None:
-        verdict = await _of_the_run(wanted, stage)
-    else:
+    if window is not None:
         verdict = await _of_a_window(wanted, window, stage)
+    elif _has_own_model(wanted):
+        if wanted.prop in NEED_FINAL_READS:
+            await read_finals(stage)
+        verdict = await _checked(wanted, _history(wanted, stage), stage)
+    else:
+        with stage.time_limit.suspended():
+            verdict = await _of_the_run(wanted, stage)
+    if _may_be_leased(wanted):
+        verdict = with_lease_hint(verdict, _history(wanted, stage))
     return verdict if wanted.holds else _weakness(verdict, f"not {wanted.prop}")
 
 
 async def _of_the_run(wanted: HistoryIs, stage: Stage) -> Verdict:
     prop, options = wanted.prop, {} if wanted.model is None else {"model": wanted.model}
-    if _has_own_model(wanted):
-        if prop in NEED_FINAL_READS:
-            await read_finals(stage)
-        return await _checked(wanted, _history(wanted, stage), stage)
 
     def check() -> Verdict:
         return checked(prop, _history(wanted, stage), options, stage)
 
+    faults = _faults(stage)
     each_node = prop in NEED_FINAL_READS_OF_EACH_NODE
     reads_finals = each_node or prop in NEED_FINAL_READS
     if reads_finals:
@@ -67,11 +73,11 @@ async def _of_the_run(wanted: HistoryIs, stage: Stage) -> Verdict:
         await drain(stage)
     verdict = await converged(check, stage) if reads_finals else check()
     passed = prop == "linearizable" and verdict.result is Result.PASSED
-    if passed and lacks_survivors(_history(wanted, stage), stage):
+    if passed and lacks_survivors(_history(wanted, stage), faults):
         await read_survivors(stage, _SURVIVOR_PATIENCE)
         await drain(stage)
         verdict = check()
-    return kept_across(prop, verdict, _history(wanted, stage), stage)
+    return kept_across(prop, verdict, _history(wanted, stage), faults)
 
 
 async def _of_a_window(wanted: HistoryIs, window: Window, stage: Stage) -> Verdict:
@@ -95,6 +101,8 @@ async def _of_a_window(wanted: HistoryIs, window: Window, stage: Stage) -> Verdi
 def _history(wanted: HistoryIs, stage: Stage) -> History:
     """Return the operations that an expectation is about."""
     history = shared_history(wanted.workload, stage)
+    if _may_be_leased(wanted):
+        return with_leases(history, stage)
     if wanted.workload is None or wanted.prop not in OF_MESSAGES | {"ordered-per-sender"}:
         return history
     # A queue without a name belongs to its only producer, whoever has taken its messages out.
@@ -105,9 +113,17 @@ def _history(wanted: HistoryIs, stage: Stage) -> History:
     return stage.history.where(lambda o: id(o) in own or _is_unnamed(o, "dequeue", 0))
 
 
+def _may_be_leased(wanted: HistoryIs) -> bool:
+    return wanted.prop in OF_LOCKS and wanted.model in (None, "lease")
+
+
 def _is_unnamed(operation: Operation, verb: str, arguments: int) -> bool:
     judged = judged_operation(operation)
     return judged.f == verb and len(judged.args) == arguments
+
+
+def _faults(stage: Stage) -> list[Fault]:
+    return faults_of([each.record for each in stage.ledger.troubles], len(stage.patients()))
 
 
 def _has_own_model(wanted: HistoryIs) -> bool:
@@ -132,6 +148,12 @@ def _weakness(verdict: Verdict, wanted: str) -> Verdict:
 
 async def acknowledged_writes(wanted: AcknowledgedWrites, stage: Stage) -> Verdict:
     """Evaluate `no acknowledged write is lost`, or that some is."""
+    with stage.time_limit.suspended():
+        verdict = await _durability(wanted, stage)
+    return _weakness(verdict, wanted.describe()) if wanted.lost else verdict
+
+
+async def _durability(wanted: AcknowledgedWrites, stage: Stage) -> Verdict:
     unavailable = await read_finals(stage)
     called = [] if unavailable and stage.workloads else await read_called(stage)
     if unavailable is not None and not called:
@@ -153,16 +175,15 @@ async def acknowledged_writes(wanted: AcknowledgedWrites, stage: Stage) -> Verdi
         )
 
     if stage.workloads:
-        options = {"faults": faults_of(stage)}
+        options = {"faults": _faults(stage)}
         verdicts.insert(
             0, await converged(lambda: checked(LOST, of_loads(), options, stage), stage)
         )
-    verdict = durable_across(worst(*verdicts), [of_loads(), *called], stage)
-    return _weakness(verdict, wanted.describe()) if wanted.lost else verdict
+    return durable_across(worst(*verdicts), [of_loads(), *called], _faults(stage))
 
 
 def _of_calls(history: History, stage: Stage) -> Verdict:
     """Judge what calls wrote. They have no places in the history that a report could point at."""
-    verdict = checked(LOST, history, {"faults": faults_of(stage)}, stage)
+    verdict = checked(LOST, history, {"faults": _faults(stage)}, stage)
     data = {k: v for k, v in verdict.data.items() if k not in ("operations", "evidence")}
     return replace(verdict, measured=f"of what calls wrote: {verdict.measured}", data=data)

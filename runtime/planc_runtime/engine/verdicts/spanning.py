@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from planc_runtime.checkers.fencing import is_accepted
 from planc_runtime.checkers.spans import Evidence, Fault
@@ -11,11 +10,9 @@ from planc_runtime.faults.ledger import BY_START
 from planc_runtime.history.history import History
 from planc_runtime.history.judged import judged_form
 from planc_runtime.history.operation import READS
+from planc_runtime.history.summary import FaultSummary
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.protocols.evidence import Hold
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
 OF_MESSAGES = frozenset({"at-least-once", "exactly-once", "queue-total"})
 _OF_DATA = OF_MESSAGES | {"linearizable", "set-total", "counter-total"}
@@ -24,26 +21,31 @@ _OF_SEQUENCES = {"unique-ids": "id", "fenced": "token"}
 """Properties that a system breaks if it begins to count again."""
 
 
-def faults_of(stage: Stage) -> list[Fault]:
-    """Return the faults that were injected into nodes until now."""
+def faults_of(records: Sequence[FaultSummary], nodes: int) -> list[Fault]:
+    """Return the faults that were injected into a scenario with so many nodes."""
     return [
         Fault(
-            each.record.name,
-            each.record.start,
-            each.record.end,
-            tuple(each.record.targets),
+            each.name,
+            each.start,
+            each.end,
+            tuple(each.targets),
             restarts=each.kind in BY_START,
-            alone=len(stage.patients()) == 1,
-            line=each.record.line,
+            alone=nodes == 1,
+            line=each.line,
         )
-        for each in stage.ledger.troubles
-        if each.record.hold is not Hold.SKIPPED and each.kind != "start"
+        for each in records
+        if each.hold is not Hold.SKIPPED and each.kind != "start"
     ]
 
 
-def durable_across(verdict: Verdict, histories: Sequence[History], stage: Stage) -> Verdict:
+def _restarts(faults: Sequence[Fault]) -> list[Fault]:
+    return [fault for fault in faults if fault.restarts and fault.end is not None]
+
+
+def durable_across(
+    verdict: Verdict, histories: Sequence[History], faults: Sequence[Fault]
+) -> Verdict:
     """Return a verdict on durability if data from before each fault was read after it."""
-    faults = faults_of(stage)
     if verdict.result is not Result.PASSED or not faults:
         return verdict
     evidence = Evidence(map(judged_form, histories))
@@ -55,18 +57,18 @@ def durable_across(verdict: Verdict, histories: Sequence[History], stage: Stage)
     return verdict
 
 
-def lacks_survivors(history: History, stage: Stage) -> bool:
+def lacks_survivors(history: History, faults: Sequence[Fault]) -> bool:
     """Say whether some restart is not followed by a read of data from before it."""
-    restarts = [fault for fault in faults_of(stage) if fault.restarts and fault.end is not None]
+    restarts = _restarts(faults)
     return bool(restarts) and bool(Evidence([judged_form(history)]).unspanned(restarts))
 
 
-def kept_across(prop: str, verdict: Verdict, history: History, stage: Stage) -> Verdict:
+def kept_across(prop: str, verdict: Verdict, history: History, faults: Sequence[Fault]) -> Verdict:
     """Return a verdict on a property if the run could show that a restart makes the system forget.
 
     Of the restarts that one statement injects, one is enough.
     """
-    restarts = [fault for fault in faults_of(stage) if fault.restarts and fault.end is not None]
+    restarts = _restarts(faults)
     if verdict.result is not Result.PASSED or not restarts:
         return verdict
     if prop in _OF_DATA:

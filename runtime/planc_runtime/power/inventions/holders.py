@@ -11,6 +11,7 @@ from planc_runtime.checkers.values import canonical
 from planc_runtime.history import Operation, Outcome
 from planc_runtime.power.invention import Invention, Recorded
 from planc_runtime.power.objects import by, in_turn, objects, shuffled
+from planc_runtime.power.stretches import ended
 
 _HOLDS = frozenset({"acquire", "release", "renew"})
 _TRIED = 8
@@ -54,7 +55,7 @@ def _holding(acquire: Operation, own: Sequence[Operation]) -> list[Operation]:
     """Return an acquire with what its owner did until it gave the lock back."""
     kept = [acquire]
     for operation in own:
-        if operation.f != "acquire" and completion(operation) > invocation(acquire):
+        if operation.f != "acquire" and ended(operation) > invocation(acquire):
             kept.append(operation)
             if operation.f == "release":
                 break
