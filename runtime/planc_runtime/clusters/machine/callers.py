@@ -75,15 +75,15 @@ class Caller:
         folder, base = os.path.split(name.rstrip("/"))
         return os.path.join(os.path.realpath(folder), base)
 
-    def mapped(self, address: int) -> str:
-        """Return the file that is mapped at an address, "" if none is."""
+    def mapped(self, address: int) -> tuple[str, int]:
+        """Return the path and inode of the file that is mapped at an address, "" if none is."""
         with open(f"{self._proc}/maps", errors="surrogateescape") as maps:
             for line in maps:
                 fields = line.split(None, 5)
                 low, _, high = fields[0].partition("-")
                 if int(low, 16) <= address < int(high, 16):
-                    return fields[5].rstrip("\n") if len(fields) > 5 else ""
-        return ""
+                    return fields[5].rstrip("\n") if len(fields) > 5 else "", int(fields[4])
+        return "", 0
 
     def heap_end(self) -> int | None:
         """Return where the memory ends that grows by `brk`; None before there is any."""

@@ -2,6 +2,9 @@
 
 Of every file that has changed since, the old size is known, and the old bytes of what was written
 over lie at the same place in a file of the store. Appending costs nothing but a number.
+
+A failed sync drops the dirty pages, as Linux does: later syncs leave their old bytes in the store,
+until the node writes to them again.
 """
 
 from __future__ import annotations
@@ -14,6 +17,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 _CHUNK = 1 << 20
+PAGE = 4096
+END = 1 << 62
+"""The upper end of the range that a truncation changes."""
 
 Range = tuple[int, int]
 """From this byte up to, and without, that one."""
@@ -26,6 +32,10 @@ class Before:
     size: int
     saved: list[Range] = field(default_factory=list)
     """What of it lies in the store: sorted, apart from each other."""
+    floor: int = END
+    """The least size that the file was truncated to since."""
+    dropped: set[int] = field(default_factory=set)
+    """Numbers of the pages that no sync writes, since one has failed."""
 
     def missing(self, low: int, high: int) -> list[Range]:
         """Return what of a range belonged to the file and is not saved yet; count it as saved."""
@@ -61,8 +71,58 @@ class Contents:
             before = self.changed[now.st_ino] = Before(now.st_size)
         if gaps := before.missing(low, high):
             copy(file, self.saved(now.st_ino), gaps)
+        if high == END:
+            before.floor = min(before.floor, low)
+        self.dirtying(now.st_ino, low, high)
 
-    def synced(self, inode: int) -> None:
+    def dirtying(self, inode: int, low: int, high: int) -> None:
+        """Let the next sync write the dropped pages of a range after all."""
+        if (before := self.changed.get(inode)) is not None and before.dropped and low < high:
+            before.dropped = {
+                page for page in before.dropped if not low // PAGE <= page <= (high - 1) // PAGE
+            }
+
+    def sync_failed(self, file: str, now: os.stat_result) -> None:
+        """Drop the pages of a file that differ from what the medium would hold."""
+        if (before := self.changed.get(now.st_ino)) is None:
+            return
+        dirty = {
+            page
+            for low, high in (*before.saved, (before.size, now.st_size))
+            for page in range(low // PAGE, -(-min(high, now.st_size) // PAGE))
+        }
+        for page in sorted(dirty - before.dropped):
+            if gaps := before.missing(page * PAGE, (page + 1) * PAGE):
+                copy(file, self.saved(now.st_ino), gaps)
+            cached = _read(file, page * PAGE, PAGE)
+            if cached.rstrip(b"\0") != self._medium(now.st_ino, page).rstrip(b"\0"):
+                before.dropped.add(page)
+
+    def _medium(self, inode: int, page: int) -> bytes:
+        """Return what is left of a saved page once truncations have become durable."""
+        before = self.changed[inode]
+        length = min(PAGE, min(before.size, before.floor) - page * PAGE)
+        return _read(self.saved(inode), page * PAGE, length) if length > 0 else b""
+
+    def synced(self, inode: int, size: int) -> None:
+        """Make a file of `size` bytes durable, except for its dropped pages."""
+        before = self.changed.get(inode)
+        if before is None or not before.dropped:
+            self.forget(inode)
+            return
+        pages = {page: self._medium(inode, page) for page in sorted(before.dropped)}
+        self.forget(inode)
+        # The size on the medium grows only with the pages that reach it.
+        last = (size - 1) // PAGE
+        while last in pages:
+            size, last = max(last * PAGE, min(before.size, before.floor)), last - 1
+        after = self.changed[inode] = Before(size, dropped=before.dropped)
+        with _writable(self.saved(inode)) as store:
+            for page, data in pages.items():
+                after.missing(page * PAGE, (page + 1) * PAGE)
+                os.pwrite(store, data.ljust(PAGE, b"\0"), page * PAGE)
+
+    def forget(self, inode: int) -> None:
         if self.changed.pop(inode, None) is not None:
             with contextlib.suppress(FileNotFoundError):
                 self.saved(inode).unlink()
@@ -79,6 +139,11 @@ def copy(source: str | Path, target: str | Path, ranges: list[Range]) -> None:
             while low < high and (piece := os.pread(old.fileno(), min(high - low, _CHUNK), low)):
                 os.pwrite(new, piece, low)
                 low += len(piece)
+
+
+def _read(path: str | Path, offset: int, length: int) -> bytes:
+    with open(path, "rb", buffering=0) as file:
+        return os.pread(file.fileno(), length, offset)
 
 
 @contextlib.contextmanager

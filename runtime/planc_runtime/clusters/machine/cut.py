@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from planc_runtime.clusters.machine.contents import Before, copy
-from planc_runtime.clusters.machine.journal import Journal, saved
+from planc_runtime.clusters.machine.journal import Journal, files_below, saved
 from planc_runtime.clusters.machine.names import Entry, Identity, Names
 
 
@@ -35,7 +35,7 @@ def cut(data: Path, store: Path) -> Loss | None:
     journal = Journal.open(str(data), str(store))
     files, lost = _count(journal)
     names = _Restored(journal).restore()
-    inodes = {os.lstat(path).st_ino: path for path in _files(journal.data)}
+    inodes = {os.lstat(path).st_ino: path for path in files_below(journal.data)}
     for inode, before in journal.contents.changed.items():
         if inode in inodes:
             _restore(inodes[inode], journal.contents.saved(inode), before)
@@ -50,7 +50,7 @@ def cut(data: Path, store: Path) -> Loss | None:
 def _count(journal: Journal) -> tuple[int, int]:
     """Return how many files hold unsynced bytes, and how many those are."""
     changed = journal.contents.changed
-    sizes = {found.st_ino: found.st_size for found in map(os.lstat, _files(journal.data))}
+    sizes = {found.st_ino: found.st_size for found in map(os.lstat, files_below(journal.data))}
     losses = [
         max(0, sizes[inode] - before.size) + sum(high - low for low, high in before.saved)
         for inode, before in changed.items()
@@ -84,8 +84,10 @@ class _Restored:
         """Return how many names it took."""
         self._find()
         wanted = [entry for entry, one in self._names.durable.items() if self._at(entry) != one]
-        for number, entry in enumerate(wanted):
-            if (path := self._path(entry)) is not None and os.path.lexists(path):
+        # The deepest go first, since moving a folder changes the paths below it.
+        paths = sorted(filter(None, map(self._path, wanted)), key=len, reverse=True)
+        for number, path in enumerate(paths):
+            if os.path.lexists(path):
                 os.rename(path, self._aside / str(number))
         self._find()
         durable = self._names.durable
@@ -107,7 +109,9 @@ class _Restored:
         path = self._path(entry)
         assert path is not None
         if number in self._found:
-            os.rename(self._found[number], path)
+            # Renames that were synced in part can put a folder inside itself; then it is lost.
+            with contextlib.suppress(OSError):
+                os.rename(self._found[number], path)
         else:
             os.mkdir(path)
             self._names.folders[os.stat(path).st_ino] = number
@@ -132,11 +136,3 @@ class _Restored:
 
 def _folders(root: Path) -> Iterator[str]:
     return (folder for folder, _, _ in os.walk(root))
-
-
-def _files(root: Path) -> Iterator[str]:
-    for folder, _, names in os.walk(root):
-        for name in names:
-            path = os.path.join(folder, name)
-            if stat.S_ISREG(os.lstat(path).st_mode):
-                yield path

@@ -65,6 +65,7 @@ class Machine:
             self._writing = Writing(self._desk, files["data"], self._journal)
             self._room = Room(self._desk, files["data"])
             self._syncs.told = self._writing.syncing
+            self._syncs.on_failure = self._writing.failing
         self._shortage.memory = self._short_of_memory
         if self._first_disk is not None:
             self._obey_disk(self._first_disk)

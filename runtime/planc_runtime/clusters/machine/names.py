@@ -18,7 +18,8 @@ Identity = int
 
 
 class Names:
-    def __init__(self, store: Path) -> None:
+    def __init__(self, data: Path, store: Path) -> None:
+        self._data = data
         self._store = store
         self.folders: dict[int, int] = {}
         """Inode -> number. A number is never used again, an inode soon is."""
@@ -38,10 +39,21 @@ class Names:
             with contextlib.suppress(FileExistsError):
                 os.link(path, self.kept(now), follow_symlinks=False)
 
-    def creating(self, path: str) -> None:
-        """Take note that a file may be made; one that is there keeps its name."""
-        if not os.path.lexists(path):
-            self.touch(path)
+    def making_folder(self, path: str) -> None:
+        """A new folder is durable at once, and so is the rename that made room for it."""
+        entries = [self._entry(path)]
+        while entries:
+            entry = entries.pop()
+            displaced = self.durable.get(entry)
+            self._settle(entry)
+            if displaced is not None:
+                entries += [other for other in self.durable if self._now(other) == displaced]
+
+    def replacing(self, old: str, new: str) -> None:
+        """Take note of a rename, which removes an empty folder that is in the way of another."""
+        folders = all((self.identity(path) or 0) < 0 for path in (old, new))
+        if folders and not f"{new}/".startswith(f"{old}/"):
+            self.removing_folder(new)
 
     def removing_folder(self, path: str) -> None:
         """Take note that a folder may be removed; its inode may be another's soon."""
@@ -56,7 +68,7 @@ class Names:
         here = self._entry(path)
         self._forget(here)
         for entry in [entry for entry, one in self.durable.items() if one == inode]:
-            if self.identity(self.paths[entry]) == inode:
+            if self._now(entry) == inode:
                 self._forget(entry)
             else:
                 self.durable[entry] = None
@@ -65,7 +77,7 @@ class Names:
     def synced_folder(self, inode: int) -> None:
         number = self.folders.get(inode)
         for entry in [entry for entry in self.durable if entry[0] == number]:
-            self._forget(entry)
+            self._settle(entry)
 
     def synced(self) -> None:
         for entry in list(self.durable):
@@ -92,6 +104,26 @@ class Names:
             self.numbers += 1
             self.folders[inode] = self.numbers
         return self.folders[inode]
+
+    def _now(self, entry: Entry) -> Identity | None:
+        """Return what an entry holds now, even if its folder was renamed."""
+        if self.identity(os.path.dirname(self.paths[entry])) != -entry[0]:
+            if entry[0] not in self.folders.values():
+                return None
+            folders = (folder for folder, _, _ in os.walk(self._data))
+            found = next((one for one in folders if self.identity(one) == -entry[0]), None)
+            if found is None:
+                return None
+            self.paths[entry] = os.path.join(found, entry[1])
+        return self.identity(self.paths[entry])
+
+    def _settle(self, entry: Entry) -> None:
+        """Make an entry durable as it is. A folder has only one name, so its old one is gone."""
+        now = self._now(entry) if entry in self.durable else None
+        self._forget(entry)
+        if now is not None and now < 0:
+            for other in [other for other, one in self.durable.items() if one == now]:
+                self.durable[other] = None
 
     def _forget(self, entry: Entry) -> None:
         """The name is durable as it is."""

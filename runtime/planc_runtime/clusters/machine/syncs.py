@@ -25,6 +25,8 @@ class Syncs:
         self._desk = desk
         self.told: Callable[[Call], None] = lambda call: None
         """Called with a call that is about to be carried out."""
+        self.on_failure: Callable[[Call], None] = lambda call: None
+        """Called with a call that is about to fail."""
         desk.handle(calls.SYNCS, self._admit)
         self._delay = 0.0
         self._fails = False
@@ -83,10 +85,9 @@ class Syncs:
         return self._answer(call)
 
     def _answer(self, call: Call) -> bool:
-        if not self._fails:
-            with contextlib.suppress(OSError):
-                # It raises when the caller has gone.
-                self.told(call)
+        with contextlib.suppress(OSError):
+            # It raises when the caller has gone.
+            (self.on_failure if self._fails else self.told)(call)
         answered = self._desk.answer(call, errno.EIO if self._fails else 0)
         self.failed += answered and self._fails
         return answered

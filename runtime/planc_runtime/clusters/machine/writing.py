@@ -14,6 +14,7 @@ from typing import NamedTuple
 
 from planc_runtime.clusters.machine import calls
 from planc_runtime.clusters.machine.callers import HERE, Caller, Cursor
+from planc_runtime.clusters.machine.contents import END
 from planc_runtime.clusters.machine.desk import Desk
 from planc_runtime.clusters.machine.journal import Journal
 from planc_runtime.clusters.machine.seccomp import Call
@@ -24,7 +25,6 @@ _KEEP_SIZE, _PUNCH, _MOVES = 1, 2, 8 | 0x20
 """Modes of fallocate; those that move what is behind."""
 _RWF_SYNCS, _RWF_APPEND = 2 | 4, 0x10
 _ANYWHERE = (1 << 64) - 1
-_END = 1 << 62
 
 
 class Write(NamedTuple):
@@ -56,6 +56,7 @@ class Writing:
         if (journal := self._journal) is None:
             return
         journal.seen += 1
+        journal.notice_new_files()
         caller = Caller(call.thread)
         match calls.numbers(calls.SYNCS)[call.number]:
             case "fsync" | "fdatasync":
@@ -65,8 +66,27 @@ class Writing:
             case "syncfs":
                 journal.synced()
             case "msync":
-                if journal.holds(path := caller.mapped(call.arguments[0])):
-                    journal.synced_file(path, path)
+                path, inode = caller.mapped(call.arguments[0])
+                if journal.holds(path):
+                    # A file that was removed lives on in the store while a durable name needs it.
+                    kept = journal.names.kept(inode)
+                    journal.synced_file(str(kept) if kept.exists() else path, path)
+
+    def failing(self, call: Call) -> None:
+        """Take note of a call that syncs, which is about to fail with EIO."""
+        if (journal := self._journal) is None:
+            return
+        caller = Caller(call.thread)
+        match calls.numbers(calls.SYNCS)[call.number]:
+            case "syncfs":
+                for file in journal.changed_files():
+                    journal.sync_failed(file)
+            case "msync":
+                if journal.holds(path := caller.mapped(call.arguments[0])[0]):
+                    journal.sync_failed(path)
+            case _:
+                if journal.holds(caller.target(call.arguments[0])):
+                    journal.sync_failed(caller.opened(call.arguments[0]))
 
     def _on_sync(self, call: Call) -> None:
         if self._journal is not None:
@@ -81,6 +101,8 @@ class Writing:
 
     def _answer(self, call: Call, judge: Callable[[Caller, str, tuple[int, ...]], int]) -> None:
         try:
+            if self._journal is not None:
+                self._journal.notice_new_files()
             error = judge(Caller(call.thread), self._names[call.number], call.arguments)
         except OSError:
             # The caller is gone, or what it asks for is not there: the kernel will tell it.
@@ -115,7 +137,7 @@ class Writing:
         if self._journal is not None:
             self._journal.seen += 1
             if write.syncs:
-                self._journal.synced_file(caller.opened(descriptor), path)
+                self._journal.synced_file(caller.opened(descriptor), path, (write.low, write.high))
             else:
                 self._journal.contents.changing(
                     caller.opened(descriptor), now, write.low, write.high
@@ -125,7 +147,7 @@ class Writing:
     def _truncate(self, caller: Caller, arguments: tuple[int, ...]) -> int:
         path = os.path.realpath(caller.path(HERE, arguments[0]))
         if self._journal is not None and path.startswith(self._below):
-            self._journal.contents.changing(path, os.stat(path), arguments[1], _END)
+            self._journal.contents.changing(path, os.stat(path), arguments[1], END)
         return 0
 
     # --- names --------------------------------------------------------------------------------
@@ -134,29 +156,39 @@ class Writing:
         if name in _MAKING:
             folder, place = _MAKING[name]
             path = caller.path(HERE if folder is None else arguments[folder], arguments[place])
-            refused = self.full and path.startswith(self._below) and not os.path.lexists(path)
-            return errno.ENOSPC if refused else 0
+            if not path.startswith(self._below) or os.path.lexists(path):
+                return 0
+            if self._journal is not None and not self.full:
+                self._journal.names.making_folder(path)
+            return errno.ENOSPC if self.full else 0
         if self._journal is None:
             return 0
         self._journal.seen += 1
         if name in _OPENING:
             self._open(caller, name, arguments)
             return 0
-        for descriptor, place in _TOUCHED[name]:
-            folder = HERE if descriptor is None else arguments[descriptor]
-            path = caller.path(folder, arguments[place])
+        paths = [
+            caller.path(HERE if descriptor is None else arguments[descriptor], arguments[place])
+            for descriptor, place in _TOUCHED[name]
+        ]
+        for path in paths:
             if not path.startswith(self._below):
                 continue
             if name == "rmdir" or (name == "unlinkat" and arguments[2] & _REMOVE_FOLDER):
                 self._journal.names.removing_folder(path)
             else:
                 self._journal.names.touch(path)
+        exchanges = name == "renameat2" and arguments[4]
+        if len(paths) == 2 and paths[1].startswith(self._below) and not exchanges:
+            self._journal.names.replacing(*paths)
         return 0
 
     def _open(self, caller: Caller, name: str, arguments: tuple[int, ...]) -> None:
         assert self._journal is not None
         folder, place = _OPENING[name]
         path = caller.path(HERE if folder is None else arguments[folder], arguments[place])
+        if os.path.islink(path):
+            path = os.path.realpath(path)
         if not path.startswith(self._below):
             return
         match name:
@@ -167,9 +199,9 @@ class Writing:
             case _:
                 flags = arguments[place + 1]
         if flags & os.O_CREAT:
-            self._journal.names.creating(path)
-        if flags & os.O_TRUNC and os.path.isfile(path):
-            self._journal.contents.changing(path, os.stat(path), 0, _END)
+            self._journal.creating(path)
+        if flags & os.O_TRUNC and os.path.isfile(path) and not flags & os.O_EXCL:
+            self._journal.contents.changing(path, os.stat(path), 0, END)
 
 
 # --- where a call has what -----------------------------------------------------------------------
@@ -244,13 +276,13 @@ def _at_pointer(caller: Caller, arguments: tuple[int, ...], size: int) -> Write:
 
 def _ftruncate(caller: Caller, arguments: tuple[int, ...], size: int) -> Write:
     """A hole needs no room."""
-    return Write(arguments[0], arguments[1], _END, needs_room=False)
+    return Write(arguments[0], arguments[1], END, needs_room=False)
 
 
 def _fallocate(caller: Caller, arguments: tuple[int, ...], size: int) -> Write:
     descriptor, mode, low, length = arguments[:4]
     if mode & ~_KEEP_SIZE:
-        return Write(descriptor, low, _END if mode & _MOVES else low + length, False)
+        return Write(descriptor, low, END - 1 if mode & _MOVES else low + length, False)
     return Write(descriptor, size, max(size, low + length))
 
 

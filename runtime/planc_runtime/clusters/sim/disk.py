@@ -4,104 +4,54 @@ The data directory shows what programs see: the page cache. Beside it the disk k
 become durable, by a model close to ext4 but without its luck, so that a program that relies on luck
 fails:
 
-- content is durable up to the last fsync or fdatasync of the file;
-- fsync of a file makes its name durable too (a new file, or one renamed before);
-- other changes of names (rename, unlink) are durable after fsync of their directory; a name made
-  durable that way belongs to an empty file when the content was never synced;
+- content is durable up to the last sync of the file, except for pages that a failed sync dropped;
+- a sync of a file makes its name durable too (a new file, or one renamed before);
+- other changes of names (rename, link, unlink) are durable after fsync of their directory; a name
+  made durable that way belongs to an empty file when the content was never synced;
 - directories themselves are durable as soon as they are made.
 
-Files that no Python code has written since the world began are left alone.
+Files are known by inode, from the moment a node first changes one. What planc or the scenario
+writes into the data directory is durable as it lies there.
 """
 
 from __future__ import annotations
 
 import errno
 import fnmatch
-import io
-import itertools
 import os
 import random
+import stat
 from collections import Counter
-from dataclasses import dataclass, field
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass
 from pathlib import Path
+from typing import BinaryIO
 
 from planc_runtime.clusters.damage import Change, opened
+from planc_runtime.clusters.sim.contents import PAGE, File
+from planc_runtime.clusters.sim.entries import (
+    Entries,
+    Entry,
+    Folder,
+    Inode,
+    Inodes,
+    Symlink,
+    locate,
+)
+from planc_runtime.clusters.sim.realfs import (
+    REAL_OPEN,
+    Key,
+    content,
+    key_of,
+    path_of,
+    real,
+    reopening,
+    resolved,
+    status,
+    tree,
+)
 from planc_runtime.protocols.rules import DiskRule
-
-KEPT_WRITES = 1 << 20
-"""Bytes of a file's unsynced writes that are kept in memory beside the file."""
-
-
-@dataclass(eq=False)
-class File:
-    """A file whose content has been touched; survives renames, as an inode does."""
-
-    path: str | None
-    """Its name now, absolute; None once it is unlinked."""
-    durable: bytearray
-    dirty_from: int | None = None
-    """What follows this offset may have been written since the last sync."""
-    modified: float | None = None
-    """By the clock of its machine; None while no program has changed it."""
-    pages: dict[int, int] = field(default_factory=dict)
-    """Pieces written since then, offset -> length: of a database, few are at a time."""
-    writes: list[tuple[int, bytes]] = field(default_factory=list)
-    """Small writes since then, in order: what is kept here need not be read from the file."""
-    _room: int = KEPT_WRITES
-
-    @property
-    def unsynced(self) -> bool:
-        return self.dirty_from is not None or bool(self.writes or self.pages)
-
-    def dirty(self, offset: int) -> None:
-        if self.dirty_from is None or offset < self.dirty_from:
-            self.dirty_from = offset
-
-    def wrote(self, offset: int, data: bytes) -> None:
-        """Take note of a write, which has reached the page cache."""
-        self._room -= len(data)
-        if self._room >= 0:
-            self.writes.append((offset, data))
-        else:
-            self.dirty(offset)
-            self.forget_writes()
-
-    def forget_writes(self) -> None:
-        """Look into the file at the next sync."""
-        if self.writes:
-            self.dirty(min(offset for offset, _ in self.writes))
-            self.writes.clear()
-
-    def dirty_page(self, offset: int, length: int) -> None:
-        self.pages[offset] = max(length, self.pages.get(offset, 0))
-
-    def sync(self) -> None:
-        """Make durable what it holds now."""
-        if self.path is None or not self.unsynced:
-            return
-        for offset, data in self.writes:
-            self._keep(offset, data)
-        if self.pages or self.dirty_from is not None:
-            with _open(self.path, "rb") as stream:
-                for offset, length in sorted(self.pages.items()):
-                    stream.seek(offset)
-                    self._keep(offset, stream.read(length))
-                if self.dirty_from is not None:
-                    stream.seek(self.dirty_from)
-                    self.durable[self.dirty_from :] = stream.read()
-        self.clean()
-
-    def _keep(self, offset: int, data: bytes) -> None:
-        hole = offset - len(self.durable)
-        if hole > 0:
-            self.durable.extend(bytes(hole))
-        self.durable[offset : offset + len(data)] = data
-
-    def clean(self) -> None:
-        self.dirty_from = None
-        self.pages.clear()
-        self.writes.clear()
-        self._room = KEPT_WRITES
 
 
 @dataclass(frozen=True)
@@ -124,19 +74,25 @@ class Disk:
         self.flips = 0
         self.unseen: set[str] = set()
         """Databases that are written past this disk; see `sqlite.connecting`."""
+        self.unmodelled: list[str] = []
+        """What nodes have done that makes the result of a power cut unknown."""
+        self.external: set[Key] = set()
+        """Files that the scenario has opened for writing since the node last started."""
         self.full = self.fails_sync = False
         self.delay = 0.0
         self._rules: list[DiskRule] = []
-        self._names: dict[str, File] = {}
-        self._durable_names: dict[str, File] = {}
+        self._inodes: Inodes = {}
+        self._entries = Entries()
+        self._untouched: dict[Key, tuple[int, int]] = {}
+        """Size and time of change of the files that were unknown when the node last started."""
 
     def mount(self, root: Path) -> None:
         self.root = os.path.realpath(root)
 
     def holds(self, path: str) -> bool:
-        return path.startswith(self.root + os.sep) or path == self.root
+        return bool(self.root) and (path.startswith(self.root + os.sep) or path == self.root)
 
-    # --- troubles -----------------------------------------------------------------------------
+    # --- faults -------------------------------------------------------------------------------
 
     def add(self, rule: DiskRule) -> None:
         self._rules.append(rule)
@@ -159,88 +115,191 @@ class Disk:
 
     # --- what programs do ---------------------------------------------------------------------
 
-    def touch(self, path: str) -> File | None:
-        """Know an existing file from now on, durable as it lies there; None when there is none."""
-        file = self._names.get(path)
-        if file is None and os.path.isfile(path):
-            with _open(path, "rb") as stream:
-                file = File(path, bytearray(stream.read()))
-            self._names[path] = self._durable_names[path] = file
+    def known(self, key: Key) -> File | None:
+        """Return a file that was touched before; any other is durable as it lies there."""
+        inode = self._inodes.get(key)
+        return inode if isinstance(inode, File) else None
+
+    def touch(self, path: str, found: os.stat_result, *, trusted: bool = False) -> File | None:
+        """Know a file from now on, durable as it lies there; None if it is none of this disk.
+
+        It is `trusted` where it does not matter who has written it so far.
+        """
+        key = key_of(found)
+        file = self.known(key)
+        if file is None:
+            if not (stat.S_ISREG(found.st_mode) and self.holds(resolved(path))):
+                return None
+            if not trusted and self._changed_unseen(found):
+                self._written_unseen(resolved(path))
+            file = self._inodes[key] = File(bytearray(content(path)), stat.S_IMODE(found.st_mode))
+        elif key in self.external:
+            file.reread(0)
+            file.sync(path, found.st_size)
+        self.external.discard(key)
         return file
 
-    def known(self, path: str) -> File | None:
-        """A file that was touched before; any other is durable as it lies there."""
-        return self._names.get(path)
-
-    def create(self, path: str) -> File:
-        file = self._names[path] = File(path, bytearray(), dirty_from=0)
+    def created(self, number: int) -> File | None:
+        """Know the file that was just made and opened; None if it lies elsewhere."""
+        found, path = real.fstat(number), path_of(number)
+        self._reuse(found)
+        if not self.holds(path):
+            return None
+        file = File(bytearray(), stat.S_IMODE(found.st_mode), unsynced=True)
+        self._inodes[key_of(found)] = file
+        if found.st_nlink and (entry := self._entry(path)) is not None:
+            self._entries.changed(entry, None, file)
         return file
 
-    def renamed(self, old: str, new: str) -> None:
-        """Follow a rename that has happened; both names were touched before."""
-        if old == new:
-            return
-        for name in [name for name in self._names if _below(name, new)]:
-            self._names.pop(name).path = None
-        for name in [name for name in self._names if _below(name, old)]:
-            file = self._names.pop(name)
-            file.path = new + name[len(old) :]
-            self._names[file.path] = file
+    def replaced(self, old: Key, number: int) -> None:
+        """Let a new real file stand for a known one; see `files.make_way`."""
+        file, found = self._inodes.pop(old), real.fstat(number)
+        self._reuse(found)
+        self._inodes[key_of(found)] = file
 
-    def unlinked(self, path: str) -> None:
-        file = self._names.pop(path, None)
-        if file is not None:
-            file.path = None
+    def made_folder(self, path: str) -> None:
+        self._reuse(real.stat(path))
+        if (entry := self._entry(path)) is not None:
+            self._entries.made_folder(entry)
 
-    def touch_tree(self, path: str) -> None:
-        """Touch a file, or all files below a folder."""
-        self.touch(path)
-        for folder, _, names in os.walk(path):
-            for name in names:
-                self.touch(os.path.join(folder, name))
+    def _reuse(self, found: os.stat_result) -> None:
+        """Forget whatever had this inode number before."""
+        self._inodes.pop(key_of(found), None)
+        self.external.discard(key_of(found))
 
-    def sync_file(self, file: File) -> None:
-        if file.path is None:
-            return
-        file.sync()
-        if self._durable_names.get(file.path) is not file:
-            for name in [name for name, one in self._durable_names.items() if one is file]:
-                del self._durable_names[name]
-            self._durable_names[file.path] = file
+    @contextmanager
+    def renaming(self, *paths: str) -> Iterator[None]:
+        """Record what the enclosed call does to these names, whichever call it is."""
+        entries = {path: entry for path in paths if (entry := self._entry(path)) is not None}
+        before = {path: self._inode_at(path, trusted=False) for path in entries}
+        yield
+        after = {path: self._inode_at(path)[0] for path in entries}
+        for path, entry in entries.items():
+            inode, found = before[path]
+            self._entries.changed(entry, inode, after[path])
+            last_name = found is not None and (found.st_nlink == 1 or isinstance(inode, Folder))
+            if found is not None and last_name and inode not in after.values():
+                self._inodes.pop(key_of(found), None)
 
-    def sync_folder(self, folder: str) -> None:
-        for name in [name for name in self._durable_names if os.path.dirname(name) == folder]:
-            if self._names.get(name) is not self._durable_names[name]:
-                del self._durable_names[name]
-        for name, file in self._names.items():
-            if os.path.dirname(name) == folder:
-                self._durable_names[name] = file
+    def _inode_at(
+        self, path: str, *, trusted: bool = True
+    ) -> tuple[Inode | None, os.stat_result | None]:
+        found = status(path, follow=False)
+        if found is None:
+            return None, None
+        if stat.S_ISLNK(found.st_mode):
+            return Symlink(real.readlink(path)), found
+        if stat.S_ISDIR(found.st_mode):
+            return self._folder(path), found
+        if (file := self.touch(path, found, trusted=trusted)) is not None:
+            file.mode = stat.S_IMODE(found.st_mode)
+        return file, found
+
+    def _folder(self, path: str) -> Folder | None:
+        found = status(path)
+        if found is None or not stat.S_ISDIR(found.st_mode):
+            return None
+        folder = self._inodes.get(key_of(found))
+        if isinstance(folder, Folder):
+            return folder
+        if not self.holds(resolved(path)):
+            return None
+        folder = self._inodes[key_of(found)] = Folder()
+        return folder
+
+    def _entry(self, path: str) -> Entry | None:
+        parent, name = os.path.split(path.rstrip("/"))
+        folder = self._folder(parent)
+        return None if folder is None else (folder, name)
+
+    def sync_file(self, file: File, number: int) -> None:
+        found = real.fstat(number)
+        file.sync(reopening(number), found.st_size)
+        if file.mapped and file.dropped:
+            self.note_unmodelled("a sync of a file in mmap() was retried after it had failed")
+        if file.renamed:
+            path = path_of(number)
+            named = status(path, follow=False)
+            if named and key_of(named) == key_of(found) and (entry := self._entry(path)):
+                self._entries.sync_file(file, entry)
+
+    def sync_folder(self, path: str) -> None:
+        if (folder := self._folder(path)) is not None:
+            self._entries.sync_folder(folder)
+
+    def sync_all(self) -> None:
+        self.counts["syncs"] += 1
+        self._entries.pending.clear()
+        for file, path in self._files():
+            file.sync(path, real.stat(path).st_size)
+
+    def _files(self) -> list[tuple[File, str]]:
+        paths = locate(self._inodes, self.root)
+        return [(one, path) for one, path in paths.items() if isinstance(one, File)]
+
+    # --- changes that no patched call has made ------------------------------------------------
+
+    def note_unmodelled(self, what: str) -> None:
+        if what not in self.unmodelled:
+            self.unmodelled.append(what)
+
+    def node_starts(self) -> None:
+        self._adopt_external()
+        self.external.clear()
+        self._untouched = {
+            key_of(found): (found.st_size, found.st_mtime_ns) for _, found in tree(self.root)
+        }
+
+    def node_ended(self) -> None:
+        """Find the files that the node has written by calls that the simulator does not see."""
+        for path, found in tree(self.root):
+            if stat.S_ISREG(found.st_mode) and self._changed_unseen(found):
+                self._written_unseen(path)
+
+    def _changed_unseen(self, found: os.stat_result) -> bool:
+        key = key_of(found)
+        if key in self.external:
+            return False
+        if (file := self.known(key)) is not None:
+            return file.size != found.st_size
+        return self._untouched.get(key) != (found.st_size, found.st_mtime_ns)
+
+    def _written_unseen(self, path: str) -> None:
+        if not self.unseen:
+            self.note_unmodelled(f"C code called write() on {path[len(self.root) + 1 :]}")
+
+    def _adopt_external(self) -> None:
+        """Take what the scenario has written or removed for durable."""
+        present = {key_of(found) for _, found in tree(self.root)} - self.external
+        self._inodes = {key: one for key, one in self._inodes.items() if key in present}
+        paths = locate(self._inodes, self.root)
+        for (folder, name), difference in list(self._entries.pending.items()):
+            if folder in paths and self._inode_at(f"{paths[folder]}/{name}")[0] != difference.now:
+                del self._entries.pending[folder, name]
 
     # --- what befalls it ----------------------------------------------------------------------
 
     def lose_unsynced(self) -> Loss:
         """Make the data directory what a power cut would have left."""
-        lost_bytes = lost_files = lost_names = 0
-        unsynced = [file for file in self._names.values() if file.unsynced]
-        seen = self.counts["syncs"] + len(unsynced)
-        for path, file in sorted(self._names.items()):
-            if self._durable_names.get(path) is not file:
-                lost_names += 1
-            if file.unsynced:
-                lost = _beyond_common(_content(path), bytes(file.durable))
-                lost_bytes += lost
-                lost_files += lost > 0
-            if os.path.isfile(path) and path not in self._durable_names:
-                os.unlink(path)
-        lost_names += sum(path not in self._names for path in self._durable_names)
-        for path, file in sorted(self._durable_names.items()):
-            os.makedirs(os.path.dirname(path), exist_ok=True)
-            with _open(path, "wb") as stream:
-                stream.write(file.durable)
-            file.path = path
-            file.clean()
-        self._names = dict(self._durable_names)
-        return Loss(lost_files, lost_bytes, lost_names, seen + lost_names)
+        self._adopt_external()
+        losses = []
+        for file, path in self._files():
+            cached = content(path)
+            if file.unsynced or file.mapped or file.dropped:
+                losses.append(_beyond_common(cached, file.durable))
+            elif cached != file.durable:
+                self._written_unseen(path)
+        names = len(self._entries.pending)
+        self._entries.restore(self.root, self._inodes)
+        for file, path in self._files():
+            if content(path) != file.durable:
+                with self._injecting(path) as stream:
+                    stream.write(file.durable)
+                    stream.truncate()
+            file.reset()
+        self._adopt_external()
+        seen = self.counts["syncs"] + len(losses) + names
+        return Loss(sum(map(bool, losses)), sum(losses), names, seen)
 
     def flip_bits(self, glob: str, count: int, draw: random.Random) -> list[tuple[str, int]]:
         """Flip bits, in the page cache and on the medium alike; returns (relative name, bit)."""
@@ -260,48 +319,46 @@ class Disk:
             flipped.append((name, bit))
         return flipped
 
-    def damaged(self, change: Change) -> None:
-        """Follow what befell a file, in the page cache and on the medium alike."""
-        path = os.path.join(self.root, change.file)
-        if change.after is None:
-            for names in (self._names, self._durable_names):
-                if (gone := names.pop(path, None)) is not None:
-                    gone.path = None
-        elif (file := self._names.get(path)) is not None:
-            file.forget_writes()
-            del file.durable[change.after :]
+    def damaged(self, changes: Sequence[Change]) -> None:
+        """Follow what befell files, in the page cache and on the medium alike."""
+        for change in changes:
+            path = os.path.join(self.root, change.file)
+            if change.after is not None and (file := self._injected(path)) is not None:
+                file.damaged(change.after)
+        if any(change.after is None for change in changes):
+            self._adopt_external()
 
     def _flip(self, path: str, bit: int) -> None:
-        with opened(Path(path)) as handle, _open(handle, "r+b", closefd=False) as stream:
+        with self._injecting(path) as stream:
             stream.seek(bit // 8)
             changed = stream.read(1)[0] ^ 1 << bit % 8
             stream.seek(bit // 8)
             stream.write(bytes([changed]))
-        file = self._names.get(path)
-        if file is not None:
+        if (file := self._injected(path)) is not None:
             file.forget_writes()
             if bit // 8 < len(file.durable):
                 file.durable[bit // 8] ^= 1 << bit % 8
 
+    @contextmanager
+    def _injecting(self, path: str) -> Iterator[BinaryIO]:
+        with opened(Path(path)) as handle, REAL_OPEN(handle, "r+b", closefd=False) as stream:
+            yield stream
+        self._injected(path)
 
-_open = io.open
-"""The real one: what the model itself reads is no open file of a node."""
-
-
-def _below(name: str, path: str) -> bool:
-    return name == path or name.startswith(path + os.sep)
-
-
-def _content(path: str) -> bytes:
-    try:
-        with _open(path, "rb") as stream:
-            return stream.read()
-    except OSError:
-        return b""
+    def _injected(self, path: str) -> File | None:
+        """Return a known file that a fault has changed; that does not make it durable."""
+        key = key_of(real.stat(path))
+        if (file := self.known(key)) is not None:
+            self.external.discard(key)
+        return file
 
 
-def _beyond_common(now: bytes, durable: bytes) -> int:
+def _beyond_common(now: bytes, durable: bytearray) -> int:
     """Bytes of the page cache behind the part that agrees with the medium."""
-    pairs = zip(now, durable, strict=False)
-    agreed = sum(1 for _ in itertools.takewhile(lambda pair: pair[0] == pair[1], pairs))
+    agreed, most = 0, min(len(now), len(durable))
+    for step in (PAGE, 1):
+        while (
+            agreed + step <= most and now[agreed : agreed + step] == durable[agreed : agreed + step]
+        ):
+            agreed += step
     return len(now) - agreed

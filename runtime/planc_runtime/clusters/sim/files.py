@@ -1,4 +1,4 @@
-"""Open files of simulated nodes: they feed the disk model and suffer its troubles."""
+"""Open files of simulated nodes: they feed the disk model and suffer its faults."""
 
 from __future__ import annotations
 
@@ -6,160 +6,244 @@ import errno
 import io
 import os
 import stat
-from dataclasses import dataclass, field
+from collections.abc import Callable
+from fcntl import F_GETFL, fcntl
 from typing import Any
 
-from planc_runtime.clusters.sim.disk import Disk, File
+from planc_runtime.clusters.sim import retries
+from planc_runtime.clusters.sim.contents import File
 from planc_runtime.clusters.sim.process import Process
+from planc_runtime.clusters.sim.realfs import key_of, real, reopening, status
 
-REAL_OPEN = io.open
-_WRITING = frozenset("wax+")
+WRITING_MODES = frozenset("wax+")
+WRITING_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
 
-
-@dataclass(eq=False)
-class Descriptor:
-    """What an open descriptor of a node stands for: a tracked file, or a folder."""
-
-    process: Process
-    disk: Disk
-    file: File | None = None
-    folder: str | None = None
-    number: int | None = None
-    """Of a descriptor that no file object closes."""
-    opened: tuple[int, int] | None = field(init=False)
-    """Which file stands behind the number."""
-
-    def __post_init__(self) -> None:
-        self.opened = None if self.number is None else behind(self.number)
-
-    def sync(self) -> None:
-        """fsync and fdatasync: late on a slow disk, EIO on a failing one."""
-        disk = self.disk
-        if disk.delay:
-            disk.counts["delayed"] += 1
-            self.process.occupy(disk.delay)
-        if disk.fails_sync:
-            disk.counts["failed"] += 1
-            raise OSError(errno.EIO, os.strerror(errno.EIO))
-        if self.process.dead:
-            return
-        disk.counts["syncs"] += 1
-        if self.file is not None:
-            disk.sync_file(self.file)
-        elif self.folder is not None:
-            disk.sync_folder(self.folder)
-
-    def release(self) -> None:
-        """The process is gone: the kernel closes."""
-        if self.number is not None and descriptors.get(self.number) is self:
-            del descriptors[self.number]
-            # A file object may have taken the number over, as where Python keeps a module's
-            # bytecode, and have closed it long ago: by now it may be somebody else's.
-            if behind(self.number) == self.opened:
-                _close(self.number)
-
-    def writing(self, offset: int, size: int, length: int) -> None:
-        """About to write `length` bytes at an offset of a file of `size` bytes."""
-        self.disk.need_room(offset + length, size)
-        if self.file is not None:
-            self.file.dirty(min(offset, size))
-            self.file.modified = self.process.wall_now()
-
-    def wrote(self, end: int, data: Any, count: int) -> None:
-        """Take note of `count` bytes of `data` that were written up to an offset."""
-        if self.file is not None:
-            whole = type(data) is bytes and count == len(data)
-            self.file.wrote(
-                end - count, data if whole else bytes(memoryview(data).cast("B")[:count])
-            )
-            self.file.modified = self.process.wall_now()
-
-    def truncating(self, length: int, size: int) -> None:
-        """About to change the size; a hole needs no room."""
-        if self.file is not None:
-            self.file.dirty(min(length, size))
-            self.file.modified = self.process.wall_now()
-
-
-def behind(number: int) -> tuple[int, int] | None:
-    """Return what tells the file of a descriptor from all others; None where none is open."""
-    try:
-        found = _fstat(number)
-    except OSError:
-        return None
-    return found.st_dev, found.st_ino
-
-
-_fstat, _close, _lstat, _unlink = os.fstat, os.close, os.lstat, os.unlink
-"""The real ones: a node that ends by itself is dead when its descriptors are closed."""
 descriptors: dict[int, Descriptor] = {}
 """By number, of all nodes of the running simulation."""
 
 
-def make_way(path: str, file: File | None) -> int | None:
-    """Remove a file that is about to be emptied, where nobody can tell; returns its mode.
+class Descriptor:
+    """An open descriptor of a node, however it was obtained; raises EBADF for a closed one."""
+
+    def __init__(self, process: Process, number: int) -> None:
+        self.process = process
+        self.disk = process.machine.disk
+        self.number = number
+        found, flags = real.fstat(number), fcntl(number, F_GETFL)
+        self.key = key_of(found)
+        self.mode: int = found.st_mode
+        self.appends = bool(flags & os.O_APPEND)
+        self.syncs = bool(flags & os.O_DSYNC)
+        """Whether every write is durable when it returns; O_SYNC includes O_DSYNC."""
+        self._file = self.disk.known(self.key)
+
+    @property
+    def file(self) -> File | None:
+        """The file behind it, once any descriptor has changed that."""
+        if self._file is None:
+            self._file = self.disk.known(self.key)
+        return self._file
+
+    def duplicate(self, number: int) -> Descriptor:
+        """Return the descriptor for a copy of this one, which knows its file even if unlinked."""
+        copy = Descriptor(self.process, number)
+        copy._file = self.file
+        return copy
+
+    def register(self) -> Descriptor:
+        """Have the kernel close it when the process is gone."""
+        descriptors[self.number] = self
+        self.process.adopt(self)
+        return self
+
+    def unregister(self) -> None:
+        if descriptors.get(self.number) is self:
+            del descriptors[self.number]
+        self.process.disown(self)
+
+    def release(self) -> None:
+        """The process is gone: the kernel closes."""
+        if descriptors.get(self.number) is self:
+            del descriptors[self.number]
+            # A file object may have taken the number over, as where Python keeps a module's
+            # bytecode, and have closed it long ago: by now it may be somebody else's.
+            if (found := status(self.number)) is not None and key_of(found) == self.key:
+                real.close(self.number)
+
+    def size(self) -> int:
+        return int(real.fstat(self.number).st_size)
+
+    def sync(self) -> None:
+        """Do what fsync, fdatasync and msync do."""
+        if not begin_sync(self.process, self._drop_dirty_pages):
+            return
+        if stat.S_ISDIR(self.mode):
+            self.disk.sync_folder(reopening(self.number))
+        elif self.file is not None:
+            self.disk.sync_file(self.file, self.number)
+
+    def _drop_dirty_pages(self) -> None:
+        if self.file is not None and self.process.loop.behaviour.strict_files:
+            self.file.fail_sync(reopening(self.number), self.size())
+
+    def need_room(self, length: int, offset: int | None = None) -> None:
+        """Raise ENOSPC where a write would grow the file; None is the descriptor's own offset."""
+        if not self.disk.full or not stat.S_ISREG(self.mode):
+            return
+        size = self.size()
+        if offset is None:
+            offset = real.lseek(self.number, 0, os.SEEK_CUR)
+        if self.appends and self.process.loop.behaviour.strict_files:
+            offset = size
+        try:
+            self.disk.need_room(offset + length, size)
+        except OSError:
+            retries.denied(self.process)
+            raise
+
+    def wrote(self, count: int, data: Any = None, offset: int | None = None) -> None:
+        """Record that `count` bytes were written, at an offset or up to the descriptor's own."""
+        file = self._file or self.file
+        if file is None or not count:
+            return
+        if offset is None:
+            offset = real.lseek(self.number, 0, os.SEEK_CUR) - count
+        elif self.appends:
+            offset = self.size() - count
+        if data is None:
+            file.changed(offset, offset + count)
+        elif type(data) is bytes and count == len(data):
+            file.wrote(offset, data)
+        else:
+            file.wrote(offset, memoryview(data).tobytes()[:count])
+        file.modified = self.process.wall_now()
+        if self.syncs:
+            self.sync_write()
+
+    def sync_write(self) -> None:
+        """Finish a write that syncs by itself."""
+        if self.process.loop.behaviour.strict_files:
+            self.sync()
+        elif self.file is not None:
+            self.disk.sync_file(self.file, self.number)
+
+    def truncated(self) -> None:
+        """Record that the size was set; a hole needs no room."""
+        if self.file is not None:
+            self.file.truncated(self.size())
+            self.file.modified = self.process.wall_now()
+
+
+def begin_sync(process: Process, on_failure: Callable[[], None] = lambda: None) -> bool:
+    """Wait on a slow disk and raise EIO on a failing one; False when the process is dead."""
+    disk = process.machine.disk
+    if disk.delay:
+        disk.counts["delayed"] += 1
+        process.occupy(disk.delay)
+    if disk.fails_sync:
+        disk.counts["failed"] += 1
+        on_failure()
+        retries.denied(process)
+        raise OSError(errno.EIO, os.strerror(errno.EIO))
+    disk.counts["syncs"] += not process.dead
+    return not process.dead
+
+
+def descriptor_of(process: Process, number: int, *, syncing: bool = False) -> Descriptor | None:
+    """Return a node's descriptor, also one that C code has opened on the node's disk."""
+    known = descriptors.get(number)
+    disk = process.machine.disk
+    if known is None and disk.touch(reopening(number), real.fstat(number), trusted=syncing):
+        return Descriptor(process, number)
+    return known
+
+
+def open_path(process: Process, path: str, flags: int, mode: int = 0o666) -> int:
+    """Do what open(2) does, and record what that creates or truncates."""
+    if not flags & WRITING_FLAGS:
+        return int(real.open(path, flags, mode))
+    disk, found = process.machine.disk, status(path)
+    file = None if found is None else disk.touch(path, found)
+    exclusive = flags & os.O_CREAT and flags & os.O_EXCL
+    if found is not None and file is not None and flags & os.O_TRUNC and not exclusive:
+        removed = make_way(path)
+        number = real.open(path, flags | (os.O_CREAT if removed else 0), mode)
+        if removed:
+            real.fchmod(number, stat.S_IMODE(found.st_mode))
+            disk.replaced(key_of(found), number)
+        file.truncated(0)
+    else:
+        number = real.open(path, flags, mode)
+        is_new = found is None or flags & os.O_TMPFILE == os.O_TMPFILE
+        file = disk.created(number) if is_new else None
+    if file is not None:
+        file.modified = process.wall_now()
+    return int(number)
+
+
+def make_way(path: str) -> bool:
+    """Remove a file that is about to be emptied, where nobody can tell; say whether it is gone.
 
     File systems write a file out at once that was emptied, or that takes the place of another. On a
     busy disk that is a hundred times what the rest takes, and no real power cut matters here.
     """
-    try:
-        found = _lstat(path)
-    except OSError:
-        return None
+    found = real.lstat(path)
     plain = stat.S_ISREG(found.st_mode) and found.st_nlink == 1 and found.st_size > 0
     ours = found.st_uid == os.geteuid() and found.st_mode & stat.S_IWUSR
-    if not (plain and ours) or any(one.file is file for one in descriptors.values()):
-        return None
-    _unlink(path)
-    return stat.S_IMODE(found.st_mode)
+    if not (plain and ours) or any(one.key == key_of(found) for one in descriptors.values()):
+        return False
+    real.unlink(path)
+    return True
 
 
 def make_way_for(old: str, new: str) -> None:
     """Remove a file that another one is about to replace; see `make_way`."""
-    try:
-        coming, there = _lstat(old), _lstat(new)
-    except OSError:
+    coming, there = status(old, follow=False), status(new, follow=False)
+    if coming is None or there is None:
         return
     both = stat.S_ISREG(coming.st_mode) and stat.S_ISREG(there.st_mode)
-    if both and (coming.st_dev, coming.st_ino) != (there.st_dev, there.st_ino):
-        _unlink(new)
+    if both and coming.st_dev == there.st_dev and coming.st_ino != there.st_ino:
+        real.unlink(new)
 
 
 class NodeFile(io.FileIO):
     """An open file of a node. After the node's death it takes data and keeps nothing."""
 
-    def __init__(
-        self, path: Any, mode: str, descriptor: Descriptor, closefd: bool, opener: Any
-    ) -> None:
-        super().__init__(path, mode, closefd, opener)
-        self._descriptor = descriptor
-        self._appends = "a" in mode
-        descriptors[self.fileno()] = descriptor
-        descriptor.process.adopt(self)
+    def __init__(self, process: Process, file: Any, mode: str, closefd: bool, opener: Any) -> None:
+        def open_itself(path: str, flags: int) -> int:
+            return open_path(process, path, flags)
+
+        super().__init__(file, mode, closefd, opener or open_itself)
+        number = self.fileno()
+        before = descriptors.get(number) if opener or isinstance(file, int) else None
+        self._descriptor = before or Descriptor(process, number)
+        if closefd:
+            process.disown(self._descriptor)
+            descriptors[number] = self._descriptor
+        process.adopt(self)
 
     def write(self, data: Any) -> int:
-        if self._descriptor.process.dead:
-            return memoryview(data).nbytes
         descriptor = self._descriptor
+        if descriptor.process.dead:
+            return memoryview(data).nbytes
         if descriptor.disk.full:
-            size = _fstat(self.fileno()).st_size
-            offset = size if self._appends else self.tell()
-            descriptor.disk.need_room(offset + memoryview(data).nbytes, size)
+            offset = descriptor.size() if "a" in self.mode else None
+            descriptor.need_room(memoryview(data).nbytes, offset)
         count = super().write(data)
-        if descriptor.file is not None and count is not None:
-            descriptor.wrote(self.tell(), data, count)
+        descriptor.wrote(count, data)
         return count
 
     def truncate(self, size: int | None = None) -> int:
         if self._descriptor.process.dead:
             return 0
-        end = self.tell() if size is None else size
-        self._descriptor.truncating(end, _fstat(self.fileno()).st_size)
-        return super().truncate(end)
+        end = super().truncate(size)
+        self._descriptor.truncated()
+        return end
 
     def close(self) -> None:
         if not self.closed:
-            descriptors.pop(self.fileno(), None)
+            if self.closefd:
+                self._descriptor.unregister()
             self._descriptor.process.disown(self)
         super().close()
 
@@ -171,44 +255,10 @@ class NodeFile(io.FileIO):
         return object.__hash__(self)
 
 
-def open_as(
-    process: Process,
-    path: Any,
-    mode: str,
-    buffering: int,
-    text: tuple[str | None, str | None, str | None],
-    closefd: bool = True,
-    opener: Any = None,
-) -> Any:
-    """`open()` for a node: the same layers as everywhere, on a base that knows its process."""
-    disk = process.machine.disk
-    descriptor = Descriptor(process, disk)
-    on_disk = not isinstance(path, int) and disk.holds(path)
-    writes = bool(_WRITING & set(mode))
-    existed = disk.touch(path) if on_disk and writes else None
-    before = descriptors.get(path) if isinstance(path, int) else None
-    again = "w" in mode and existed is not None and opener is None
-    rights = make_way(path, existed) if again else None
-    raw = NodeFile(path, mode.replace("t", "").replace("b", ""), descriptor, closefd, opener)
-    if rights is not None:
-        os.fchmod(raw.fileno(), rights)
-    if isinstance(path, int):
-        descriptor.file = before.file if before else None
-    elif on_disk and writes:
-        # An opener may have opened something else than the path says.
-        descriptor.file = existed or (disk.create(path) if os.path.isfile(path) else None)
-        if existed is not None and "w" in mode:
-            existed.dirty(0)
-        if descriptor.file is not None and (existed is None or "w" in mode):
-            descriptor.file.modified = process.wall_now()
-    elif on_disk:
-        descriptor.file = disk.known(path)
-    return _layers(raw, mode, buffering, text)
-
-
-def _layers(
+def layered(
     raw: NodeFile, mode: str, buffering: int, text: tuple[str | None, str | None, str | None]
 ) -> Any:
+    """Return what `open()` does: the same layers as everywhere, on a node's file."""
     binary = "b" in mode
     if buffering == 0:
         if not binary:
@@ -219,7 +269,7 @@ def _layers(
     if "+" in mode:
         buffer = io.BufferedRandom(raw, size)
     else:
-        buffer = (io.BufferedWriter if _WRITING & set(mode) else io.BufferedReader)(raw, size)
+        buffer = (io.BufferedWriter if WRITING_MODES & set(mode) else io.BufferedReader)(raw, size)
     if binary:
         return buffer
     encoding, errors, newline = text

@@ -138,6 +138,7 @@ class Life(Process):
         for task in self.remains.tasks:
             silence(task)
         self.end()
+        self.machine.disk.node_ended()
         self.log.close()
         if not self.exited.done():
             self.exited.set_result(status)

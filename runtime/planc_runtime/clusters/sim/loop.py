@@ -23,7 +23,7 @@ from planc_runtime.clusters.sim.process import PROCESS, Process
 from planc_runtime.clusters.sim.schedule import Schedule
 from planc_runtime.clusters.sim.tasking import Tasking
 from planc_runtime.clusters.sim.tasks import restart_numbering
-from planc_runtime.clusters.sim.trouble import Livelock, ProcessGone, name_of
+from planc_runtime.clusters.sim.trouble import Deadlock, Livelock, ProcessGone, StandStill, name_of
 from planc_runtime.errors import NotSupported, PlancError
 
 if TYPE_CHECKING:
@@ -63,6 +63,10 @@ class SimLoop(Schedule, Tasking, Connecting, Inline, Generators, asyncio.BaseEve
         self._next_look = background.PAUSE
         self._next_collection = COLLECT_EVERY
         self._collections = 0
+        self.suspensions = 0
+        """How often the loop has run inside a blocking call."""
+        self._depth = 0
+        self._stop_wanted = False
         self.set_debug(False)
 
     # --- running ------------------------------------------------------------------------------
@@ -71,7 +75,7 @@ class SimLoop(Schedule, Tasking, Connecting, Inline, Generators, asyncio.BaseEve
         """Run what is due and move the time on, over and over, until the loop is stopped."""
         due, timers, kernel = self._due, self._timers, self.kernel
         spins = 0
-        while not self._stopping:  # type: ignore[attr-defined]
+        while not self._stopping:
             if due:
                 handle = due.popleft()
                 spins += 1
@@ -106,6 +110,48 @@ class SimLoop(Schedule, Tasking, Connecting, Inline, Generators, asyncio.BaseEve
                 self._failed(handle, trouble)
             if spins > self.livelock:
                 raise Livelock(self.now, due)
+
+    def run_beside(self, process: Process) -> None:
+        """Run all other processes, from inside a blocking call of one, until its time has come."""
+        tasks: Any = asyncio.tasks
+        if (task := asyncio.current_task(self)) is not None:
+            tasks._leave_task(self, task)
+        self.suspensions += 1
+        self._depth += 1
+        process.suspended = True
+        try:
+            while not process.dead and (self.now < process.busy_until or process.pauses):
+                if self._stop_wanted:
+                    raise ProcessGone
+                self._stopping = False
+                self.controller.context.copy().run(self._run_once)
+        except (StandStill, Livelock) as error:
+            # The node's code, through which this would pass, must not catch it.
+            stuck = error if isinstance(error, Livelock) else None
+            self.halt(stuck or Deadlock(self.now, self.tasks_of()))
+            raise ProcessGone from None
+        finally:
+            # A call further out may have become due meanwhile: its turn comes after this callback.
+            self._stopping = self._stop_wanted or self._depth > 1
+            self._depth -= 1
+            process.end_suspension()
+            self.activate(process)
+            if task is not None:
+                tasks._enter_task(self, task)
+
+    def interrupt(self) -> None:
+        """Return to the innermost `run_beside` after the present callback."""
+        self._stopping = True
+
+    def stop(self) -> None:
+        self._stop_wanted = True
+        super().stop()
+
+    def run_forever(self) -> None:
+        try:
+            super().run_forever()
+        finally:
+            self._stop_wanted = False
 
     def run_callback(self, handle: Callback) -> None:
         """Run one callback now, whatever its gate says."""

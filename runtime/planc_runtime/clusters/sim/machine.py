@@ -27,6 +27,8 @@ class Machine:
         self.counts: Counter[str] = Counter()
         """What programs here were denied: `starved` of descriptors, names `unresolved`, `stopped`
         for want of processor."""
+        self.healed_at = 0.0
+        """When a fault of its disk, its resources or its names last ended."""
 
     @property
     def resolves(self) -> bool:
@@ -35,6 +37,17 @@ class Machine:
     @property
     def files_exhausted(self) -> bool:
         return any(rule.files for rule in self.rules)
+
+    @property
+    def is_denying(self) -> bool:
+        """Whether a fault makes calls of its programs fail."""
+        return self.disk.full or self.disk.fails_sync or self.files_exhausted or not self.resolves
+
+    @property
+    def denials(self) -> int:
+        """How many calls have failed because of such a fault."""
+        disk = sum(self.disk.counts[name] for name in ("failed", "refused", "asked"))
+        return disk + self.counts["starved"] + self.counts["unresolved"]
 
     def denies(self, what: str, lacking: bool) -> bool:
         """Say whether a program that asks for something is denied it, and count that."""

@@ -60,6 +60,14 @@ class Process:
         """Signal number -> what the program asked to be called."""
         self.executor: Any = None
         """What `set_default_executor` was given."""
+        self.cwd = ""
+        """Its working directory, once it has left the data directory."""
+        self.suspended = False
+        """Whether the loop runs inside a blocking call of this process; see `retries`."""
+        self.denials = machine.denials
+        """Those of its machine when it last slept."""
+        self.spins = (0.0, 0)
+        """An instant, and how many of its calls in a row have failed at it."""
         self._threads: Threads | None = None
         self._seed = seed
         self._draining = False
@@ -78,6 +86,10 @@ class Process:
 
             self._threads = Threads(self, self._seed)
         return self._threads
+
+    @property
+    def has_threads(self) -> bool:
+        return self._threads is not None
 
     def now(self) -> float:
         """Virtual time as this process sees it: ahead of the world's while a call blocks it."""
@@ -155,6 +167,8 @@ class Process:
         for resource in list(self.resources):
             resource.release()
         self.resources.clear()
+        if self.suspended:
+            self.loop.interrupt()
 
     def bury(self) -> None:
         """Dispose of the threads that it left, after the run."""
@@ -167,10 +181,17 @@ class Process:
             self.held.append(callback)
             self._drain_soon()
 
+    def end_suspension(self) -> None:
+        """Go on with the blocked callback; what was held meanwhile runs after it."""
+        self.suspended = False
+        self._drain_soon()
+
     def _drain_soon(self) -> None:
         if not (self._draining or self.pauses or self.dead or self.busy_until == math.inf):
             self._draining = True
-            self.loop.kernel_at(max(self.busy_until, self.loop.now), self._drain)
+            # A copy of the context, since the loop may run again inside what was held.
+            kernel, due = self.loop.kernel, max(self.busy_until, self.loop.now)
+            self.loop.at(due, self._drain, (), kernel.context.copy(), kernel)
 
     def _drain(self) -> None:
         """Run what was held, one by one, for as long as nothing shuts the gate again."""
@@ -178,6 +199,9 @@ class Process:
         while not (self.dead or self.pauses):
             if self.busy_until > self.loop.now:
                 self._drain_soon()
+                return
+            if self.suspended:
+                self.loop.interrupt()
                 return
             if not self.held:
                 self.blocked = self.cost > 0

@@ -20,6 +20,7 @@ from collections import deque
 from collections.abc import Callable
 from typing import Any
 
+from planc_runtime.clusters.sim import retries
 from planc_runtime.clusters.sim.callbacks import Callback
 from planc_runtime.clusters.sim.process import PROCESS, Process
 from planc_runtime.clusters.sim.trouble import ProcessGone, own_line
@@ -196,6 +197,12 @@ class Threads:
             self.running.rest(until)
         return True
 
+    def run_for(self, seconds: float) -> None:
+        """Let the threads run while the event loop's own thread sleeps."""
+        never = Lock()
+        never.take()
+        self._go_on_in_place(never, self._process.now() + seconds)
+
     def wait(self, lock: Lock, seconds: float | None) -> bool:
         """Wait until a lock can be had; False when it could not within so many seconds."""
         deadline = None if seconds is None else self._process.now() + seconds
@@ -225,7 +232,8 @@ class Threads:
                 self._hang()
             else:
                 process.occupy(due - process.now())
-                first.step()
+                if not retries.catch_up(process):
+                    first.step()
         return True
 
     def _hang(self) -> None:

@@ -132,6 +132,7 @@ class Troubles:
 
         def undo() -> Evidence:
             disk.remove(rule)
+            self._known(node).machine.healed_at = self.loop.now
             met = {name: n - before.get(name, 0) for name, n in sorted(disk.counts.items())}
             effect = effects.of_disk(rule, node, met)
             free = f"disk of {node} free of it since {self.loop.now:.3f} s: {effect.told}"
@@ -146,6 +147,15 @@ class Troubles:
         if target.running is not None:
             return skipped(f"{node} runs; only a node that is down can lose its unsynced writes")
         lost = target.machine.disk.lose_unsynced()
+        if target.machine.disk.unmodelled and self.loop.behaviour.strict_files:
+            reasons = "; ".join(target.machine.disk.unmodelled[:_SHOWN])
+            refusal = NotSupported(
+                "sim",
+                f"model a power cut of node {node!r}: {reasons}",
+                help="run the plan with --on local, which sees every system call",
+            )
+            self.loop.refused.append(refusal)
+            raise refusal
         cut = installed(
             f"{node} lost {lost.bytes} unsynced bytes in {lost.files} files and"
             f" {lost.names} names that no directory sync had made durable",
@@ -170,8 +180,7 @@ class Troubles:
     ) -> Evidence:
         disk = self._known(node).machine.disk
         changes = damaged(Path(disk.root), glob, damage, draw)
-        for change in changes:
-            disk.damaged(change)
+        disk.damaged(changes)
         return proof(node, glob, changes)
 
     async def set_resources(self, node: str, rule: ResourceRule) -> Lease:
@@ -184,6 +193,7 @@ class Troubles:
 
         def undo() -> Evidence:
             target.machine.rules.remove(rule)
+            target.machine.healed_at = self.loop.now
             self._apply_resources(target)
             met = {name: target.machine.counts[name] - before[name] for name in _LIMITED}
             effect = effects.of_limits(rule, node, met)
@@ -215,6 +225,7 @@ class Troubles:
 
         def undo() -> Evidence:
             machine.names_failing -= 1
+            machine.healed_at = self.loop.now
             again = "resolves names again" if machine.resolves else "still cannot resolve"
             effect = effects.of_names(node, machine.counts["unresolved"] - before)
             return replace(installed(f"{node} {again} at {self.loop.now:.3f} s"), effect=effect)

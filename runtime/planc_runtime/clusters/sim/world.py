@@ -132,6 +132,7 @@ class SimWorld(Troubles):
     def new_life(self, node: SimNode, number: int, launch: Launch) -> Life:
         placement = node.placement
         placement.data.mkdir(parents=True, exist_ok=True)
+        node.machine.disk.node_starts()
         log = placement.log.open("ab", buffering=0)
         seed = f"{self.seed}/{placement.name}/{number}"
         life = Life(placement.name, node.machine, self.loop, seed, self._next_pid(), log)

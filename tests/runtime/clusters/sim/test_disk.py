@@ -6,13 +6,14 @@ import asyncio
 import os
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from planc_runtime.clusters.sim.disk import Disk
-from planc_runtime.clusters.sim.files import Descriptor, NodeFile
+from planc_runtime.clusters.sim.files import NodeFile, descriptors
 from planc_runtime.protocols.evidence import Hold
 from planc_runtime.protocols.rules import DiskRule
 
@@ -367,19 +368,6 @@ STEPS = st.lists(
 )
 
 
-class _Nobody:
-    """As much of a process as an open file needs."""
-
-    dead = False
-
-    def adopt(self, resource: Any) -> None: ...
-
-    def disown(self, resource: Any) -> None: ...
-
-    def wall_now(self) -> float:
-        return 0.0
-
-
 @settings(deadline=None)
 @given(steps=STEPS)
 def test_durable_content_is_that_of_the_last_sync(
@@ -390,12 +378,10 @@ def test_durable_content_is_that_of_the_last_sync(
     disk = Disk()
     disk.mount(root)
     Path(path).write_bytes(b"")
-    tracked = disk.touch(path)
-    assert tracked is not None
+    process: Any = Mock(dead=False, machine=Mock(disk=disk))
     now = durable = b""
     for step, *details in steps:
-        descriptor: Any = Descriptor(_Nobody(), disk, disk.touch(path))  # type: ignore[arg-type]
-        with NodeFile(path, "r+", descriptor, True, None) as file:
+        with NodeFile(process, path, "r+", True, None) as file:
             if step == "append":
                 file.seek(0, os.SEEK_END)
                 file.write(details[0])
@@ -410,7 +396,7 @@ def test_durable_content_is_that_of_the_last_sync(
                 file.truncate(details[0])
                 now = now[: details[0]].ljust(details[0], b"\0")
             elif step == "sync":
-                disk.sync_file(descriptor.file)
+                descriptors[file.fileno()].sync()
                 durable = now
         if step == "cut":
             disk.lose_unsynced()

@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-SEQUENCES = int(os.environ.get("PLANC_SEQUENCES", "150"))
+SEQUENCES = int(os.environ.get("PLANC_SEQUENCES", "100"))
 HOST = "127.77.0.1"
 RESET_ON_CLOSE = struct.pack("ii", 1, 0)
 

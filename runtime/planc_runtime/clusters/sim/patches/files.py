@@ -1,4 +1,4 @@
-"""Files of nodes: relative paths start in the data directory, writes go through the disk model."""
+"""Paths of nodes: relative ones start in the data directory, and names go through the disk."""
 
 from __future__ import annotations
 
@@ -6,72 +6,76 @@ import builtins
 import errno
 import io
 import os
-import shutil
 from collections.abc import Callable
 from typing import Any
 
 from planc_runtime.clusters.sim.files import (
-    REAL_OPEN,
+    WRITING_FLAGS,
+    WRITING_MODES,
     Descriptor,
+    NodeFile,
     descriptors,
-    make_way,
+    layered,
     make_way_for,
-    open_as,
+    open_path,
 )
 from planc_runtime.clusters.sim.patches.patching import Patches, per_process
-from planc_runtime.clusters.sim.process import Process
+from planc_runtime.clusters.sim.process import PROCESS, Process
+from planc_runtime.clusters.sim.realfs import REAL_OPEN, key_of, path_of, real, resolved, status
 
-_BY_PATH = ("stat", "lstat", "access", "chmod", "utime", "readlink", "chown")
-_BY_TWO_PATHS = ("symlink", "link")
-_WRITING = os.O_WRONLY | os.O_RDWR
+_BY_PATH = ("access", "chmod", "readlink", "chown", "lchown", "mkfifo", "pathconf")
+_ATTRIBUTES = ("getxattr", "setxattr", "listxattr", "removexattr")
+_RealFileIO = io.FileIO
 
 
 def apply(patches: Patches) -> None:
-    opened = per_process(REAL_OPEN, _open, nodes_only=True)
+    opened = per_process(_open_outside, _open, nodes_only=True)
     patches.function(builtins, "open", opened)
     patches.set(io, "open", opened)
+    patches.set(io, "FileIO", FileIO)
+    patches.function(os, "open", per_process(_os_open_outside, _os_open, nodes_only=True))
     replaced: dict[str, Callable[..., Any]] = {
-        "open": _os_open,
-        "close": _os_close,
-        "write": _os_write,
-        "pwrite": _os_pwrite,
-        "ftruncate": _os_ftruncate,
-        "truncate": _os_truncate,
-        "sendfile": _os_sendfile,
-        "fsync": _fsync,
-        "fdatasync": _fsync,
-        "rename": _rename(os.rename),
-        "replace": _rename(os.replace),
-        "unlink": _unlink(os.unlink),
-        "remove": _unlink(os.remove),
+        "rename": _rename,
+        "replace": _rename,
+        "link": _link,
+        "symlink": _symlink,
+        "unlink": _removing(real.unlink),
+        "remove": _removing(real.remove),
+        "rmdir": _removing(real.rmdir),
         "mkdir": _mkdir,
-        "rmdir": _rmdir,
-        "getcwd": lambda process: process.machine.disk.root,
+        "chdir": _chdir,
+        "fchdir": _chdir,
+        "getcwd": _getcwd,
     }
-    for name in _BY_PATH:
-        replaced[name] = _in_folder(getattr(os, name))
-    for name in _BY_TWO_PATHS:
-        replaced[name] = _in_folder_twice(getattr(os, name))
+    for name in (*_BY_PATH, *_ATTRIBUTES):
+        replaced[name] = _in_folder(getattr(real, name))
     for name, simulated in replaced.items():
-        patches.function(os, name, per_process(getattr(os, name), simulated, nodes_only=True))
-    # Removing a tree by descriptors of its folders would hide from the model what is removed.
-    patches.set(shutil, "_use_fd_functions", False)
-    if hasattr(shutil, "_rmtree_impl"):
-        # Since Python 3.14 it is looked once which of both ways there is.
-        patches.set(shutil, "_rmtree_impl", vars(shutil)["_rmtree_unsafe"])
+        patches.function(os, name, per_process(getattr(real, name), simulated, nodes_only=True))
     patches.undo(descriptors.clear)
 
 
-_real = {name: getattr(os, name) for name in dir(os)}
-_write, _seek = os.write, os.lseek
-
-
-def placed(process: Process, path: Any) -> Any:
-    """Resolve a relative path against the node's data directory; leave descriptors alone."""
+def placed(process: Process, path: Any, dir_fd: int | None = None) -> Any:
+    """Make a node's path absolute; leave descriptors alone."""
     if isinstance(path, int):
         return path
     text = os.fsdecode(path)
-    return os.path.normpath(text if os.path.isabs(text) else f"{process.machine.disk.root}/{text}")
+    if not text and process.loop.behaviour.strict_files:
+        return text
+    if not text.startswith("/"):
+        text = f"{_getcwd(process) if dir_fd is None else path_of(dir_fd)}/{text}"
+    # Only the kernel knows where `..` leads behind a symbolic link.
+    return text if "/.." in text else os.path.normpath(text)
+
+
+def _getcwd(process: Process) -> str:
+    return process.cwd or process.machine.disk.root
+
+
+def _chdir(process: Process, path: Any) -> None:
+    process.cwd = resolved(f"{path_of(path) if isinstance(path, int) else placed(process, path)}/")
+
+
+# --- opening ----------------------------------------------------------------------------------
 
 
 def _open(
@@ -85,167 +89,118 @@ def _open(
     closefd: bool = True,
     opener: Any = None,
 ) -> Any:
-    path = placed(process, file)
-    _need_descriptor(process)
-    text = (encoding, errors, newline)
-    return open_as(process, path, mode, buffering, text, closefd, opener)
+    raw = _open_raw(process, file, mode.replace("t", ""), closefd, opener)
+    return layered(raw, mode, buffering, (encoding, errors, newline))
 
 
-def _need_descriptor(process: Process) -> None:
+def _open_raw(
+    process: Process, file: Any, mode: str = "r", closefd: bool = True, opener: Any = None
+) -> NodeFile:
+    need_descriptor(process)
+    # An opener may read the path from a folder of its own.
+    return NodeFile(process, file if opener else placed(process, file), mode, closefd, opener)
+
+
+class _FileIOType(type(_RealFileIO)):  # type: ignore[misc]
+    def __call__(cls, *args: Any, **keywords: Any) -> Any:
+        if cls is not FileIO:
+            return super().__call__(*args, **keywords)
+        return _make_raw(*args, **keywords)
+
+    def __instancecheck__(cls, instance: object) -> bool:
+        if cls is not FileIO:
+            return bool(super().__instancecheck__(instance))
+        return isinstance(instance, _RealFileIO)
+
+
+class FileIO(_RealFileIO, metaclass=_FileIOType):
+    """Replaces `io.FileIO`: a node that calls it gets a file of its own disk."""
+
+
+_make_raw = per_process(_RealFileIO, _open_raw, nodes_only=True)
+
+
+def need_descriptor(process: Process) -> None:
     if process.machine.denies_descriptor():
         raise OSError(errno.EMFILE, os.strerror(errno.EMFILE))
 
 
-def _os_open(process: Process, path: Any, flags: int, mode: int = 0o777, **where: Any) -> int:
-    _need_descriptor(process)
-    disk = process.machine.disk
-    if where.get("dir_fd") is not None:
-        return int(_real["open"](path, flags, mode, **where))
-    path = placed(process, path)
-    existed = disk.touch(path) if disk.holds(path) and flags & _WRITING else None
-    again = existed is not None and flags & os.O_TRUNC
-    rights = make_way(path, existed) if again else None
-    number = int(_real["open"](path, flags | (os.O_CREAT if rights is not None else 0), mode))
-    if rights is not None:
-        os.fchmod(number, rights)
-    descriptor = descriptors[number] = Descriptor(process, disk, number=number)
-    process.adopt(descriptor)
-    if not disk.holds(path):
-        return number
-    if os.path.isdir(path):
-        descriptor.folder = path
-    elif flags & _WRITING:
-        descriptor.file = existed or disk.create(path)
-        if flags & os.O_TRUNC:
-            descriptor.file.dirty(0)
-        if existed is None or flags & os.O_TRUNC:
-            descriptor.file.modified = process.wall_now()
-    else:
-        descriptor.file = disk.known(path)
+def _os_open(
+    process: Process, path: Any, flags: int, mode: int = 0o777, *, dir_fd: int | None = None
+) -> int:
+    need_descriptor(process)
+    number = open_path(process, placed(process, path, dir_fd), flags, mode)
+    Descriptor(process, number).register()
     return number
 
 
-def _os_close(process: Process, number: int) -> None:
-    descriptor = descriptors.pop(number, None)
-    if descriptor is not None:
-        process.disown(descriptor)
-    _real["close"](number)
+def _open_outside(file: Any, mode: str = "r", *args: Any, **keywords: Any) -> Any:
+    stream = REAL_OPEN(file, mode, *args, **keywords)
+    if not WRITING_MODES.isdisjoint(mode):
+        _note_external(stream.fileno())
+    return stream
 
 
-def _os_write(process: Process, number: int, data: Any) -> int:
-    descriptor = descriptors.get(number)
-    if descriptor is None:
-        return int(_write(number, data))
-    if descriptor.disk.full:
-        size = _real["fstat"](number).st_size
-        end = _seek(number, 0, os.SEEK_CUR) + memoryview(data).nbytes
-        descriptor.disk.need_room(end, size)
-    count = _write(number, data)
-    if descriptor.file is not None:
-        descriptor.wrote(_seek(number, 0, os.SEEK_CUR), data, count)
-    return count
+def _os_open_outside(path: Any, flags: int, *args: Any, **keywords: Any) -> int:
+    number = int(real.open(path, flags, *args, **keywords))
+    if flags & WRITING_FLAGS:
+        _note_external(number)
+    return number
 
 
-def _os_pwrite(process: Process, number: int, data: Any, offset: int) -> int:
-    descriptor = descriptors.get(number)
-    if descriptor is not None:
-        size = _real["fstat"](number).st_size
-        descriptor.writing(offset, size, memoryview(data).nbytes)
-    return int(_real["pwrite"](number, data, offset))
+def _note_external(number: int) -> None:
+    """Let a disk know that the scenario, not its node, writes one of its files."""
+    if (process := PROCESS.get()) is not None:
+        path = path_of(number)
+        for machine in process.loop.network.machines.values():
+            if machine.disk.holds(path):
+                machine.disk.external.add(key_of(real.fstat(number)))
 
 
-def _os_ftruncate(process: Process, number: int, length: int) -> None:
-    descriptor = descriptors.get(number)
-    if descriptor is not None:
-        descriptor.truncating(length, _real["fstat"](number).st_size)
-    _real["ftruncate"](number, length)
+# --- names ------------------------------------------------------------------------------------
 
 
-def _os_truncate(process: Process, path: Any, length: int) -> None:
-    path = placed(process, path)
-    if isinstance(path, int):
-        _os_ftruncate(process, path, length)
-        return
-    file = process.machine.disk.touch(path) if process.machine.disk.holds(path) else None
-    if file is not None:
-        file.dirty(min(length, _real["stat"](path).st_size))
-    _real["truncate"](path, length)
+def _rename(process: Process, src: Any, dst: Any, **where: Any) -> None:
+    old = placed(process, src, where.get("src_dir_fd"))
+    new = placed(process, dst, where.get("dst_dir_fd"))
+    with process.machine.disk.renaming(old, new):
+        make_way_for(old, new)
+        real.rename(old, new, **where)
 
 
-def _os_sendfile(process: Process, out: int, source: int, offset: int, count: int) -> int:
-    descriptor = descriptors.get(out)
-    if descriptor is not None:
-        size = _real["fstat"](out).st_size
-        descriptor.writing(os.lseek(out, 0, os.SEEK_CUR), size, 1)
-    return int(_real["sendfile"](out, source, offset, count))
+def _link(process: Process, src: Any, dst: Any, **where: Any) -> None:
+    new = placed(process, dst, where.get("dst_dir_fd"))
+    with process.machine.disk.renaming(new):
+        real.link(placed(process, src, where.get("src_dir_fd")), new, **where)
 
 
-def _fsync(process: Process, fd: Any) -> None:
-    number = fd if isinstance(fd, int) else fd.fileno()
-    descriptor = descriptors.get(number)
-    if descriptor is not None:
-        descriptor.sync()
-    else:
-        _real["fstat"](number)
+def _symlink(process: Process, src: Any, dst: Any, *args: Any, **where: Any) -> None:
+    """The target stays as it is given: it is read from the link's own folder."""
+    new = placed(process, dst, where.get("dir_fd"))
+    with process.machine.disk.renaming(new):
+        real.symlink(src, new, *args, **where)
 
 
-def _rename(real: Callable[..., Any]) -> Callable[..., Any]:
-    def rename(process: Process, source: Any, target: Any, **where: Any) -> None:
-        old, new = placed(process, source), placed(process, target)
-        disk = process.machine.disk
-        tracked = disk.holds(old) or disk.holds(new)
-        if tracked:
-            disk.touch_tree(old)
-            disk.touch(new)
-            make_way_for(old, new)
-        real(old, new, **where)
-        if tracked:
-            disk.renamed(old, new)
+def _removing(call: Callable[[str], None]) -> Callable[..., None]:
+    def remove(process: Process, path: Any, *, dir_fd: int | None = None) -> None:
+        name = placed(process, path, dir_fd)
+        with process.machine.disk.renaming(name):
+            call(name)
 
-    return rename
+    return remove
 
 
-def _unlink(real: Callable[..., Any]) -> Callable[..., Any]:
-    def unlink(process: Process, path: Any, *, dir_fd: int | None = None) -> None:
-        if dir_fd is not None:
-            real(path, dir_fd=dir_fd)
-            return
-        name = placed(process, path)
-        disk = process.machine.disk
-        if disk.holds(name):
-            disk.touch(name)
-        real(name)
-        disk.unlinked(name)
-
-    return unlink
+def _mkdir(process: Process, path: Any, mode: int = 0o777, *, dir_fd: int | None = None) -> None:
+    name, disk = placed(process, path, dir_fd), process.machine.disk
+    if disk.holds(name) and status(name) is None:
+        disk.need_room(1, 0)
+    real.mkdir(name, mode)
+    disk.made_folder(name)
 
 
-def _mkdir(process: Process, path: Any, mode: int = 0o777, **where: Any) -> None:
-    name = placed(process, path)
-    if process.machine.disk.holds(name) and not os.path.exists(name):
-        process.machine.disk.need_room(1, 0)
-    _real["mkdir"](name, mode, **where)
+def _in_folder(call: Callable[..., Any]) -> Callable[..., Any]:
+    def in_folder(process: Process, path: Any, *args: Any, **keywords: Any) -> Any:
+        name = placed(process, path, keywords.get("dir_fd"))
+        return call(os.fsencode(name) if isinstance(path, bytes) else name, *args, **keywords)
 
-
-def _rmdir(process: Process, path: Any, **where: Any) -> None:
-    _real["rmdir"](placed(process, path), **where)
-
-
-def _in_folder(real: Callable[..., Any]) -> Callable[..., Any]:
-    def call(process: Process, path: Any, *args: Any, **keywords: Any) -> Any:
-        if keywords.get("dir_fd") is not None:
-            return real(path, *args, **keywords)
-        return real(placed(process, path) if _is_relative(path) else path, *args, **keywords)
-
-    return call
-
-
-def _in_folder_twice(real: Callable[..., Any]) -> Callable[..., Any]:
-    def call(process: Process, source: Any, target: Any, *args: Any, **keywords: Any) -> Any:
-        return real(placed(process, source), placed(process, target), *args, **keywords)
-
-    return call
-
-
-def _is_relative(path: Any) -> bool:
-    return not isinstance(path, int) and not os.path.isabs(os.fsdecode(path))
+    return in_folder

@@ -151,6 +151,7 @@ def install() -> Iterator[Patches]:
         files,
         foreign,
         listing,
+        mapping,
         output,
         room,
         sockets,
@@ -158,12 +159,13 @@ def install() -> Iterator[Patches]:
         system,
         threads,
         times,
+        writes,
     )
 
     patches = Patches()
     try:
         parts = (times, chance, threads, system, sockets, files, stats, listing, room, output)
-        for part in (*parts, authorities, debugging, foreign, sqlite):
+        for part in (*parts, writes, mapping, authorities, debugging, foreign, sqlite):
             part.apply(patches)
         patches.spread()
         yield patches

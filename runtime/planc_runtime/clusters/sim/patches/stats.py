@@ -6,11 +6,12 @@ import os
 from typing import Any
 
 from planc_runtime.clusters.sim.clock import EPOCH
-from planc_runtime.clusters.sim.disk import File
+from planc_runtime.clusters.sim.contents import File
 from planc_runtime.clusters.sim.files import descriptors
 from planc_runtime.clusters.sim.patches.files import placed
 from planc_runtime.clusters.sim.patches.patching import Patches, per_process
 from planc_runtime.clusters.sim.process import Process
+from planc_runtime.clusters.sim.realfs import key_of
 
 _NANO = 1_000_000_000
 _real = {name: getattr(os, name) for name in ("stat", "lstat", "fstat", "utime")}
@@ -33,12 +34,10 @@ def _of_path(name: str) -> Any:
     def stat(process: Process, path: Any, **where: Any) -> os.stat_result:
         if isinstance(path, int):
             return _of_descriptor(process, path)
-        if where.get("dir_fd") is not None:
-            return real(path, **where)  # type: ignore[no-any-return]
-        path = placed(process, path)
+        path = placed(process, path, where.get("dir_fd"))
         found = real(path, **where)
         disk = process.machine.disk
-        return _timed(found, disk.known(path)) if disk.holds(path) else found
+        return _timed(found, disk.known(key_of(found))) if disk.holds(path) else found
 
     return stat
 
@@ -57,13 +56,13 @@ def _utime(
     ns: tuple[int, int] | None = None,
     **where: Any,
 ) -> None:
-    if isinstance(path, int) or where.get("dir_fd") is not None:
+    if isinstance(path, int):
         given = {} if ns is None else {"ns": ns}
         _real["utime"](path, times, **given, **where)
         return
-    path = placed(process, path)
+    path = placed(process, path, where.get("dir_fd"))
+    file = process.machine.disk.touch(path, _real["stat"](path, **where))
     _real["utime"](path, None, **where)
-    file = process.machine.disk.touch(path) if process.machine.disk.holds(path) else None
     if file is not None:
         chosen = ns[1] / _NANO if ns is not None else None if times is None else times[1]
         file.modified = process.wall_now() if chosen is None else chosen

@@ -8,6 +8,7 @@ import os
 import time
 from typing import Any
 
+from planc_runtime.clusters.sim import retries
 from planc_runtime.clusters.sim.clock import EPOCH
 from planc_runtime.clusters.sim.patches.patching import Patches, per_process
 from planc_runtime.clusters.sim.process import PROCESS, Process
@@ -45,7 +46,7 @@ def apply(patches: Patches) -> None:
 def _sleep(process: Process, seconds: float) -> None:
     if seconds < 0:
         raise ValueError("sleep length must be non-negative")
-    process.occupy(seconds)
+    retries.sleep(process, seconds)
 
 
 def _clock_gettime(process: Process, clock: int) -> float:

@@ -42,18 +42,14 @@ class DatabaseFile:
     def write(self, source: int, count: int, offset: int) -> None:
         """Raises OSError on a full disk."""
         if self.open:
-            file, disk = self.descriptor.file, self.descriptor.disk
-            if disk.full:
-                disk.need_room(offset + count, self.size())
-            if file is not None:
-                file.dirty_page(offset, count)
-                file.modified = self.process.wall_now()
-            _pwrite(self.number, ctypes.string_at(source, count), offset)
+            self.descriptor.need_room(count, offset)
+            data = ctypes.string_at(source, count)
+            self.descriptor.wrote(_pwrite(self.number, data, offset), data, offset)
 
     def truncate(self, size: int) -> None:
         if self.open:
-            self.descriptor.truncating(size, self.size())
             _ftruncate(self.number, size)
+            self.descriptor.truncated()
 
     def sync(self) -> None:
         """Raises OSError where the disk fails."""

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from functools import cache
 from typing import Any
 
-from planc_runtime.clusters.sim.files import Descriptor
+from planc_runtime.clusters.sim.files import Descriptor, begin_sync, open_path
 from planc_runtime.clusters.sim.patches.files import placed
 from planc_runtime.clusters.sim.process import PROCESS, Process
 from planc_runtime.clusters.sim.sqlite import library as c
@@ -25,7 +25,7 @@ _JULIAN_1970 = 210_866_760_000_000
 
 _files: dict[int, DatabaseFile] = {}
 _numbers = itertools.count(1)
-_real = {name: getattr(os, name) for name in ("open", "unlink", "access", "stat", "getpid")}
+_real = {name: getattr(os, name) for name in ("unlink", "access", "stat", "getpid")}
 
 
 @cache
@@ -140,13 +140,11 @@ def _open(_: Any, name: bytes | None, file: Any, flags: int, out: Any) -> int | 
     wanted = os.O_CLOEXEC | (os.O_RDONLY if flags & _READONLY else os.O_RDWR)
     wanted |= os.O_CREAT if flags & _CREATE else 0
     wanted |= os.O_EXCL if flags & _EXCLUSIVE else 0
-    existed = disk.touch(path) if disk.holds(path) else None
-    opened = _real["open"](path, wanted, 0o644)
-    descriptor = Descriptor(process, disk)
+    opened = open_path(process, path, wanted, 0o644)
+    descriptor = Descriptor(process, opened)
     if name is None or flags & _DELETE_ON_CLOSE:
-        _real["unlink"](path)
-    elif disk.holds(path):
-        descriptor.file = existed or disk.create(path)
+        with disk.renaming(path):
+            _real["unlink"](path)
     made = _files[number] = DatabaseFile(process, path, opened, descriptor)
     made.new_journal = bool(flags & _CREATE and flags & _JOURNALS)
     file.contents.number = number
@@ -159,12 +157,10 @@ def _open(_: Any, name: bytes | None, file: Any, flags: int, out: Any) -> int | 
 def _delete(_: Any, name: bytes, sync_folder: int) -> None:
     process, path = _process(), os.fsdecode(name)
     disk = process.machine.disk
-    if disk.holds(path):
-        disk.touch(path)
-    _real["unlink"](path)
-    disk.unlinked(path)
-    if sync_folder:
-        Descriptor(process, disk, folder=os.path.dirname(path)).sync()
+    with disk.renaming(path):
+        _real["unlink"](path)
+    if sync_folder and begin_sync(process):
+        disk.sync_folder(os.path.dirname(path))
 
 
 def _access(_: Any, name: bytes, flags: int, out: Any) -> None:
