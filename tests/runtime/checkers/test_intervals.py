@@ -237,6 +237,12 @@ def test_connections_refused_during_a_crash_have_no_latency() -> None:
     assert measured("latency", never_back, (3, END), stat="max").interval.high == inf
 
 
+def test_transactions_that_lose_a_conflict_have_no_latency() -> None:
+    found = measured("latency", load((3, 4), mode="40001 could not serialize access"), stat="max")
+    assert found.interval == pytest.approx((LATENCY, LATENCY))
+    assert found.note == "not counting 50 transactions aborted by a conflict"
+
+
 def test_a_failover_is_a_recovery_although_the_node_stays_down() -> None:
     operations = [*load((3, 4)), request("read", END - 0.001, END + 1, "timeout")]
     assert measured("recovery", operations, (3, END)).interval.high < 1.1

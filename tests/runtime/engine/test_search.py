@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import shutil
+from pathlib import Path
 from typing import Any
 
 import pytest
+from tests.ground_truth.runner import SERVICES, run_plan
 
 import planc_runtime.api as planc
 from planc_runtime.engine.verdicts.concerns import is_guarantee
@@ -119,3 +122,52 @@ def test_a_trial_is_not_blamed_for_a_backlog_that_never_drained(play: Any) -> No
 
 def test_a_service_that_never_served_has_no_backlog(play: Any) -> None:
     assert play(AFTER_OVERLOAD.format(fault="crash")).verdict == "failed"
+
+
+QUEUEING = """
+import asyncio
+
+from reference import Service
+
+
+class OneAtATime(Service):
+    turn = asyncio.Lock()
+
+    async def on_read(self, key):
+        async with self.turn:
+            await asyncio.sleep(0.05)
+
+
+async def main(node):
+    await OneAtATime(node).run()
+"""
+CAPACITY = """plan "A service that handles 20 requests a second"
+service queueing {
+  python "queueing:main"
+  env    BEHAVIOUR = "healthy"
+  ports  http 8000
+}
+client api over http on port http {
+  read(k) GET "/read/{k}"
+  timeout 500ms
+}
+cluster one { nodes 1 of queueing }
+workload traffic on one {
+  client  api
+  clients 64
+}
+scenario "capacity" {
+  for load in [5/s, 15/s, 100/s, 200/s, 400/s] find largest {
+    run traffic for 2s at load
+    expect max latency < 200ms
+  }
+}
+"""
+
+
+def test_the_backlog_of_a_trial_drains_before_the_next_one(tmp_path: Path) -> None:
+    shutil.copytree(SERVICES, tmp_path / "plans")
+    (tmp_path / "planc.yaml").write_text("plans: plans\n")
+    (tmp_path / "plans/queueing.py").write_text(QUEUEING)
+    summary = run_plan(tmp_path, CAPACITY).summary
+    assert tried(summary) == {5: "passed", 15: "passed", 100: "failed"}

@@ -16,6 +16,7 @@ from planc_runtime.checkers.measures.samples import (
     DOUBTFUL_REFUSALS,
     as_seen_inside,
     patience,
+    without_conflicts,
     without_doubtful_refusals,
     without_recent,
     without_refused_connections,
@@ -140,10 +141,16 @@ def sampled(
     chosen = without_recent(timeline.select(History(operations), window).operations, timeline.end)
     if name == "latency":
         reached = without_refused_connections(chosen, operations, timeline)
-        refused = plural(len(chosen) - len(reached), "connection")
-        return reached, f"not counting {refused} refused during faults" * (
-            len(reached) < len(chosen)
-        )
+        timed = without_conflicts(reached)
+        notes = [
+            f"{plural(count, noun)} {why}"
+            for count, noun, why in (
+                (len(chosen) - len(reached), "connection", "refused during faults"),
+                (len(reached) - len(timed), "transaction", "aborted by a conflict"),
+            )
+            if count
+        ]
+        return timed, f"not counting {' and '.join(notes)}" if notes else ""
     has_edges = window.kind in (WindowKind.DURING_FAULTS, WindowKind.BETWEEN)
     if name in ("availability", "error rate") and has_edges:
         return list(as_seen_inside(chosen, timeline.intervals(window), patience(operations))), ""

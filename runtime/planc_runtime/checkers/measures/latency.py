@@ -59,7 +59,10 @@ def _why_open(unserved: Sequence[Operation], total: int) -> str:
     elif error.startswith("timeout"):
         advice = "raise the client's `timeout` above the limit, or measure `outside faults`"
     else:
-        advice = "measure `outside faults`, or declare an expected refusal with `fails when`"
+        advice = (
+            "declare an expected refusal with `fails when`, or narrow the measure with"
+            " `of OPERATION` or `outside faults`"
+        )
     return f"{count} (most often: {error}), so their latency is only a lower bound; {advice}"
 
 

@@ -22,6 +22,8 @@ DOUBTFUL_REFUSALS = (
 LATE = "not answered inside the window"
 _UNCONDITIONAL = frozenset({"read", "write", "add", "append", "increment", "enqueue", "push"})
 """Verbs that have no precondition. A healthy service may refuse every cas, but not every write."""
+_CONFLICTS = ("40001 ", "40P01 ", "1213 ")
+"""How the errors of a serialization failure and of a deadlock begin."""
 _LEAST_STREAK = 10
 """Consecutive refusals that are never suspicious by themselves."""
 
@@ -105,6 +107,15 @@ def without_refused_connections(
         or not (o.error or "").startswith("connection refused")
         or o.intended > back
         or not faults.touches(o.intended, o.completed or o.intended)
+    ]
+
+
+def without_conflicts(operations: Sequence[Operation]) -> list[Operation]:
+    """Leave out aborted transactions: a healthy database resolves conflicts that way."""
+    return [
+        o
+        for o in operations
+        if o.outcome is not Outcome.FAIL or not (o.error or "").startswith(_CONFLICTS)
     ]
 
 
