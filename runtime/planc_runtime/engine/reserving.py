@@ -84,6 +84,17 @@ def disown_rejected(spec: LoadSpec, stage: Stage) -> None:
             operation.workload, stage.steps_recorded = "", True
 
 
+def has_fixed_keys(workload: Workload, stage: Stage) -> bool:
+    """Say whether the store has rejected the reserved keys of a load."""
+    first, prefix = first_reserved(workload, stage), f"{workload.key_name}-"
+    return any(
+        not (o.workload or o.f == "final_read" or o.succeeded)
+        and str(o.key).startswith(prefix)
+        and is_reserved(o.key, first)
+        for o in stage.history
+    )
+
+
 def operation_of(client: Client, verb: str) -> Operation | None:
     """Return the client's operation of that meaning, the one of that very name first."""
     found = [each for each in client.operations.values() if each.meaning.verb == verb]

@@ -60,6 +60,9 @@ def with_power(
     if verdict.result is not Result.PASSED or method is None:
         return verdict
     power = measure(name, method, history, options, rng, budget or Budget())
+    if options.get("faults") and not power.invented:
+        # No final read spans a fault. Whether another read does is for `spans` to decide.
+        return verdict
     data = {**verdict.data, KEY: power.data()}
     if power.noticed:
         return replace(verdict, measured=f"{verdict.measured}; {power}", data=data)

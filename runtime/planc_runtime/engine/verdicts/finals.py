@@ -21,7 +21,13 @@ from planc_runtime.clients.spec import Endpoint
 from planc_runtime.engine.absences import found_nothing
 from planc_runtime.engine.changes import close
 from planc_runtime.engine.load import client_spec, endpoints, served_by
-from planc_runtime.engine.reserving import first_reserved, is_reserved, operation_of, reader_of
+from planc_runtime.engine.reserving import (
+    first_reserved,
+    has_fixed_keys,
+    is_reserved,
+    operation_of,
+    reader_of,
+)
 from planc_runtime.history.history import History
 from planc_runtime.history.judged import judged_operation
 from planc_runtime.history.operation import Operation as Recorded
@@ -55,7 +61,7 @@ async def read_finals(stage: Stage, *, each_node: bool = False) -> str | None:
         if reader is None:
             reasons.append(_unreadable(workload.client))
             continue
-        probe = await reader.probe()
+        probe = _Probe() if has_fixed_keys(workload, stage) else await reader.probe()
         if probe.error:
             reasons.append(f"the cluster {workload.on.name} did not serve again {probe.error}")
             continue
@@ -168,7 +174,9 @@ class _Reader:
         try:
             for args in keys:
                 last = await self._read(connection, args, process, wait, node)
-                wait, answered = (patience, now()) if last.outcome is Outcome.OK else (0.0, answered)
+                wait, answered = (
+                    (patience, now()) if last.outcome is Outcome.OK else (0.0, answered)
+                )
                 if now() - answered > patience + _SILENCE:
                     break
                 found = found or last.value is not None
