@@ -56,7 +56,7 @@ _TITLED = re.compile(r'^```(\w+) title="([^"]+)"$', re.MULTILINE)
 _OUTSIDE = re.compile(r"\[([^\]]+)\]\((?:\.\./)+(?:plans|tests|grammar|generated)[^)]*\)")
 _PARTS = {
     "Start": ["tutorial", "concepts", "install"],
-    "How to": ["how-to/*", "hunt", "ci/*"],
+    "How to": ["how-to/*", "hunt", "controls", "ci/*"],
     "Look up": ["reference/README", "reference/properties", "reference/measures",
                 "reference/http",
                 "reference/functions", "reference/python", "command-line", "gates",
