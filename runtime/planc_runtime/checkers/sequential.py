@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Hashable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -26,6 +27,7 @@ from planc_runtime.history import History, Operation, Result, Verdict
 
 _WANTED = "sequential"
 _TRIAL_STATES = 20_000
+_OBJECT_STATES = 100_000
 _LARGEST_TO_REDUCE = 400
 """Operations up to which the evidence is reduced: every trial searches what is left."""
 
@@ -46,6 +48,8 @@ def sequential(history: History, *, options: Mapping[str, Any], budget: Budget) 
     if not any(step.call.certain for step in calls):
         return inconclusive(_WANTED, "no operation succeeded, so there is nothing to order")
     try:
+        if len(objects) > 1 and (alone := _unorderable_object(calls, budget)):
+            return _violated(alone, budget)
         if orderable(calls, budget):
             if untested := nothing_told(history, options):
                 return inconclusive(_WANTED, untested, **{UNTESTED: True})
@@ -108,6 +112,23 @@ def orderable(steps: Sequence[Step], budget: Budget) -> bool:
             visited.add(key)
             stack.append(node(*choice))
     return False
+
+
+def _unorderable_object(steps: Sequence[Step], budget: Budget) -> list[Step]:
+    """Return the steps of an object that cannot be ordered even alone, if one is found quickly.
+
+    An order of all objects is also an order of each, so this proves a violation. The search over
+    all objects would spend its whole budget on a long history.
+    """
+    by_object: dict[Hashable, list[Step]] = defaultdict(list)
+    for step in steps:
+        by_object[step.name].append(step)
+    trials = budget.part(_OBJECT_STATES)
+    with suppress(OutOfBudget):
+        for own in sorted(by_object.values(), key=len):
+            if not orderable(own, trials):
+                return own
+    return []
 
 
 def _complete(lines: Sequence[Sequence[Step]], places: tuple[int, ...]) -> bool:

@@ -55,6 +55,23 @@ def test_it_is_not_judged_object_by_object() -> None:
         assert judge(*(o for o in operations if o.key == key)).result is Result.PASSED
 
 
+def test_a_violation_on_one_key_is_found_in_a_history_too_long_to_search() -> None:
+    busy = [
+        op(process, "write", f"k{process}", turn, at=(turn, turn + 0.5))
+        for turn in range(20)
+        for process in range(1, 9)
+    ]
+    back = [
+        op(0, "write", "x", 1, at=(30, 31)),
+        op(0, "write", "x", 2, at=(32, 33)),
+        op(0, "read", "x", at=(34, 35), value=1),
+    ]
+
+    verdict = HISTORY_CHECKS["sequential"](history(*busy, *back), options={}, budget=Budget(5000))
+
+    assert verdict.result is Result.FAILED
+
+
 def test_out_of_budget_is_inconclusive() -> None:
     writes = [op(p, "write", "x", f"{p}{n}", at=(n, n + 0.5)) for p in range(5) for n in range(5)]
     reads = [op(9, "read", "x", at=(20, 21), value="00"), op(9, "read", "x", at=(22, 23))]
