@@ -92,8 +92,8 @@ def _lines(courses: Sequence[Told], is_bad: Callable[[Told], bool]) -> Iterator[
 def _sudden(courses: Sequence[Told], share: float) -> Iterator[str]:
     """Name the measures that this run made worse. One run is no proof, but it must not pass."""
     for course in courses:
-        before, last = course.get("before"), course["last"]
-        if before is None or last == before:
+        before, last = course.get("before"), course.get("last")
+        if before is None or last is None or last == before:
             continue
         alone = course | {
             "ratio": last / before if before else None,
