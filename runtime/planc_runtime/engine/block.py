@@ -93,7 +93,7 @@ class Block:
                 record.end = stage.world.now()
                 for monitor in monitors:
                     await monitor.once()
-                self._cut_off(running.performer, record, seconds, early=until is not None)
+                self._cut_off(running.performer, record, early=until is not None)
                 running.stop()
                 # What is under way at the end finds a mended system.
                 await finished(running.performer.heal_opened())
@@ -113,18 +113,15 @@ class Block:
         if missed is not None:
             raise missed
 
-    def _cut_off(
-        self, performer: Performer, record: DrivenBlock, seconds: float | None, *, early: bool
-    ) -> None:
+    def _cut_off(self, performer: Performer, record: DrivenBlock, *, early: bool) -> None:
         """Report the statements that the end of the block leaves unexecuted."""
         entries = performer.entries
         if early:
             advice = "move it earlier, or use `run ... for` with a fixed duration"
+            # Other blocks state their own length, and so how long their faults can last.
+            entries = [*entries, *performer.durations]
         else:
             advice = "move it earlier, or make the block longer"
-        if early or seconds is None:
-            # A block of fixed length states when it heals its faults; lint checks their durations.
-            entries = [*entries, *performer.durations]
         ended = f"its block ended after {round(record.end - record.start, 2):g} s"
         self._stage.agenda.cut_off(entries, ended, advice)
 

@@ -128,6 +128,9 @@ class _Walk:
         if outcome is Outcome.FAIL:
             self._found.wrong.append(f"{what} was refused: {error}")
             return
+        if state == transition.target:
+            # The last observation predates the event, and would confirm any self-transition.
+            await self._stage.observer.look(node)
         arrived = self._expression(node) == transition.target
         after, _ = await becomes_true(arrived, SETTLE, self._stage, self._stage.world.now())
         if after is None:

@@ -136,6 +136,8 @@ class ScenarioSummary(Record):
     plan: str
     """Key of the plan and its folder below reports/: "consensus/first"."""
     plan_title: str = ""
+    about: str = ""
+    """The sentence by which the plan describes itself."""
     source: str
     """Path of the plan: "plans/consensus/first.plan"."""
     title: str
@@ -148,6 +150,8 @@ class ScenarioSummary(Record):
     """Where the scenario stands: "first.plan:22"."""
     backend: str = ""
     seed: int = 0
+    simulator: int | None = None
+    """The version of the simulator; None on other backends."""
     planted: str | None = None
     """The planted bug that was switched on."""
     control: str | None = None

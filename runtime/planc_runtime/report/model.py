@@ -61,6 +61,10 @@ class PlanReport:
     def owner(self) -> str:
         return self._first.owner
 
+    @property
+    def about(self) -> str:
+        return self._first.about
+
     @cached_property
     def verdict(self) -> ScenarioVerdict:
         return gravest(self.scenarios, cut_short=bool(self.not_reached))

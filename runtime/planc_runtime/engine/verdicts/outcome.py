@@ -72,6 +72,7 @@ def opened(
     summary = ScenarioSummary(
         plan=plan.key,
         plan_title=plan.title,
+        about=plan.about,
         source=plan.source,
         title=filled(declaration.title, scope),
         test=test.name,
@@ -80,6 +81,7 @@ def opened(
         line=str(locate(declaration.spot, plan.source)) if declaration.spot else "",
         backend=options.backend,
         seed=seed,
+        simulator=replay.simulator_version(declaration, options),
         planted=options.plant,
         control=options.control,
         repeat=test.repeat,

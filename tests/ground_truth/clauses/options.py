@@ -1,0 +1,108 @@
+"""For each option of `planc run`: a value, and the aspect of the run that it has to change."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+PLAN = """plan "Options"
+service app {
+  python "witness:main"
+  ports  http 8000
+  plant  bug "a bug" { env WORD = "planted" }
+}
+client kv over http on port http {
+  read(k)     GET "/kv/{k}" returns json.value
+  write(k, v) PUT "/kv/{k}" json { value: v }
+}
+cluster store { nodes 1 of app }
+workload load on store {
+  client kv
+  rate   10/s
+}
+scenario "alpha fails" { expect 1 + 1 == 3 }
+scenario "beta loads" {
+  tags     quick
+  severity critical
+  catches  bug
+  run load for 1s
+  expect n1.running
+}
+scenario "gamma lacks a module" {
+  cluster other { nodes 1 of lacking as x }
+  expect x.running
+}
+service lacking {
+  python "witness:main"
+  needs  module no_such_module from wheel "none"
+}
+"""
+SETTINGS = "profiles: {twice: {repeat: 2}}\n"
+
+
+@dataclass(frozen=True)
+class Observed:
+    status: int
+    output: str
+    scenarios: list[dict[str, Any]]
+    """The summaries, in the order in which the scenarios ran."""
+    requests: list[str]
+    """The method and path of each request of the load that a service logged."""
+    logs: str
+    files: set[str]
+
+
+def observe(project: Path, status: int, output: str) -> Observed:
+    summaries = sorted(
+        project.glob("reports/**/scenarios/*/summary.json"),
+        key=lambda file: file.stat().st_mtime_ns,
+    )
+    logs = "".join(file.read_text() for file in sorted(project.glob("reports/**/logs/*.log")))
+    return Observed(
+        status,
+        output,
+        [json.loads(file.read_text()) for file in summaries],
+        [line.partition(" HTTP")[0] for line in logs.splitlines() if " /kv/" in line],
+        logs,
+        {file.relative_to(project).as_posix() for file in project.glob("reports/**/*")},
+    )
+
+
+def titles(run: Observed) -> list[str]:
+    return [scenario["title"] for scenario in run.scenarios]
+
+
+OPTIONS: dict[str, tuple[str, str, Callable[[Observed], object]]] = {
+    # The option: what both runs are given, its value, and what has to differ.
+    "--on": ("-k gamma", "local", lambda run: run.scenarios[0]["backend"]),
+    "--profile": ("-k beta", "twice", titles),
+    "--seed": ("-k beta", "5", lambda run: run.requests),
+    "--simulator": ("-k beta", "1", lambda run: run.scenarios[0]["remarks"]),
+    "-k": ("", "beta", titles),
+    "-m": ("", "quick", titles),
+    "--phases": ("", "quick", titles),
+    "--severity": ("", "critical", titles),
+    "-x": ("", "", titles),
+    "--repeat": ("-k beta", "2", lambda run: len(run.requests)),
+    "--stretch": ("-k beta", "2", lambda run: len(run.requests)),
+    "--reports": ("-k gamma", "reports/other", lambda run: "reports/other/run.json" in run.files),
+    "--plant": ("-k beta", "bug", lambda run: "env planted" in run.logs),
+    "--fail-on-unavailable": ("-k gamma", "", lambda run: run.status),
+    "--control": ("-k beta", "error-responses", lambda run: run.scenarios[0]["workloads"]),
+}
+ELSEWHERE = {
+    # These need a repository, a scheduler, a terminal or several runs, and have tests of their own.
+    "--changed-since": "cli/test_selecting.py",
+    "--check-determinism": "cli/test_determinism.py",
+    "--coverage": "cli/test_selecting.py",
+    "--dask": "cli/test_hunt_afar.py",
+    "--new-baseline": "cli/test_trend.py",
+    "--output-format": "cli/test_main.py",
+    "--pdb": "cli/test_debugger.py",
+    "--shrink": "cli/test_shrinking.py",
+    "--watch": "cli/test_watch.py",
+    "-n": "cli/test_exclusive.py",
+}
