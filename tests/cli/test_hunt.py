@@ -64,6 +64,7 @@ def test_a_crash_that_nobody_wrote_is_found_and_kept_as_a_plan(
     text = found.read_text()
     assert text.startswith("# `expect history is linearizable` did not hold: client ")
     assert "--plant memory_only --runs 2 --seed 3" in text
+    assert "\n  simulator 2\n" in text
     assert text.count("\n    at ") == 1
     assert (started / "reports/hunted" / found.stem / "index.html").is_file()
     assert "| crash |" in (started / "reports/hunt.md").read_text()

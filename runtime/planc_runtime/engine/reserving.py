@@ -36,13 +36,14 @@ def with_evidence(
     spec: LoadSpec, workload: Workload, stage: Stage, seconds: float | None
 ) -> LoadSpec:
     """Return a load that keeps the evidence which the expectations of its scenario need."""
+    if simulator_version(stage.declaration, stage.options) == FIRST:
+        # A finding that was saved before loads kept evidence must send the same operations.
+        return spec
     body = stage.declaration.body
     durable = not _DURABILITY.isdisjoint(names_in(body))
     restarts = not BY_START.isdisjoint(troubles_spoken_of(body))
     expected = strings_in(body) if restarts else set()
-    # A finding that was saved before keys were reserved must change as little as possible.
-    pinned = simulator_version(stage.declaration, stage.options) == FIRST
-    spec = replace(spec, backlog=not pinned and not _OF_QUEUES.isdisjoint(expected))
+    spec = replace(spec, backlog=not _OF_QUEUES.isdisjoint(expected))
     loads = (workload, *declared(body.__globals__, Workload))
     sharing = [each for each in loads if each.key_name == workload.key_name]
     if _sends_tokens(spec) and any(map(_acquires, sharing)):
@@ -53,9 +54,8 @@ def with_evidence(
     first = first_reserved(workload, stage) + run * _RANGE
     most = max(3, min(_MOST_KEYS, _MOST_BYTES // (spec.values.high or spec.values.low or 1)))
     pause = max(_LEAST_PAUSE * _MOST_KEYS, seconds or 0.0) / most
-    sampled = durable and not pinned
     return replace(
-        spec, reservation=Reservation(first, first + _RANGE - 1, sampled, durable, pause)
+        spec, reservation=Reservation(first, first + _RANGE - 1, durable, durable, pause)
     )
 
 

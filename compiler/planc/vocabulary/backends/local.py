@@ -25,7 +25,7 @@ _CLOCKS = {
 }
 _SYNCS = {
     "slow_disk": exact("seccomp notification on calls that sync; O_SYNC and io_uring pass unseen"),
-    "fail_fsync": exact("as `slow_disk`, with EIO"),
+    "fail_fsync": exact("as `slow_disk`, with EIO; a later power cut loses the dirty pages"),
     "flip_bits": exact("bits of the files, drawn with the seed"),
 }
 _WATCHED_FILES = {

@@ -40,5 +40,5 @@ class Behaviour:
             return []
         return [
             f"this ran on simulator {self.version}, which keeps saved seeds reproducible but finds"
-            f" fewer bugs in sockets and files; write `simulator {CURRENT}` for the current one"
+            f" fewer bugs; write `simulator {CURRENT}` for the current one"
         ]

@@ -1,0 +1,109 @@
+"""A plan that pins a seed keeps its run, and new runs record the version of the simulator."""
+
+import hashlib
+import json
+import runpy
+import shutil
+import sys
+from pathlib import Path
+
+import pytest
+
+from planc.cli.main import main
+from planc_runtime.engine import options
+from planc_runtime.engine.run import run_scenario
+
+RELEASE = Path(__file__).parent / "first_release"
+FIELDS = ("process", "f", "args", "invoked", "completed", "outcome", "value", "node")
+
+RECORDED = {
+    "test_nodes_come_and_go": "1000 c788b3a21cd31639",
+    "test_clocks_disks_and_names_suffer": "1200 bfca741a9a8f429a",
+}
+"""Digests of the loads of faults/tour.plan, which pins seed 11, as run before there were versions."""
+
+
+def run(module, test, **chosen):
+    declaration = runpy.run_path(str(module))[test].planc_scenario
+    return run_scenario(declaration, {}, options.Options(**chosen), options.Test(test))
+
+
+def digest(folder):
+    """Return a digest of every operation of the loads, with its exact times."""
+    rows = map(json.loads, (folder / "history.jsonl").read_text().splitlines())
+    kept = [[row[name] for name in FIELDS] for row in rows if row["workload"]]
+    return f"{len(kept)} {hashlib.sha256(json.dumps(kept).encode()).hexdigest()[:16]}"
+
+
+@pytest.mark.skipif(sys.version_info >= (3, 12), reason="recorded with the asyncio of Python 3.11")
+@pytest.mark.parametrize("test", RECORDED)
+def test_a_stored_module_with_a_seed_has_the_recorded_history(tmp_path, monkeypatch, test):
+    monkeypatch.chdir(shutil.copytree(RELEASE, tmp_path / "project"))
+
+    summary, folder = run(Path.cwd() / "generated/faults/test_tour.py", test)
+
+    assert digest(folder) == RECORDED[test]
+    assert summary.replay.endswith("--seed 11 --simulator 1")
+
+
+FRAMING = """
+import asyncio
+
+async def main(node):
+    async def serve(reader, writer):
+        writer.write(b"%d\\n" % len(await reader.read(65536)))
+
+    await asyncio.start_server(serve, node.address, 7000)
+    await asyncio.Future()
+"""
+
+PLAN = """
+plan "Framing" {{
+  {header}
+}}
+service app {{
+  python "app:main"
+  ports  line 7000
+}}
+cluster one {{
+  nodes 1 of app
+}}
+client talk over tcp on port line {{
+  send() line "{line}" returns reply
+}}
+scenario "whole" {{
+  {setting}
+  expect call talk.send() has value == "20000"
+}}
+"""
+
+
+@pytest.mark.parametrize(
+    ("header", "setting", "chosen", "version"),
+    [
+        ("", "", {}, 2),
+        ("", "", {"seed": 7}, 2),
+        ("", "", {"seed": 7, "simulator": 1}, 1),
+        ("seed 7", "", {}, 1),
+        ("", "seed 7", {"seed": 7}, 1),
+        ("", "seed 7", {"seed": 8}, 2),
+        ("simulator 2", "seed 7", {}, 2),
+        ("simulator 2", "simulator 1", {}, 1),
+        ("simulator 1", "", {"simulator": 2}, 2),
+    ],
+)
+def test_the_version_decides_whether_a_framing_bug_shows(
+    tmp_path, monkeypatch, header, setting, chosen, version
+):
+    monkeypatch.chdir(tmp_path)
+    Path("plans").mkdir()
+    Path("planc.yaml").write_text("plans: plans\n")
+    Path("plans/app.py").write_text(FRAMING)
+    Path("plans/a.plan").write_text(PLAN.format(header=header, setting=setting, line="x" * 19_999))
+    assert main(["compile"]) == 0
+
+    summary, _ = run(tmp_path / "generated/test_a.py", "test_whole", **chosen)
+
+    assert (summary.simulator, summary.verdict.value) == (version, ("passed", "failed")[version - 1])
+    assert summary.replay.endswith(f"--simulator {version}")
+    assert any("simulator 1" in remark for remark in summary.remarks) == (version == 1)
