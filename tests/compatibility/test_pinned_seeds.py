@@ -104,6 +104,9 @@ def test_the_version_decides_whether_a_framing_bug_shows(
 
     summary, _ = run(tmp_path / "generated/test_a.py", "test_whole", **chosen)
 
-    assert (summary.simulator, summary.verdict.value) == (version, ("passed", "failed")[version - 1])
+    assert (summary.simulator, summary.verdict.value) == (
+        version,
+        ("passed", "failed")[version - 1],
+    )
     assert summary.replay.endswith(f"--simulator {version}")
     assert any("simulator 1" in remark for remark in summary.remarks) == (version == 1)

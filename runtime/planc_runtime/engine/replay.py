@@ -39,4 +39,6 @@ def command(summary: ScenarioSummary, stretch: float = 1.0) -> str:
         words += [f"{option}control", summary.control]
     if stretch != 1:
         words += [f"{option}stretch", f"{stretch:g}"]
+    if summary.simulator is not None:
+        words += [f"{option}simulator", str(summary.simulator)]
     return shlex.join(words)

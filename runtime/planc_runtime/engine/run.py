@@ -29,7 +29,6 @@ from planc_runtime.engine.nodes.coverage import measured
 from planc_runtime.engine.nodes.mocks import RunningMock
 from planc_runtime.engine.nodes.texts import number
 from planc_runtime.engine.options import Options, Test
-from planc_runtime.engine.replay import simulator_version
 from planc_runtime.engine.script import Script
 from planc_runtime.engine.stage import Stage
 from planc_runtime.engine.verdicts import outcome
@@ -69,7 +68,7 @@ def run_scenario(
         skip_where_the_plan_says(declaration, options.backend)
         backend = find_backend(options.backend)
         spoken_of = frozenset(troubles_spoken_of(declaration.body))
-        simulator = simulator_version(declaration, options) or CURRENT
+        simulator = summary.simulator or CURRENT
         settings = Settings(summary.seed, folder, options.coverage, spoken_of, alias, simulator)
         carry = partial(carry_out, declaration, parameters, options, summary, folder)
         with measured(declaration, options, folder), offering_files(folder):

@@ -35,7 +35,9 @@ SIM = Backend(
                 "drift": exact("wall clock, monotonic clock and timers"),
                 "fill_disk": exact("ENOSPC, for files written by Python code"),
                 "slow_disk": exact("virtual time in fsync"),
-                "fail_fsync": exact("EIO from every sync; the dirty pages are dropped, as on Linux"),
+                "fail_fsync": exact(
+                    "EIO from every sync; the dirty pages are dropped, as on Linux"
+                ),
                 "lose_unsynced": exact(
                     "content and names that no sync had made durable; files that C code"
                     " writes or syncs by itself skip the scenario"
