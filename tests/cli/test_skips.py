@@ -6,6 +6,7 @@ import json
 from pathlib import Path
 
 from lxml import etree
+from tests.support.running import ran
 
 from .conftest import Planc
 
@@ -49,3 +50,17 @@ def test_a_new_project_has_the_gate(project: Path, planc: Planc) -> None:
     planc("init", "new")
     (project / "new/plans/first.plan").write_text(PLAN)
     assert planc("run", "new/plans").status == 1
+
+
+def test_a_skip_does_not_hide_an_earlier_failure(project: Path) -> None:
+    (project / "plans/skipping.py").write_text(
+        "import unittest\ndef skip():\n    raise unittest.SkipTest('no licence')\n"
+    )
+    text = """plan "Late skips"
+    scenario "fails first" { expect 1 + 1 == 3
+      python "skipping:skip"() }
+    scenario "holds first" { expect 1 + 1 == 2
+      python "skipping:skip"() }
+    """
+    found = [(each.verdict.value, each.skip) for each in ran(project, text)]
+    assert found == [("failed", None), ("skipped", "unavailable")]

@@ -196,6 +196,11 @@ def conclude(stage: Stage) -> None:
         _skip(summary, world.refused[0], _refusal(world.refused[0]))
         return
     stage.observer.notice_deaths()
+    broken = any(each.result is Result.FAILED for each in summary.expectations)
+    if summary.verdict is ScenarioVerdict.SKIPPED and broken:
+        # A later step that cannot be taken here does not undo a failure.
+        summary.remarks.append(f"the rest was skipped: {summary.because}")
+        summary.verdict, summary.skip = ScenarioVerdict.INTERRUPTED, None
     judged = summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE)
     if interrupted or not (judged or summary.verdict is ScenarioVerdict.INTERRUPTED):
         return

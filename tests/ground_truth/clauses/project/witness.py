@@ -83,6 +83,13 @@ class Witness:
         self.state = state
         return None
 
+    async def lock(self, *_):
+        """Grant the lock, which expires after half a second."""
+        if time.monotonic() < self.values.get("locked until", 0):
+            return 409, ""
+        self.values["locked until"] = time.monotonic() + 0.5
+        return None
+
     async def code(self, code, *_):
         return int(code[:3]), ""
 
