@@ -12,6 +12,7 @@ from hypothesis import strategies as st
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.linearizable import MODELS
+from planc_runtime.checkers.spans import Evidence, Fault
 from planc_runtime.history import Operation, Outcome, Result, Verdict
 from support.histories import Shape, brute_force, failed, history, lawful, op, unknown
 
@@ -178,3 +179,78 @@ def test_reads_are_told_by_what_they_lack() -> None:
         "from 103.000 to 104.000 s on n3",
     ]
     assert len(judge(*WRITES, final("x", 1), final("x", 1, 102)).evidence) == 2
+
+
+CRASH = Fault("crash n1", 5, 6, ("n1",), restarts=True, alone=True)
+OVERWRITTEN = (op(0, "write", "x", 3, at=(20, 21)), final("x", 3))
+
+
+def across(fault: Fault, *operations: Operation) -> Verdict:
+    check = HISTORY_CHECKS["no-acknowledged-write-lost"]
+    return check(history(*operations), options={"faults": [fault]}, budget=Budget())
+
+
+def read(value: Any, at: float) -> Operation:
+    return op(5, "read", "x", at=(at, at + 0.5), value=value)
+
+
+@pytest.mark.parametrize("found", [None, 1])
+def test_a_write_that_the_only_node_misses_after_its_restart_is_lost(found: Any) -> None:
+    verdict = across(CRASH, *WRITES, read(found, 10), *OVERWRITTEN)
+    assert verdict.result is Result.FAILED
+    assert verdict.evidence[0].startswith("acknowledged: client 1 wrote x = 2")
+
+
+def test_a_replica_may_still_have_had_a_missed_write() -> None:
+    verdict = across(replace(CRASH, alone=False), *WRITES, read(1, 10), *OVERWRITTEN)
+    assert verdict.result is Result.INCONCLUSIVE
+
+
+def test_a_stale_read_is_no_loss() -> None:
+    caught_up = across(CRASH, *WRITES, read(1, 10), read(2, 11), *OVERWRITTEN)
+    stale_before = across(CRASH, *WRITES, read(1, 4), read(1, 10), *OVERWRITTEN)
+    assert caught_up.result is stale_before.result is Result.PASSED
+
+
+def test_the_last_final_read_of_each_node_counts() -> None:
+    behind, caught_up = replace(final("x", 1), node="n1"), final("x", 2, 102)
+    assert judge(*WRITES, behind, replace(caught_up, node="n1")).result is Result.PASSED
+    assert judge(*WRITES, behind, replace(caught_up, node="n2")).result is Result.FAILED
+
+
+def test_what_is_no_plain_register_or_set_is_not_accused() -> None:
+    pieces = [op(0, "append", "x", piece, at=(at, at + 1)) for at, piece in ((0, "a"), (2, "b"))]
+    assert judge(*pieces, final("x", "ab")).result is Result.PASSED
+    assert judge(*pieces, final("x", "b")).result is Result.FAILED
+    assert judge(op(0, "write", "x", "v", 7, at=(0, 1)), final("x", "v")).result is Result.PASSED
+    refilled = [op(0, "delete", "x", at=(4, 5)), op(0, "append", "x", "c", at=(6, 7))]
+    assert judge(*pieces, *refilled, final("x", ["c"])).result is Result.PASSED
+    assert judge(*pieces, *refilled, final("x", [])).result is Result.FAILED
+
+
+@settings(max_examples=150, deadline=None)
+@given(seed=st.integers(0, 2**32), counts=st.booleans())
+def test_no_history_of_a_store_without_a_disk_spans_its_crash(seed: int, counts: bool) -> None:
+    """The same requests go to a store that keeps its data, and to one that does not."""
+    rng = random.Random(seed)
+    requests = [(rng.choice("xy"), rng.random() < 0.6, rng.random() < 0.2) for _ in range(12)]
+
+    def run(*, forgets: bool) -> list[Operation]:
+        made, data = [], {}
+        for number, (key, writes, times_out) in enumerate(requests, 1):
+            at = number - 1 if number <= 5 else number + 1
+            if number == 6 and forgets:
+                data.clear()
+            if not writes:
+                made.append(op(number, "read", key, at=(at, at + 0.5), value=data.get(key)))
+                continue
+            verb, value = ("increment", 1) if counts else ("write", number)
+            data[key] = data.get(key, 0) + 1 if counts else number
+            acknowledged = op(number, verb, key, value, at=(at, at + 0.5))
+            made.append(unknown(number, verb, key, value, at=at) if times_out else acknowledged)
+        return [*made, *(final(key, data.get(key)) for key in "xy")]
+
+    assert across(CRASH, *run(forgets=False)).result is not Result.FAILED
+    forgetful = run(forgets=True)
+    evidence = Evidence([history(*forgetful)])
+    assert not evidence.spans(CRASH)

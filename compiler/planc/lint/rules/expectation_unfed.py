@@ -17,12 +17,13 @@ from planc_vocabulary import VERBS, read_meaning, verb_called
 _WRITES = ("write", "cas", "append", "add", "increment", "enqueue", "push", "txn", "delete",
            "remove")  # fmt: skip
 _READS = ("read", "contains", "dequeue", "pop", "txn", "cas", "watch")
-_KEPT = ("write", "add", "append", "cas", "delete", "txn")
+_KEPT = ("write", "add", "append", "cas", "delete", "txn", "increment", "decrement")
 """What a final read of its key shows. A message is gone once it is taken: `at-least-once`."""
 _NEEDS: dict[str, tuple[tuple[str, ...], ...]] = {
     "no-lost-writes": (_KEPT,),
     "counter-total": (("increment", "add", "decrement"),),
     "mutually-exclusive": (("acquire",),),
+    "fenced": (("write", "add", "append"),),
     "monotonic-reads": (_READS,),
     "read-your-writes": (_READS, _WRITES),
     "writes-follow-reads": (_READS, _WRITES),

@@ -1,0 +1,82 @@
+"""The rules by which a load keeps evidence: held keys, reserved elements and fencing tokens."""
+
+from __future__ import annotations
+
+import itertools
+import random
+from collections.abc import Callable
+from typing import Any
+
+from planc_runtime.protocols.client import Reply
+from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.workloads.arguments import Arguments
+from planc_runtime.workloads.spec import KeySpace, LoadSpec, OperationShape, Reservation
+
+Sent = tuple[int, str, tuple[Any, ...]]
+
+
+def sent(
+    operations: dict[str, tuple[str, ...]],
+    serve: Callable[..., Any],
+    count: int = 200,
+    **fields: Any,
+) -> list[Sent]:
+    """Let three clients take turns against a function; each step takes a tenth of a second."""
+    shapes = {name: OperationShape(name, parameters) for name, parameters in operations.items()}
+    spec = LoadSpec("k", shapes, dict.fromkeys(shapes, 1 / len(shapes)), keys=KeySpace(1), **fields)
+    made: list[Sent] = []
+    arguments = Arguments(spec, random.Random(1), itertools.count(1), lambda: len(made) / 10)
+    for process in itertools.islice(itertools.cycle(range(3)), count):
+        kind, args = drawn = arguments.next(process)
+        made.append((process, kind.name, args))
+        arguments.ended(drawn, process, Reply(Outcome.OK, serve(process, kind.name, *args)))
+    return made
+
+
+def test_a_key_is_not_written_while_its_reads_are_behind() -> None:
+    values: dict[str, Any] = {}
+    steps = itertools.count()
+
+    def serve(process: int, name: str, key: str, value: Any = None) -> Any:
+        lags = 50 <= next(steps) < 100
+        if name == "write":
+            values[key] = value
+        return None if lags else values.get(key)
+
+    register = {"read": ("k",), "write": ("k", "v")}
+    made = sent(register, serve, reservation=Reservation(1000, 1999))
+    miss = next(step for step in range(50, 100) if made[step][1] == "read")
+
+    def written(part: list[Sent]) -> set[str]:
+        return {args[0] for _, name, args in part if name == "write"}
+
+    assert "k-0" in written(made[:50]) & written(made[110:])
+    assert "k-0" not in written(made[miss:100])
+
+
+def test_some_elements_are_never_removed() -> None:
+    operations = {"add": ("k", "v"), "remove": ("k", "v"), "contains": ("k", "v")}
+
+    def first_is_removed(**fields: Any) -> bool:
+        made = sent(operations, lambda *_: True, 2000, **fields)
+        first = next(args for _, name, args in made if name == "add")
+        return any(name == "remove" and args == first for _, name, args in made)
+
+    assert first_is_removed()
+    assert not first_is_removed(reservation=Reservation(1000, 1999, sampled=False))
+
+
+def test_writes_carry_the_tokens_of_their_own_client_and_old_ones_too() -> None:
+    tokens = itertools.count(1)
+    granted: dict[int, list[int]] = {0: [], 1: [], 2: []}
+    ages = set()
+
+    def serve(process: int, name: str, *args: Any) -> Any:
+        if name == "acquire":
+            granted[process].append(next(tokens))
+            return {"token": granted[process][-1]}
+        ages.add(granted[process][::-1].index(args[-1]))
+        return None
+
+    sent({"acquire": ("lock", "owner"), "write": ("k", "v", "token")}, serve, grants={})
+    assert ages == {0, 1}
