@@ -58,7 +58,7 @@ _PARTS = {
     "Start": ["tutorial", "concepts", "install"],
     "How to": ["how-to/*", "hunt", "controls", "ci/*"],
     "Look up": ["reference/README", "reference/properties", "reference/measures",
-                "reference/http",
+                "reference/evidence", "reference/http",
                 "reference/functions", "reference/python", "command-line", "gates",
                 "reference/run-files", "reference/backends", "reference/lint",
                 "reference/diagnostics"],
