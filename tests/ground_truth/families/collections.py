@@ -73,6 +73,8 @@ QUEUES = Family(
     shapes={
         **_SHAPES,
         "keys": (1, 4),
+        # The order of a sender shows only if a consumer gets several of its messages.
+        "loop": ("clients 5\n rate 50/s", LOOPS[1]),
         "mix": ("enqueue 70%, dequeue 30%", "enqueue 40%, dequeue 60%"),
     },
 )

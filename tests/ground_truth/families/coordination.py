@@ -32,6 +32,21 @@ LOCKS = Family(
     },
 )
 
+# The server decides how long a lease lasts, and clients do not release it.
+LEASES = Family(
+    "lease",
+    plan(
+        "lock",
+        """acquire(k, owner) POST "/acquire/{k}" json { owner: owner, ttl: 1 } returns json.value
+  lease for 1s""",
+        "clients 4\n $pace\n keys $keys uniform",
+        CRASH,
+    ),
+    expectations={"exclusion": ["history is mutually-exclusive"]},
+    behaviours={"healthy": Behaviour(), "grants_twice": Behaviour(breaks="exclusion")},
+    shapes={"at": ("2s", "6s"), "keys": (2, 4), "pace": ("think 80ms", "rate 50/s")},
+)
+
 WATCHES = Family(
     "watch",
     plan(
@@ -58,4 +73,4 @@ workload watchers on store {
     shapes={"at": ("1s", "3s"), "keys": (1, 3), "think": ("100ms", "300ms")},
 )
 
-FAMILIES = (LOCKS, WATCHES)
+FAMILIES = (LOCKS, LEASES, WATCHES)

@@ -153,6 +153,33 @@ REPLICATED = Family(
     shapes={"at": ("1s", "8s"), "keys": (10, 25), "mix": READ_WRITE_MIXES, "loop": LOOPS},
 )
 
+# Faults at the end of a load, between two loads, and one after another.
+SCHEDULES = Family(
+    "schedules",
+    plan("register", REGISTER, "$loop\n mix $mix\n keys $keys uniform", "$body"),
+    expectations={"durability": ["no acknowledged write is lost"]},
+    behaviours={
+        "healthy": Behaviour(),
+        "missing_404": Behaviour(),
+        "starts_slowly": Behaviour(),
+        **dict.fromkeys(
+            ("loses_data", "loses_data_404", "loses_recent_writes", "loses_old_writes"),
+            Behaviour(breaks="durability"),
+        ),
+    },
+    shapes={
+        "body": (
+            "run traffic for 4s { at 3s crash n1 }",
+            "run traffic for 3s\n crash n1 for 1s",
+            "run traffic for 3s\n restart n1\n wait 1s\n run traffic for 3s",
+            "run traffic for 7s {\n at 2s crash n1 for 1s\n at 5s crash n1 for 1s\n }",
+        ),
+        "keys": (1, 1000),
+        "mix": READ_WRITE_MIXES,
+        "loop": LOOPS,
+    },
+)
+
 # Two clients cannot send 20 requests a second to a service that takes 300 ms for each.
 BACKLOG = Family(
     "backlog",
@@ -171,4 +198,4 @@ BACKLOG = Family(
     shapes={"timeout": ("1s", "5s")},
 )
 
-FAMILIES = (CRASHES, BACKLOG, SESSIONS, SEQUENTIAL, DELETES, REPLICATED)
+FAMILIES = (CRASHES, SCHEDULES, BACKLOG, SESSIONS, SEQUENTIAL, DELETES, REPLICATED)
