@@ -72,7 +72,7 @@ def run(row: Row, name: str, side: int, backend: str) -> ScenarioSummary | str:
     if status != 0:
         plan.unlink()
         return output.getvalue()
-    names = runpy.run_path(f"generated/test_{name}.py")
+    names = runpy.run_path(str(Path.cwd() / f"generated/test_{name}.py"))
     declaration = next(v for k, v in names.items() if k.startswith("test_")).planc_scenario
     parameters = {
         name: value
