@@ -30,8 +30,8 @@ class Control:
 
 
 _MORE_READS = (
-    "read each key soon after it is written: add reads to the `mix`, use fewer `keys`, or compare "
-    "the value that a call returns"
+    "read each key soon after it is written: compare the value that a call returns, add reads to "
+    "the `mix`, or use fewer `keys`"
 )
 _ENOUGH_SAMPLES = "run the load for longer, so that the baseline and the rest can be compared"
 
@@ -41,9 +41,8 @@ CONTROLS: dict[str, Control] = {
         Control(
             "lost-data",
             "all nodes lose their data at each fault",
-            "read data that was written before the fault after it, before it is overwritten: add "
-            "reads to the `mix`, use more `keys`, let the load continue after the fault, or expect "
-            "`no acknowledged write is lost`",
+            "after the fault, read what was written before it: compare the value that a call "
+            "returns, add reads to the `mix`, or expect `no acknowledged write is lost`",
         ),
         Control(
             "no-recovery",
