@@ -217,14 +217,12 @@ class Statements:
             amount = limited(of, limit, fault.amount, names)
         targets = list(filter(None, (*fault.targets, *((links.a, links.b) if links else ()))))
         evaluate = of.side if len(targets) > 1 else of.value
-        sides = [as_nodes(evaluate(target, names)) for target in targets]
-        for target, nodes in zip(targets, sides, strict=True):
+        values = [evaluate(target, names) for target in targets]
+        sides = [as_nodes(value) for value in values]
+        for target, value, nodes in zip(targets, values, sides, strict=True):
             if isinstance(target, m.Apply) and target.function == "others":
                 self._check_others(target.span, sides)
-            if nodes is not None and not nodes.members:
-                help = "check the zone, and that the cluster has `spare` nodes if it selects spares"
-                self.findings.failure("empty-target", target.span, "this selects no node", help)
-            elif nodes is not None and fault.name in _HOOKS_ONLY:
+            if of.require_nodes(value, target.span) and nodes and fault.name in _HOOKS_ONLY:
                 require_hook(self.findings, nodes, fault.name, target.span)
         if fault.name == "flap" and amount:
             lasts = number(of.value(fault.duration, names)) or self._length or 0

@@ -17,6 +17,8 @@ Value = Any
 """UNKNOWN, a scalar, a tuple (a list), or a Record, Range or Nodes. All of them are hashable."""
 Names = MutableMapping[str, Value]
 UNKNOWN: Value = object()
+DATA: Value = object()
+"""An unknown value that is certainly not a node, such as a node's address."""
 _LONGEST = 200_000
 """Longer texts and lists are not joined, so that doubling them costs no memory."""
 _SCALARS = (str, int, float, bool, type(None))
@@ -140,9 +142,22 @@ class Evaluator:
         """Return the nodes of a target, or None if they are not known."""
         return as_nodes(self.value(expression, names))
 
+    def require_nodes(self, target: Value, span: Span) -> bool:
+        """Report a target that is certainly empty or no node at all, and return False for it."""
+        if target is DATA or isinstance(target, (*_SCALARS, Record)):
+            help = "say which nodes: n1, any 2 of store, leader(store)"
+            self.findings.failure("not-nodes", span, "the value of this is not a node", help)
+        elif isinstance(target, Nodes) and not target.members:
+            help = "check the zone, and that the cluster has `spare` nodes if it selects spares"
+            self.findings.failure("empty-target", span, "this selects no node", help)
+        else:
+            return True
+        return False
+
     def for_port(self, target: m.Expression, names: Names) -> Nodes | None:
         """Return the candidates of a target that needs a port: `any` draws among those with it."""
-        nodes = self.nodes(target, names)
+        value = self.value(target, names)
+        nodes = as_nodes(value) if self.require_nodes(value, target.span) else None
         drawn = isinstance(target, m.Apply) and target.function == "any_of"
         return nodes.some() if nodes and drawn else nodes
 
@@ -198,7 +213,7 @@ class Evaluator:
                 message = f"the record has no field `{field}`"
                 self.findings.unknown("unknown-field", span, message, field, owner.fields)
             return owner.fields.get(field, UNKNOWN)
-        if not isinstance(owner, Nodes) or not owner.members:
+        if not isinstance(owner, Nodes) or not self.require_nodes(owner, span):
             return UNKNOWN
         if field not in _OF_A_NODE:
             if not owner.single:
@@ -209,6 +224,8 @@ class Evaluator:
             self._require_status(owner, span)
         elif owner.exact and owner.single and field in ("name", "cluster", "zone", "spare"):
             return getattr(owner.members[0], field)
+        elif owner.single or all(node.name != field for node in owner.members):
+            return DATA
         return UNKNOWN
 
     def _item(self, owner: Value, index: Value, span: Span) -> Value:
