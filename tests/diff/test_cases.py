@@ -50,8 +50,9 @@ def test_read_backwards_weaker_is_stronger(name: str) -> None:
 
     def told(comparison: Comparison, *, mirrored: bool) -> Counter[tuple[str, str]]:
         return Counter(
-            (str(each.verdict.mirrored if mirrored else each.verdict), each.kind)
+            (str(verdict.mirrored if mirrored else verdict), each.kind)
             for each in comparison.changes
+            for verdict in [Verdict.STRONGER if each.caveat else each.verdict]
             if each.kind != "allow"
         )
 

@@ -12,7 +12,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from planc.diff import Comparison, Snapshot, compare
+from planc.diff import Comparison, Snapshot, Verdict, compare
 from planc.format import format_source
 from planc.pipeline.snapshots import snapshot
 
@@ -79,8 +79,9 @@ chosen = st.sets(st.integers(0, len(EDITS) - 1), max_size=6)
 
 def told(comparison: Comparison, *, mirrored: bool = False) -> Counter[tuple[str, str]]:
     return Counter(
-        (str(each.verdict.mirrored if mirrored else each.verdict), each.kind)
+        (str(verdict.mirrored if mirrored else verdict), each.kind)
         for each in comparison.changes
+        for verdict in [Verdict.STRONGER if each.caveat else each.verdict]
     )
 
 

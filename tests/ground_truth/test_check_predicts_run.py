@@ -40,7 +40,8 @@ async def main(node):
                 first = next(peer.name for peer in node.peers if peer.ports == node.ports)
                 role = "leader" if node.name == first else "follower"
                 body = json.dumps({"value": 1, "role": role}).encode()
-                writer.write(b"HTTP/1.1 200 OK\\r\\ncontent-length: %d\\r\\n\\r\\n%s" % (len(body), body))
+                head = b"HTTP/1.1 200 OK\\r\\ncontent-length: %d\\r\\n\\r\\n" % len(body)
+                writer.write(head + body)
         except (asyncio.IncompleteReadError, ConnectionError):
             writer.close()
 
@@ -168,9 +169,10 @@ class Generator:
             self.declarations.append(
                 f"workload {self.load} on {self.main} {{\n  client {client}\n  rate 40/s\n}}"
             )
+            mark = self.pick("b", "b", "c")
             lines = [
                 f"run {self.load} for 1s {{ at 990ms pause {target} for good }}\n  heal",
-                f'expect max latency of {operation} between "a" and "{self.pick("b", "b", "c")}" < 1h',
+                f'expect max latency of {operation} between "a" and "{mark}" < 1h',
             ]
             lines.insert(self.random.choice((1, 1, 2)), 'mark "b"')
             return "\n  ".join(['mark "a"', *lines])
@@ -211,7 +213,11 @@ def errors(project: Path, text: str, backend: str | None) -> list[Diagnostic]:
     (project / "plans/case.plan").write_text(text)
     on = [backend] if backend else []
     result = pipeline.check(
-        [project / "plans/case.plan"], root=project, on=on, machine=ThisMachine(project), cache=False
+        [project / "plans/case.plan"],
+        root=project,
+        on=on,
+        machine=ThisMachine(project),
+        cache=False,
     )
     return [each for each in result.diagnostics if each.severity is Severity.ERROR]
 
@@ -224,7 +230,9 @@ def run(project: Path, backend: str, seed: int = 0) -> Iterator[ScenarioSummary]
     names = runpy.run_path(str(project / "generated/test_case.py"))
     (name,) = (name for name in names if name.startswith("test_"))
     scenario = names[name].planc_scenario
-    tables = [[dict(zip(head, row, strict=True)) for row in rows] for head, rows in scenario.parameters]
+    tables = [
+        [dict(zip(head, row, strict=True)) for row in rows] for head, rows in scenario.parameters
+    ]
     for rows in itertools.product(*tables):
         values = {name: value for row in rows for name, value in row.items()}
         wanted = options.Options(backend=backend, seed=seed, reports=project / "reports")
@@ -249,7 +257,9 @@ def test_generated_plans_that_check_accepts_run_on_sim(project: Path) -> None:
             continue
         summaries = list(run(project, "sim", seed))
         outcomes.update(each.verdict.value for each in summaries)
-        surprises += [f"seed {seed}: {why}\n{text}" for each in summaries if (why := surprise(each))]
+        surprises += [
+            f"seed {seed}: {why}\n{text}" for each in summaries if (why := surprise(each))
+        ]
 
     assert not surprises, "\n".join(surprises)
     assert min(outcomes["passed"], outcomes["refused"]) > PLANS / 8, outcomes
@@ -276,7 +286,8 @@ def program(lines: str, step: str = "expect count(running(c)) == 1") -> str:
     service = "\n".join(f"  {line}" for line in lines.split("; "))
     return (
         f'plan "p"\nuse "systems/all.plan"\nservice p {{\n{service}\n}}\n'
-        f'cluster c {{ nodes 1 of p }}\nscenario "s" {{\n  wait until n1.running within 5s\n  {step}\n}}\n'
+        f"cluster c {{ nodes 1 of p }}\n"
+        f'scenario "s" {{\n  wait until n1.running within 5s\n  {step}\n}}\n'
     )
 
 
@@ -287,6 +298,7 @@ REFUSED = [
     ("sim", "PLC0660", program(f'{PYTHON}; setup "true"')),
     ("sim", "PLC0660", program(f'{PYTHON}; ready exec "true" within 1s')),
     ("sim", "PLC0660", program(PYTHON, 'exec "true" on n1')),
+    ("sim", "PLC0660", program(PYTHON, "wait 5s\n  expect memory growth of n1 < 1GiB")),
     ("sim", "PLC0601", program(PYTHON, "limit memory of n1 to 1GiB for 1s")),
     ("sim", "PLC0661", program('python "predicted_gone:main"')),
     ("sim", "PLC0661", program('python "predicted_server:mian"')),

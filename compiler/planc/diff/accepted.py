@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import math
 import operator
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from itertools import product
 from typing import Any
 
@@ -148,6 +148,10 @@ class _Space:
 
     def search(self, whole: Form, part: Form) -> Test:
         if whole[0] == "ListOf":
+            if known(part) is UNKNOWN and all(each[0] == "=" for each in items(whole)):
+                self.about(part).constants += (listed := known(whole))
+                wanted = frozenset(listed)
+                return lambda world: isinstance(world[part], Hashable) and world[part] in wanted
             return self.test(("or", *(("==", part, each) for each in items(whole))))
         wanted = known(part)
         if wanted is UNKNOWN or known(whole) is not UNKNOWN:

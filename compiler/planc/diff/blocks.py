@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from itertools import islice
 from typing import Any
 
 from planc import model as m
-from planc.diff import accepted, troubles
+from planc.diff import accepted, caveats, orders, troubles
 from planc.diff.canon import FLOATING, Canon, Form
 from planc.diff.change import (
     DIFFERENT,
@@ -35,16 +36,39 @@ def block(differ: Differ, old: Body, new: Body, scope: Scope) -> None:
     kinds = ([kind_of(each) for each in before], [kind_of(each) for each in after])
     pairs = pair(forms[0], forms[1], kinds, lambda i, j: _bonus(differ, before[i], after[j], scope))
     for i, j in pairs.changed:
-        if not written_out(differ, [before[i]], [after[j]], scope):
+        if _is_grace(before, i) and _is_grace(after, j):
+            _grace(differ, before[i], after[j], scope)
+        elif not written_out(differ, [before[i]], [after[j]], scope):
             statement(differ, before[i], after[j], scope)
     left = ([before[i] for i in pairs.gone], [after[j] for j in pairs.come])
     if not written_out(differ, *left, scope):
-        for each in left[0]:
-            gone(differ, each)
-        for each in left[1]:
-            come(differ, each)
+        for i in pairs.gone:
+            gone(differ, before[i], grace=_is_grace(before, i))
+        for j in pairs.come:
+            come(differ, after[j], grace=_is_grace(after, j))
     moved = crossed([*pairs.same, *pairs.changed], lambda i: isinstance(before[i], FLOATING))
     reordered(differ, moved, before, after)
+
+
+_SOONER = caveats.always("what goes wrong later is no longer seen")
+
+
+def _is_grace(body: Sequence[m.Statement], position: int) -> bool:
+    """Return whether a statement is a `wait` that gives the system time before a check."""
+    if not isinstance(body[position], m.Wait):
+        return False
+    for each in islice(body, position + 1, None):
+        if not isinstance(each, m.Bind | m.Invoke | m.Wait | m.Mark):
+            return isinstance(each, m.Expect | m.Eventually | m.WaitUntil | m.Stays)
+    return False
+
+
+def _grace(differ: Differ, old: m.Statement, new: m.Statement, scope: Scope) -> None:
+    assert isinstance(old, m.Wait)
+    assert isinstance(new, m.Wait)
+    verdict = orders.amount(*differ.forms(old.duration, new.duration, scope), WEAKER)
+    differ.add(verdict, "window", "the time before a check", old.duration, new.duration, scope,
+               lines=(old.span, new.span), caveat=_SOONER)  # fmt: skip
 
 
 def reordered(
@@ -61,6 +85,10 @@ def reordered(
             told.setdefault(WEAKER, (old[k], new[n]))
         elif _looks_back(old[i]) and _shakes(old[k]):
             told.setdefault(STRONGER, (old[i], new[j]))
+        elif isinstance(old[i], m.Always | m.Never) and _shakes(old[k]):
+            told.setdefault(WEAKER, (old[i], new[j]))
+        elif isinstance(old[k], m.Always | m.Never) and _shakes(old[i]):
+            told.setdefault(STRONGER, (old[k], new[n]))
         else:
             others.append(_looks_back(old[i]) or _looks_back(old[k]))
     if others and not (told and all(others)):  # A check that has moved has passed others, too.
@@ -71,9 +99,12 @@ def reordered(
             differ.add(verdict, "order", text, tuple(old), tuple(new), texts=("", ""))
         else:
             judged = ("with what now follows it", "without it")
+            if isinstance(other, m.Always | m.Never):
+                judged = ("from an earlier step on", "from a later one")
             texts = judged if verdict is WEAKER else judged[::-1]
             check = differ.new.text(other.span)
-            differ.add(verdict, "order", f"what `{check}` judges", one, other, texts=texts)
+            differ.add(verdict, "order", f"what `{check}` judges", one, other, texts=texts,
+                       caveat=caveats.other_load)  # fmt: skip
 
 
 def _looks_back(statement: m.Statement) -> bool:
@@ -164,7 +195,11 @@ def kind_of(statement: m.Statement) -> object:
             return "breaks"
         case m.Expect(expectation=expectation):
             name = expectation.measure.name if isinstance(expectation, m.ExpectMeasure) else ""
-            return ("expect", expectation.kind, name.removesuffix(" over time"))
+            return (
+                "expect",
+                expectation.kind,
+                name.removesuffix(" over time").replace("goodput", "throughput"),
+            )
         case m.Bind(call=call) | m.Invoke(call=call):
             return ("call", call is not None)
         case m.Always() | m.Never():
@@ -209,14 +244,15 @@ def _alike(differ: Differ, old: m.Expect, new: m.Expect, scope: Scope) -> bool:
 # --- gone and new -------------------------------------------------------------------------------
 
 
-def gone(differ: Differ, statement: m.Statement) -> None:
-    kind, verdict = loss(statement)
-    differ.add(verdict, kind, kind, statement)
+def gone(differ: Differ, statement: m.Statement, *, grace: bool) -> None:
+    kind, verdict = ("step", STRONGER) if grace else loss(statement)
+    differ.add(verdict, kind, kind, statement, caveat=_SOONER if grace else caveats.more_faults)
 
 
-def come(differ: Differ, statement: m.Statement) -> None:
-    kind, verdict = loss(statement)
-    differ.add(verdict.mirrored, kind, kind, None, statement)
+def come(differ: Differ, statement: m.Statement, *, grace: bool) -> None:
+    kind, verdict = ("step", STRONGER) if grace else loss(statement)
+    caveat = caveats.of_statements(statement)
+    differ.add(verdict.mirrored, kind, kind, None, statement, caveat=caveat)
 
 
 def loss(statement: m.Statement) -> tuple[str, Verdict]:

@@ -59,6 +59,7 @@ class Canon:
         self.side = side
         self.opaque = opaque
         self.expanded = expanded
+        self._lets: dict[str, Form] = {}
 
     def of(self, part: Any, env: Env) -> Form:
         if isinstance(part, Part):
@@ -93,8 +94,10 @@ class Canon:
         if part.means == "let" and not self.opaque:
             if part.known:
                 return ("=", part.type, number(part.value))
-            let = self.side.let(part.key)
-            return self.of(let.value, {}) if let else ("let", part.key)
+            if part.key not in self._lets or not self.side.settled:
+                let = self.side.let(part.key)
+                self._lets[part.key] = self.of(let.value, {}) if let else ("let", part.key)
+            return self._lets[part.key]
         if part.key:
             return ("ref", self.side.identity(part.key))
         return env.get(part.name, ("name", part.name))
@@ -153,6 +156,13 @@ class Canon:
             else:
                 forms.append((isinstance(each, FLOATING), self.of(each, inner)))
         return tuple(settled(forms))
+
+    def call(self, part: m.ClientCall, env: Env) -> Form:
+        """`on all of store` asks every node, and `on store` asks one."""
+        return (
+            *self.plain(part, env),
+            ("routed", part.on is not None and part.on.type == "cluster"),
+        )
 
     def bind(self, part: m.Bind, env: Env) -> Form:
         return self.plain(part, env, "name")
@@ -250,6 +260,7 @@ _SPECIAL: dict[type[Part], Callable[[Canon, Any, Env], Form]] = {
     m.Apply: Canon.apply,
     m.Template: Canon.template,
     m.Bind: Canon.bind,
+    m.ClientCall: Canon.call,
     m.Always: Canon.always,
     m.Machine: Canon.machine,
     m.Service: Canon.service,

@@ -88,6 +88,8 @@ class Change:
     """Of a change in something shared: every scenario that feels it."""
     allowed: Allowed | None = None
     """The `allow weaker` that accepts it."""
+    caveat: str = ""
+    """Of an edit that asks for more and is *different* nevertheless: how it can hide a defect."""
 
     @property
     def span(self) -> Span:

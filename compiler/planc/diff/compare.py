@@ -6,7 +6,7 @@ identify what is the same -> headers, scenarios, declarations -> what lies behin
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
 from planc import model as m
@@ -87,12 +87,17 @@ class _Comparing:
         self.old = old
         self.new = new
         self.matches = identify(old, new)
+        old.settled = new.settled = True
         self.reaches = (Reach(old), Reach(new))
         self.now = {
             Reached(a.plan.path, a.scenario.name): Reached(b.plan.path, b.scenario.name)
             for a, b in self.matches.scenes
             if a and b
         }
+        self._scenes = {
+            Reached(b.plan.path, b.scenario.name): b for _, b in self.matches.scenes if b
+        }
+        self._parts: dict[Reached, list[m.Part]] = {}
         self.found: list[Change] = []
         self.behind: dict[tuple[str, Verdict], list[Change]] = {}
 
@@ -111,7 +116,7 @@ class _Comparing:
         found = [self.allowed(each, allows, removals) for each in self.found]
         settings = compare_settings(self.old.snapshot.settings, self.new.snapshot.settings)
         listed = (*allows.listed(found), *removals.listed(found), *settings)
-        return sorted([*found, *listed], key=_place)
+        return sorted([*map(_with_caveat, found), *listed], key=_place)
 
     @staticmethod
     def allowed(change: Change, allows: Allows, removals: Removals) -> Change:
@@ -120,14 +125,22 @@ class _Comparing:
             return said
         return said.changed(allowed=removals.accept(said))
 
-    def keep(self, found: Iterable[Found], **where: object) -> None:
+    def keep(self, found: Iterable[Found], scenes: Sequence[Reached] = (), **where: object) -> None:
         """Keep what was found, under its place or under the `let` behind it."""
         for each in found:
-            change = each.change.changed(**where)
+            reasons = (each.caveat(self.parts(scene)) for scene in scenes if each.caveat)
+            change = each.change.changed(caveat=next(filter(None, reasons), ""), **where)
             if each.let:
                 self.behind.setdefault((each.let, change.verdict), []).append(change)
             else:
                 self.found.append(change)
+
+    def parts(self, scene: Reached) -> list[m.Part]:
+        """Return all parts of a present scenario; none of one that is gone."""
+        if scene not in self._parts:
+            found = self._scenes.get(scene)
+            self._parts[scene] = list(m.reached(found.plan, found.scenario)) if found else []
+        return self._parts[scene]
 
     # --- plans ----------------------------------------------------------------------------------
 
@@ -162,7 +175,7 @@ class _Comparing:
                 "scenario": new.scenario.name,
                 "head": new.scenario.title.span,
             }
-            self.keep(differ.found, **place)
+            self.keep(differ.found, [Reached(new.plan.path, new.scenario.name)], **place)
         elif old:
             name, path = old.scenario.name, self.matches.files.get(old.plan.path, old.plan.path)
             self.found.append(Change(WEAKER, "scenario", "scenario", f'"{name}"', "",
@@ -184,7 +197,7 @@ class _Comparing:
             differ.found = [
                 Found(each.change.changed(verdict=NEUTRAL), each.let) for each in differ.found
             ]
-        self.keep(differ.found, plan=new.key.partition("#")[0], reaches=reached)
+        self.keep(differ.found, reached, plan=new.key.partition("#")[0], reaches=reached)
 
     def reached(self, old: str, new: str) -> tuple[Reached, ...]:
         """Return the scenarios that use a declaration on either side, by their present names."""
@@ -200,7 +213,8 @@ class _Comparing:
             told.add(key)
             old, new = former[key], self.new.declarations[key]
             subjects = ", ".join(dict.fromkeys(each.subject for each in changes))
-            self.let(verdict, old, new, f" ({subjects})")
+            caveat = next((each.caveat for each in changes if each.caveat), "")
+            self.let(verdict, old, new, f" ({subjects})", caveat)
         for old, new in self.matches.declarations:
             if isinstance(old, m.Let) and isinstance(new, m.Let) and new.key not in told:
                 differ = Differ(self.old, self.new)
@@ -211,7 +225,12 @@ class _Comparing:
                     self.let(NEUTRAL, old, new, " (no scenario feels it)")
 
     def let(
-        self, verdict: Verdict, old: m.AnyDeclaration, new: m.AnyDeclaration, where: str
+        self,
+        verdict: Verdict,
+        old: m.AnyDeclaration,
+        new: m.AnyDeclaration,
+        where: str,
+        caveat: str = "",
     ) -> None:
         assert isinstance(old, m.Let)
         assert isinstance(new, m.Let)
@@ -225,8 +244,16 @@ class _Comparing:
             new.span,
             plan=new.key.partition("#")[0],
             reaches=self.reached(old.key, new.key),
+            caveat=caveat,
         )
         self.found.append(change)
+
+
+def _with_caveat(change: Change) -> Change:
+    """Turn a stronger change that can hide a defect into a different one, and say why."""
+    if not change.caveat:
+        return change
+    return change.changed(verdict=DIFFERENT, subject=f"{change.subject} (but {change.caveat})")
 
 
 def _line(path: str, line: int) -> Span:

@@ -7,7 +7,8 @@ from math import inf
 from typing import Any
 
 from planc import model as m
-from planc.diff import orders
+from planc.analysis.numbers import number_of
+from planc.diff import caveats, clients, loads, orders
 from planc.diff.blocks import block
 from planc.diff.change import (
     DIFFERENT,
@@ -60,14 +61,29 @@ def cluster(differ: Differ, old: m.Cluster, new: m.Cluster, scope: Scope) -> Non
     if old.counted and new.counted and numbers[0] != numbers[1]:
         texts = (f"{numbers[0]} nodes", f"{numbers[1]} nodes")
         verdict = by_size(*numbers, STRONGER)
-        differ.add(verdict, "nodes", f"the size of {name}", old, new, texts=texts)
+        differ.add(
+            verdict,
+            "nodes",
+            f"the size of {name}",
+            old,
+            new,
+            texts=texts,
+            caveat=caveats.more_nodes,
+        )
     elif not differ.same(old.members, new.members, scope):
         counts = [differ.forms(a.count, b.count, scope)
                   for a, b in zip(old.members, new.members, strict=False)]  # fmt: skip
         steps = [step for pair in counts if (step := orders.amount(*pair, STRONGER))]
         whole = len(old.members) == len(new.members) and services[0] == services[1] and steps
         verdict = joined(steps) if whole else DIFFERENT
-        differ.add(verdict, "nodes", f"the nodes of {name}", old.members, new.members)
+        differ.add(
+            verdict,
+            "nodes",
+            f"the nodes of {name}",
+            old.members,
+            new.members,
+            caveat=caveats.more_nodes,
+        )
     if set(services[0]) != set(services[1]):
         differ.add(DIFFERENT, "cluster", f"the services of {name}", old.members, new.members)
     rows(differ, "cluster", f"the settings of {name}", old, new, "settings")
@@ -105,15 +121,30 @@ def links(differ: Differ, old: m.Cluster, new: m.Cluster) -> None:
 
 def workload(differ: Differ, old: m.Workload, new: m.Workload) -> None:
     name = f"`{new.name}`"
-    for field, more in (("clients", STRONGER), ("think", WEAKER), ("operations", STRONGER)):
-        amount(differ, "load", f"`{field}` of {name}", old, new, field, more)
+    one, no_time, endless = ("=", "number", 1), ("=", "duration", 0), ("=", "number", inf)
+    longer = caveats.either(caveats.longer_load, caveats.heavier_load)
+    for field, more, default, caveat in (
+        ("clients", STRONGER, one, caveats.heavier_load),
+        ("think", WEAKER, no_time, caveats.heavier_load),
+        ("operations", STRONGER, endless, longer),
+    ):
+        a, b = getattr(old, field), getattr(new, field)
+        before, after = differ.forms(a, b, NOTHING)
+        if before != after:
+            verdict = orders.amount(before or default, after or default, more) or NEUTRAL
+            differ.add(verdict, "load", f"`{field}` of {name}", a, b,
+                       lines=(line(a, old), line(b, new)), caveat=caveat)  # fmt: skip
     patience(differ, old, new)
     rate(differ, old, new)
     if dict(old.mix) != dict(new.mix):
-        verdict = by_set(asked(differ.old, old), asked(differ.new, new), STRONGER) or DIFFERENT
-        texts = (mix_text(old), mix_text(new))
-        differ.add(verdict, "workload", f"the mix of {name}", old, new, texts=texts)
-    for field in ("keys", "values", "steps", "cluster", "client", "nodes", "processes"):
+        verdict = loads.mix(shares(differ.old, old), shares(differ.new, new))
+        differ.add(verdict, "workload", f"the mix of {name}", old, new,
+                   texts=(mix_text(old), mix_text(new)),
+                   caveat=caveats.always("the other operations become rarer"))  # fmt: skip
+    for field, (order, caveat) in loads.ORDERS.items():
+        step = order(differ, getattr(old, field), getattr(new, field))
+        attribute(differ, "workload", f"`{field}` of {name}", old, new, field, step, caveat)
+    for field in ("cluster", "client", "processes"):
         attribute(differ, "workload", f"`{field}` of {name}", old, new, field)
 
 
@@ -129,7 +160,8 @@ def patience(differ: Differ, old: m.Workload, new: m.Workload) -> None:
              for each, (side, _) in zip(waits, sides, strict=True)]  # fmt: skip
     differ.add(verdict or NEUTRAL, "timeout", f"the timeout of `{new.name}`",
                old.timeout, new.timeout, texts=(texts[0], texts[1]),
-               lines=(line(old.timeout, old), line(new.timeout, new)))  # fmt: skip
+               lines=(line(old.timeout, old), line(new.timeout, new)),
+               caveat=caveats.shorter_timeout(number_of(waits[1])))  # fmt: skip
 
 
 def timeout_of(client: m.AnyDeclaration | None, around: m.Item) -> m.Constant:
@@ -138,11 +170,11 @@ def timeout_of(client: m.AnyDeclaration | None, around: m.Item) -> m.Constant:
     return m.Constant(span=around.span, type="duration", value=value)
 
 
-def asked(side: Side, load: m.Workload) -> set[str]:
-    """Return the operations of a load: without a mix all that its client has."""
+def shares(side: Side, load: m.Workload) -> dict[str, float]:
+    """Return the shares of the operations of a load: without a mix, all of its client alike."""
     client = side.declarations.get(load.client.key)
     every = client.operations if isinstance(client, m.Client) else ()
-    return set(dict(load.mix)) or {each.name for each in every}
+    return dict(load.mix) or {each.name: 1 / len(every) for each in every}
 
 
 def rate(differ: Differ, old: m.Workload, new: m.Workload) -> None:
@@ -156,7 +188,7 @@ def rate(differ: Differ, old: m.Workload, new: m.Workload) -> None:
         for side, each in ((differ.old, a), (differ.new, b))
     )
     differ.add(verdict, "load", subject, a, b, texts=(texts[0], texts[1]),
-               lines=(line(a, old), line(b, new)))  # fmt: skip
+               lines=(line(a, old), line(b, new)), caveat=caveats.heavier_load)  # fmt: skip
 
 
 def faster(differ: Differ, old: m.Rate | None, new: m.Rate | None, scope: Scope) -> Verdict | None:
@@ -165,6 +197,11 @@ def faster(differ: Differ, old: m.Rate | None, new: m.Rate | None, scope: Scope)
         return DIFFERENT if old is not new else None
     pairs = ((old.start, new.start), (old.end or old.start, new.end or new.start))
     steps = [orders.amount(*differ.forms(*pair, scope), STRONGER) for pair in pairs]
+    if old.over is not None and new.over is not None and not any(steps):
+        # A longer ramp stays longer near its start.
+        start, end = differ.new_canon.of((new.start, new.end), scope.new)
+        rising = orders.amount(start, end, WEAKER)
+        steps.append(orders.amount(*differ.forms(old.over, new.over, scope), rising or DIFFERENT))
     found = [each for each in steps if each]
     return joined(found) if found else None
 
@@ -229,7 +266,15 @@ def client(differ: Differ, old: m.Client, new: m.Client) -> None:
     timeouts = [CLIENT_TIMEOUT if each.timeout is None else each.timeout for each in (old, new)]
     texts = (f"{timeouts[0]:g}s", f"{timeouts[1]:g}s")
     verdict = by_size(timeouts[0], timeouts[1], WEAKER)
-    differ.add(verdict, "timeout", f"the timeout of {name}", old, new, texts=texts)
+    differ.add(
+        verdict,
+        "timeout",
+        f"the timeout of {name}",
+        old,
+        new,
+        texts=texts,
+        caveat=caveats.shorter_timeout(timeouts[1]),
+    )
     # A holder has to be alone for as long as its lease lasts: without one, until it releases.
     leases = [inf if each.lease is None else each.lease for each in (old, new)]
     texts = (_lease_text(old), _lease_text(new))
@@ -238,19 +283,24 @@ def client(differ: Differ, old: m.Client, new: m.Client) -> None:
     # What may have happened has to be reckoned with, but can never be held against a system.
     for field, verdict in (
         ("unknown_on", by_set(old.unknown_on, new.unknown_on, WEAKER)),
-        ("fail_on", by_set(old.fail_on, new.fail_on, DIFFERENT)),
+        ("fail_on", by_set(old.fail_on, new.fail_on, STRONGER)),
         ("ok_on", _by_accepted(old.ok_on, new.ok_on)),
-        ("absent_on", by_set(old.absent_on, new.absent_on, DIFFERENT)),
+        ("absent_on", by_set(old.absent_on, new.absent_on, WEAKER)),
     ):
         said = [", ".join(map(str, getattr(each, field))) or "nothing" for each in (old, new)]
         words = field.replace("_", " ")
-        differ.add(verdict, "client", f"`{words}` of {name}", old, new, texts=(said[0], said[1]))
-    for field in ("over", "port", "python", "route", "isolation", "token", "tls"):
+        differ.add(verdict, "client", f"`{words}` of {name}", old, new, texts=(said[0], said[1]),
+                   caveat=None if field == "unknown_on" else clients.NOT_CHECKED)  # fmt: skip
+    for field in ("over", "port", "python", "isolation", "token", "tls"):
         attribute(differ, "client", f"`{field}` of {name}", old, new, field)
-    attribute(differ, "client", f"`absent when` of {name}", old, new, "absent_when")
+    absent = clients.holds_more(differ, old.absent_when, new.absent_when, WEAKER)
+    attribute(differ, "client", f"`absent when` of {name}", old, new, "absent_when", absent,
+              clients.NOT_CHECKED)  # fmt: skip
     rows(differ, "client", f"the headers of {name}", old, new, "headers")
     rows(differ, "client", f"`connect` of {name}", old, new, "connect")
-    named(differ, "client", f"an operation of {name}", old, new, "operations")
+    attribute(differ, "client", f"`route` of {name}", old, new, "route",
+              clients.route(old.route, new.route), clients.OTHER_ROUTE)  # fmt: skip
+    clients.operations(differ, old, new)
 
 
 def _lease_text(client: m.Client) -> str:
@@ -304,18 +354,15 @@ def line(part: Any, around: m.Item) -> Any:
     return part.span if isinstance(part, m.Item) else around.span
 
 
-def amount(
-    differ: Differ, kind: str, subject: str, old: m.Item, new: m.Item, field: str, more: Verdict
-) -> None:
-    """Compare a field that is an amount; what was not set and now is differs."""
-    a, b = getattr(old, field), getattr(new, field)
-    before, after = differ.forms(a, b, NOTHING)
-    lines = (line(a, old), line(b, new))
-    differ.add(orders.amount(before, after, more), kind, subject, a, b, lines=lines)
-
-
 def attribute(
-    differ: Differ, kind: str, subject: str, old: m.Item, new: m.Item, field: str
+    differ: Differ,
+    kind: str,
+    subject: str,
+    old: m.Item,
+    new: m.Item,
+    field: str,
+    verdict: Verdict | None = DIFFERENT,
+    caveat: caveats.Caveat | None = None,
 ) -> None:
     a, b = getattr(old, field), getattr(new, field)
     if not differ.same(a, b, NOTHING):
@@ -323,7 +370,9 @@ def attribute(
         if not isinstance(a, m.Item | None) or not isinstance(b, m.Item | None):
             texts = (str(a or "not set"), str(b or "not set"))
         lines = (line(a, old), line(b, new))
-        differ.add(DIFFERENT, kind, subject, a, b, texts=texts, lines=lines)
+        differ.add(
+            verdict or DIFFERENT, kind, subject, a, b, texts=texts, lines=lines, caveat=caveat
+        )
 
 
 def rows(differ: Differ, kind: str, subject: str, old: m.Item, new: m.Item, field: str) -> None:

@@ -13,7 +13,8 @@ from typing import Any
 
 from planc import model as m
 from planc.diff.canon import Canon, Env, Form
-from planc.diff.change import DIFFERENT, Change, Verdict, joined
+from planc.diff.caveats import Caveat, either
+from planc.diff.change import DIFFERENT, STRONGER, Change, Verdict, joined
 from planc.diff.sides import Side
 from planc.source.span import Span
 
@@ -35,6 +36,8 @@ class Found:
 
     change: Change
     let: str = ""
+    caveat: Caveat | None = None
+    """How the change can hide a defect, if it is a stronger one."""
 
 
 class Differ:
@@ -47,19 +50,28 @@ class Differ:
         self.old_canon, self.new_canon = Canon(old), Canon(new)
         self._old_opaque, self._new_opaque = Canon(old, opaque=True), Canon(new, opaque=True)
         self.found: list[Found] = []
-        self.sizes = (_sizes(old), _sizes(new))
+        self.sizes = (old.sizes, new.sizes)
+        self.depth = 0
+        """How many comparisons this one is a part of."""
+        self.lengths: tuple[Form, Form] = (None, None)
+        """The durations of the `run` or `over` that is being compared."""
         self.columns: dict[Form, list[Any]] = {}
         """What a name of a scenario's table or loop stands for -> all its values."""
 
     def part(self) -> Differ:
         """Return another one that collects apart, for asking rather than telling."""
         asked = Differ(self.old, self.new, self._numbers)
-        asked.columns = self.columns
+        asked.columns, asked.lengths, asked.depth = self.columns, self.lengths, self.depth + 1
         return asked
 
     @property
     def verdict(self) -> Verdict:
         return joined(each.change.verdict for each in self.found)
+
+    @property
+    def caveat(self) -> Caveat:
+        """The caveats of all changes that were found, as one."""
+        return either(*(each.caveat for each in self.found if each.caveat))
 
     def fresh(self) -> Form:
         """Return a form that stands for a local name of both sides."""
@@ -87,6 +99,7 @@ class Differ:
         *,
         texts: tuple[str, str] | None = None,
         lines: tuple[Span | None, Span | None] | None = None,
+        caveat: Caveat | None = None,
     ) -> None:
         """Add a change, unless there is none (`verdict` is None).
 
@@ -99,7 +112,7 @@ class Differ:
         shown = texts or (self.old.text(_span(old)), self.new.text(_span(new)))
         let = self.behind(old, new, scope or Scope())
         change = Change(verdict, kind, subject, *shown, *spans)
-        self.found.append(Found(change, let))
+        self.found.append(Found(change, let, caveat if verdict is STRONGER else None))
 
     def behind(self, old: Any, new: Any, scope: Scope) -> str:
         """Return the key of the present `let` that makes all the difference; "" when none does."""
@@ -117,12 +130,8 @@ class Differ:
 
     def former(self, key: str) -> m.Let | None:
         """Return the previous form of a `let` of the present."""
-        wanted = self.new.ids.get(key)
-        return next(
-            (let for old, number in self.old.ids.items() if number == wanted
-             and (let := self.old.let(old))),
-            None,
-        )  # fmt: skip
+        former = self.old.keys.get(self.new.ids.get(key, -1))
+        return None if former is None else self.old.let(former)
 
     def different(self, kind: str, subject: str, old: Any, new: Any, scope: Scope) -> None:
         """Add a change of something of which no value asks more than another."""
@@ -132,15 +141,15 @@ class Differ:
 
 def lets_of(side: Side, part: Any) -> list[str]:
     """Return the keys of the `let`s that a part names, and of those that they are made of."""
-    found: list[str] = []
+    found: dict[str, None] = {}
     waiting = [part]
     while waiting:
         for item in m.walk(waiting.pop()):
             if isinstance(item, m.Reference) and item.means == "let" and item.key not in found:
-                found.append(item.key)
+                found[item.key] = None
                 let = side.let(item.key)
                 waiting += [let.value] if let else []
-    return found
+    return list(found)
 
 
 def _span(part: Any) -> Span | None:
@@ -153,12 +162,3 @@ def _span(part: Any) -> Span | None:
             return first.to(last)
         return first or last
     return None
-
-
-def _sizes(side: Side) -> dict[object, int]:
-    """Return how many nodes each cluster has, where that is known."""
-    return {
-        ("ref", side.identity(key))[1]: len(each.node_names)
-        for key, each in side.declarations.items()
-        if isinstance(each, m.Cluster) and each.counted
-    }

@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 
 from planc import model as m
-from planc.diff import accepted, orders, shapes
+from planc.diff import accepted, calls, caveats, orders, shapes
 from planc.diff.canon import Form
-from planc.diff.change import DIFFERENT, STRONGER, WEAKER, Verdict, joined
+from planc.diff.change import DIFFERENT, STRONGER, WEAKER, Verdict, by_set, joined
 from planc.diff.differ import Differ, Scope
 from planc.diff.values import MEASURED, UNKNOWN, known
 
@@ -23,12 +23,14 @@ _LEVELS = (
     "strict-serializable",
 )
 """Isolation as it is judged, the weaker first."""
+_DURABLE = 
 _IMPLIES = {
     *((_LEVELS[high], _LEVELS[low]) for high in range(len(_LEVELS)) for low in range(high)),
     *(("strong-snapshot-isolated", each) for each in _LEVELS[:4]),
     ("strict-serializable", "strong-snapshot-isolated"),
     ("watch-complete", "watch-ordered"),
     ("linearizable", "sequential"),
+    ("linearizable", _DURABLE),
     *(("linearizable", each) for each in _SESSIONS),
     *(("sequential", each) for each in _SESSIONS),
     ("exactly-once", "at-least-once"),
@@ -42,6 +44,9 @@ _EASIER = {
     *((None, each) for each in ("outside faults", "before faults", "after heal", "between")),
 }
 """A window and one in which the same is easier, being a calmer part or less of the run."""
+
+
+_DILUTED = caveats.always("other operations dilute the former ones")
 
 
 def expect(differ: Differ, old: m.Expectation, new: m.Expectation, scope: Scope) -> None:
@@ -74,6 +79,9 @@ def condition(
     never: tuple[bool, bool] = (False, False),
 ) -> None:
     """Compare what must hold; `never` says of each side that it must not."""
+    if isinstance(old, m.Ending) and isinstance(new, m.Ending):
+        calls.ending(differ, old, new, scope)
+        return
     before, after = (
         ("not", form) if each else form
         for form, each in zip(differ.forms(old, new, scope), never, strict=True)
@@ -96,22 +104,26 @@ def window(
     new: m.Window | None,
     scope: Scope,
     around: tuple[m.Item, m.Item],
+    *,
+    averaged: bool = False,
 ) -> None:
     if differ.same(old, new, scope):
         return
     forms = (old.form if old else None, new.form if new else None)
-    verdict = DIFFERENT
-    if forms in _EASIER:
-        verdict = WEAKER
-    elif forms[::-1] in _EASIER:
-        verdict = STRONGER
+    # In the whole run, calm times make up for the faults in an average, and hide nothing else.
+    easier = {*_EASIER, ("during faults", None) if averaged else (None, "during faults")}
+    verdict = WEAKER if forms in easier else STRONGER if forms[::-1] in easier else DIFFERENT
+    contained = forms[1] is None or forms == ("before faults", "outside faults")
+    caveat = _DILUTED if averaged else None
+    if not contained:
+        caveat = caveats.always("the former part is no longer judged")
     shown = [
         side.text(each.span) if each else "the whole run"
         for side, each in ((differ.old, old), (differ.new, new))
     ]
     lines = (around[0].span, around[1].span)
     differ.add(verdict, "window", "the part of the run that is judged", old, new, scope,
-               texts=(shown[0], shown[1]), lines=lines)  # fmt: skip
+               texts=(shown[0], shown[1]), lines=lines, caveat=caveat)  # fmt: skip
 
 
 def history(differ: Differ, old: m.ExpectHistory, new: m.ExpectHistory, scope: Scope) -> None:
@@ -137,6 +149,7 @@ def history(differ: Differ, old: m.ExpectHistory, new: m.ExpectHistory, scope: S
         old,
         new,
         scope,
+        caveat=caveats.always("nothing is read back") if old.property == _DURABLE else None,
     )
 
 
@@ -194,6 +207,8 @@ def narrowed(differ: Differ, old: object, new: object, scope: Scope) -> list[Ver
         return []
     if old is None or new is None:
         return [WEAKER if old is None else STRONGER]
+    if isinstance(old, m.Typed) and old.type in ("nodes", "cluster"):
+        return [orders.covered(*differ.forms(old, new, scope), differ.sizes) or DIFFERENT]
     return [DIFFERENT]
 
 
@@ -204,7 +219,14 @@ def measured(differ: Differ, old: m.ExpectMeasure, new: m.ExpectMeasure, scope: 
     before = len(differ.found)
     shown = measure_text(differ, new)
     subject(differ, old, new, scope)
-    window(differ, old.measure.window, new.measure.window, scope, (old, new))
+    window(
+        differ,
+        old.measure.window,
+        new.measure.window,
+        scope,
+        (old, new),
+        averaged=_averaged(old, new),
+    )
     verdict = limit(differ, old, new, scope)
     texts = (limit_text(differ, old, 0), limit_text(differ, new, 1))
     values = (old.amount or old.value, new.amount or new.value)
@@ -212,6 +234,14 @@ def measured(differ: Differ, old: m.ExpectMeasure, new: m.ExpectMeasure, scope: 
                texts=texts, lines=(old.span, new.span))  # fmt: skip
     if len(differ.found) == before and not differ.same(old, new, scope):
         differ.add(DIFFERENT, "expectation", "the expectation", old, new, scope)
+
+
+def _averaged(old: m.ExpectMeasure, new: m.ExpectMeasure) -> bool:
+    """Return whether looking at more operations can make an expectation easier to meet."""
+    counted = any(
+        each.measure.metric is not None and each.form in (">", ">=") for each in (old, new)
+    )
+    return counted or caveats.is_average(old.measure) or caveats.is_average(new.measure)
 
 
 def measure_text(differ: Differ, expectation: m.ExpectMeasure) -> str:
@@ -230,13 +260,22 @@ def limit_text(differ: Differ, expectation: m.ExpectMeasure, which: int) -> str:
     return f"{expectation.form} {value}"
 
 
+_COUNTS_MORE = {("goodput", "throughput"): WEAKER, ("throughput", "goodput"): STRONGER}
+"""Throughput also counts operations that were refused."""
+
+
+_OUTLIERS = caveats.always("a mean and a percentile notice different outliers")
+
+
 def subject(differ: Differ, old: m.ExpectMeasure, new: m.ExpectMeasure, scope: Scope) -> None:
     """Compare what is measured: which percentile, of which operation, on which workload."""
     a, b = old.measure, new.measure
     lines = (old.span, new.span)
     if a.name != b.name:
         shown = (differ.old.text(a.span), differ.new.text(b.span))
-        differ.add(DIFFERENT, "expectation", "what is measured", a, b, scope,
+        floors = {old.form, new.form} <= {">", ">="}
+        verdict = _COUNTS_MORE.get((a.name, b.name), DIFFERENT) if floors else DIFFERENT
+        differ.add(verdict, "expectation", "what is measured", a, b, scope,
                    texts=shown, lines=lines)  # fmt: skip
     if a.stat != b.stat and a.metric is None:
         verdict = percentile(a.stat, b.stat)
@@ -245,7 +284,17 @@ def subject(differ: Differ, old: m.ExpectMeasure, new: m.ExpectMeasure, scope: S
         if old.form != new.form:
             verdict = DIFFERENT
         shown = (f"{a.stat} {a.name}", f"{b.stat} {b.name}")
-        differ.add(verdict, "threshold", "the percentile", a, b, scope, texts=shown, lines=lines)
+        differ.add(
+            verdict,
+            "threshold",
+            "the percentile",
+            a,
+            b,
+            scope,
+            texts=shown,
+            lines=lines,
+            caveat=None if b.stat == "max" or "mean" not in (a.stat, b.stat) else _OUTLIERS,
+        )
     looked = [
         *narrowed(differ, a.of, b.of, scope),
         *narrowed(differ, a.workload, b.workload, scope),
@@ -253,16 +302,41 @@ def subject(differ: Differ, old: m.ExpectMeasure, new: m.ExpectMeasure, scope: S
     if looked:
         shown = (differ.old.text(a.span), differ.new.text(b.span))
         verdict = joined(looked)
-        differ.add(verdict, "window", "what is measured", a, b, scope, texts=shown, lines=lines)
+        differ.add(verdict, "window", "what is measured", a, b, scope, texts=shown, lines=lines,
+                   caveat=_DILUTED if _averaged(old, new) else None)  # fmt: skip
     metrics = ((a.stat, a.metric, a.labels), (b.stat, b.metric, b.labels))
     if a.metric is not None and not differ.same(*metrics, scope):
         shown = (differ.old.text(a.span), differ.new.text(b.span))
         named = differ.same(metrics[0][1:], metrics[1][1:], scope) and old.form == new.form
-        verdict = extreme(a.stat, b.stat, old.form) if named else DIFFERENT
+        verdict = extreme(a.stat, b.stat, old.form) if named else _labelled(differ, old, new, scope)
         differ.add(verdict, "expectation", "the metric", a, b, scope, texts=shown, lines=lines)
     if not differ.same(a.target, b.target, scope):
-        verdict = watched(*differ.forms(a.target, b.target, scope))
-        differ.add(verdict, "target", "what is measured", a, b, scope, lines=lines)
+        verdict = (
+            orders.covered(*differ.forms(a.target, b.target, scope), differ.sizes) or DIFFERENT
+        )
+        each = isinstance(b.target, m.Apply) and b.target.function == "each"
+        differ.add(
+            verdict,
+            "target",
+            "what is measured",
+            a,
+            b,
+            scope,
+            lines=lines,
+            caveat=None if each else caveats.always("other nodes make up for the former"),
+        )
+
+
+def _labelled(differ: Differ, old: m.ExpectMeasure, new: m.ExpectMeasure, scope: Scope) -> Verdict:
+    """Judge other labels: each one selects fewer series, whose sum stays below a limit sooner."""
+    a, b = old.measure, new.measure
+    if not differ.same((a.stat, a.metric), (b.stat, b.metric), scope) or old.form != new.form:
+        return DIFFERENT
+    forms = differ.forms(a.labels, b.labels, scope)
+    labels = [orders.field(form, "fields") if form else () for form in forms]
+    if None in labels or old.form not in ("<", "<=", ">", ">="):
+        return DIFFERENT
+    return by_set(labels[0], labels[1], WEAKER if old.form[0] == "<" else STRONGER) or DIFFERENT
 
 
 _EXTREMES = ("min", "mean", "max")
@@ -277,21 +351,6 @@ def extreme(old: str | None, new: str | None, form: str) -> Verdict:
     return STRONGER if higher == (form in ("<", "<=")) else WEAKER
 
 
-def watched(old: Form, new: Form) -> Verdict:
-    """Judge whose numbers are looked at: each node of a cluster, or one of them."""
-    if new[:2] == ("node", _each(old)):
-        return WEAKER
-    return STRONGER if old[:2] == ("node", _each(new)) else DIFFERENT
-
-
-def _each(form: Form) -> Form | None:
-    """Return the cluster of which each node is meant."""
-    match form:
-        case ("apply", "each", _, (cluster,)):
-            return cluster
-    return None
-
-
 def percentile(old: str | None, new: str | None) -> Verdict:
     """Judge the step to another percentile of which it must stay below something."""
     ranks = [rank(each) for each in (old, new)]
@@ -303,6 +362,8 @@ def percentile(old: str | None, new: str | None) -> Verdict:
 def rank(stat: str | None) -> float | None:
     if stat == "max":
         return 100.5
+    if stat == "mean":
+        return 75.0  # Latencies have a long tail, so their mean lies between the median and p90.
     return float(stat[1:]) if stat and stat.startswith("p") else None
 
 

@@ -7,7 +7,7 @@ that did not pass before. What else it says makes it a different one.
 from __future__ import annotations
 
 from planc import model as m
-from planc.diff import orders
+from planc.diff import caveats, orders
 from planc.diff.canon import Form
 from planc.diff.change import DIFFERENT, STRONGER, Verdict, by_size, joined
 from planc.diff.differ import Differ, Scope
@@ -25,7 +25,9 @@ def routes(differ: Differ, old: m.Mock, new: m.Mock) -> None:
         a, b = sides[0].get(key), sides[1].get(key)
         if not differ.same(a, b, Scope()):
             verdict = _calmer(differ, a, b) if a and b else DIFFERENT
-            differ.add(verdict, "mock", f"a route of `{new.name}`", a, b)
+            differ.add(
+                verdict, "mock", f"a route of `{new.name}`", a, b, caveat=caveats.expected_failure
+            )
 
 
 def _calmer(differ: Differ, old: m.MockRoute, new: m.MockRoute) -> Verdict:

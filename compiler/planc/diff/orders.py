@@ -79,12 +79,34 @@ def target(old: Form, new: Form, sizes: tuple[Sizes, Sizes]) -> Verdict | None:
     return joined(each for each in steps if each)
 
 
+ONE_NODE: Form = ("node", None, None)
+"""Any single node."""
+
+
+def covered(old: Form, new: Form, sizes: tuple[Sizes, Sizes]) -> Verdict | None:
+    """Compare which nodes are looked at: a part of the former ones is weaker."""
+    if old == new:
+        return None
+    named = (_named(old), _named(new))
+    if named[0] is not None and named[1] is not None and ONE_NODE not in (old, new):
+        return by_set(named[0], named[1], STRONGER)
+    hits = (_hit(old, sizes[0]), _hit(new, sizes[1]))
+    if hits[0] is None or hits[1] is None:
+        return DIFFERENT
+    # Nodes that are down are not among the running ones.
+    counts = [hit[1] - (0.5 if form[:2] == ("apply", "running") else 0)
+              for hit, form in zip(filter(None, hits), (old, new), strict=True)]  # fmt: skip
+    return by_size(counts[0], counts[1], STRONGER) or DIFFERENT
+
+
 def _named(form: Form) -> tuple[Form, ...] | None:
     match form:
         case ("node", *_):
             return (form,)
         case ("apply", "group", _, members) if all(each[0] == "node" for each in members):
             return tuple(members)
+        case ("ListOf", *_) if all(each[0] == "node" for each in field(form, "items")):
+            return tuple(field(form, "items"))
     return None
 
 
@@ -95,6 +117,8 @@ def _hit(form: Form, sizes: Sizes) -> tuple[float, float] | None:
             return (2.0, float(sizes.get(identity, _MANY)))
         case ("node", *_):
             return (1.0, 1.0)
+        case ("ListOf", *_) if (listed := _named(form)) is not None:
+            return (1.0, float(len(set(listed))))
         case ("apply", "any_of", _, (count, population)):
             known, among = numbers(count), _hit(population, sizes)
             if known is None or among is None:
@@ -116,6 +140,8 @@ def _of_function(
     match function:
         case "leader" | "leaders":
             return (2.0, 1.0)
+        case "first" | "last":
+            return (1.0, 1.0)
         case "followers":
             return (0.0, size - 1)
         case "minority":

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from itertools import pairwise
 
 from planc.diff.canon import Form, leaves
 
@@ -39,8 +40,8 @@ def pair(
 ) -> Pairs:
     """Pair two sequences; only things of one kind can become each other."""
     same = equal(old, new)
-    left = [i for i in range(len(old)) if i not in {a for a, _ in same}]
-    right = [j for j in range(len(new)) if j not in {b for _, b in same}]
+    left = sorted(set(range(len(old))) - {a for a, _ in same})
+    right = sorted(set(range(len(new))) - {b for _, b in same})
     bags = {("old", i): Counter(leaves(old[i])) for i in left}
     bags |= {("new", j): Counter(leaves(new[j])) for j in right}
 
@@ -87,6 +88,8 @@ def crossed(
     `floats` is asked of old indices.
     """
     ordered = sorted(pairs)
+    if all(one[1] < other[1] for one, other in pairwise(ordered)):
+        return []
     return [
         (one, other)
         for x, one in enumerate(ordered)

@@ -19,6 +19,8 @@ from planc.diff.tables import tables
 from planc.vocabulary import BACKENDS, LATER_BACKENDS, SEVERITIES
 from planc_vocabulary.simulator import version_for
 
+TIMEOUT = 600.0
+"""Seconds that a scenario may take if it does not say."""
 OUT_OF_CI = frozenset(
     {
         *("broken", "disabled", "experimental", "flaky", "ignore", "manual", "nightly"),
@@ -102,12 +104,7 @@ def severity(
 
 def limits(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
     if old.timeout != new.timeout:
-        longest = float("inf")
-        verdict = by_size(
-            longest if old.timeout is None else old.timeout,
-            longest if new.timeout is None else new.timeout,
-            WEAKER,
-        )
+        verdict = by_size(old.timeout or TIMEOUT, new.timeout or TIMEOUT, WEAKER) or NEUTRAL
         texts = (seconds(old.timeout), seconds(new.timeout))
         differ.add(verdict, "timeout", "the timeout", old, new, texts=texts)
     if old.seed != new.seed:
@@ -138,7 +135,7 @@ def mortal(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
 
 
 def seconds(value: float | None) -> str:
-    return "none" if value is None else f"{value:g}s"
+    return f"{TIMEOUT:g}s (the default)" if value is None else f"{value:g}s"
 
 
 def text_of_seed(seed: int | None) -> str:

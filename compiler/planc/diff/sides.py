@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from planc import model as m
 from planc.diagnostics import Diagnostic
@@ -43,6 +44,8 @@ class Side:
         self.snapshot = snapshot
         self.declarations: dict[str, m.AnyDeclaration] = {}
         self.ids: dict[str, int] = {}
+        self.settled = False
+        """Whether all identities are known, so that forms can be kept."""
         self.nodes: dict[tuple[str, str], str] = {}
         """(cluster's key, node) -> the name by which both sides know the node."""
         self.plants: dict[tuple[str, str], str] = {}
@@ -53,6 +56,20 @@ class Side:
             for scene in plan.scenarios:
                 for own in scene.own_clusters:
                     self.declarations.setdefault(own.key, own)
+
+    @cached_property
+    def sizes(self) -> dict[object, int]:
+        """How many nodes each cluster has, by its identity. Read it after `identify`."""
+        return {
+            self.identity(key): len(each.node_names)
+            for key, each in self.declarations.items()
+            if isinstance(each, m.Cluster) and each.counted
+        }
+
+    @cached_property
+    def keys(self) -> dict[int, str]:
+        """The key of each declaration by its number. Read it after `identify`."""
+        return {number: key for key, number in self.ids.items()}
 
     def identity(self, key: str) -> str:
         """Return what a declaration is known by on both sides: nothing that a plan could hold."""

@@ -6,9 +6,10 @@ from collections.abc import Callable
 from typing import Any
 
 from planc import model as m
-from planc.diff import expectations, orders, troubles
+from planc.diff import calls, caveats, expectations, loops, orders, troubles
 from planc.diff.blocks import block
-from planc.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Verdict, by_set, joined
+from planc.diff.canon import Form
+from planc.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Verdict, by_set, by_size, joined
 from planc.diff.differ import Differ, Scope
 from planc.diff.pairing import pair
 from planc.diff.sides import Side
@@ -32,28 +33,40 @@ def run(differ: Differ, old: m.Run, new: m.Run, scope: Scope) -> None:
              for side, part in ((differ.old, old), (differ.new, new))]  # fmt: skip
     lines = (old.span, new.span)
     verdict = by_set(loads[0], loads[1], STRONGER)
+    caveat: caveats.Caveat = caveats.other_load
     if verdict is DIFFERENT and len(old.workloads) == len(new.workloads) == 1:
-        verdict = exchanged(differ, old.workloads[0], new.workloads[0])
+        verdict, caveat = exchanged(differ, old.workloads[0], new.workloads[0])
     shown = [", ".join(each.name for each in part.workloads) for part in (old, new)]
-    differ.add(verdict, "load", "the load", texts=(shown[0], shown[1]), lines=lines)
+    differ.add(verdict, "load", "the load", texts=(shown[0], shown[1]), lines=lines, caveat=caveat)
     if old.until is not None and new.until is not None:
         verdict = orders.amount(*differ.forms(old.duration, new.duration, scope), WEAKER)
         differ.add(verdict, "window", "the time that it may take", old.duration, new.duration,
                    scope, lines=lines)  # fmt: skip
         expectations.condition(differ, old.until, new.until, scope)
     elif old.until is not new.until:
-        differ.add(DIFFERENT, "duration", "what ends the run", old, new, scope)
+        # A run with `until` may be over before its faults and its load have shown anything.
+        differ.add(WEAKER if new.until else STRONGER, "duration", "what ends the run", old, new,
+                   scope, caveat=caveats.always("its condition is no longer required"))  # fmt: skip
     else:
-        _lasting(differ, "duration", "the run", old.duration, new.duration, scope, lines)
+        _lasting(
+            differ,
+            "duration",
+            "the run",
+            old.duration,
+            new.duration,
+            scope,
+            lines,
+            caveats.longer_load,
+        )
     rate(differ, old, new, scope)
-    block(differ, old.body, new.body, scope)
+    _timeline(differ, old, new, scope)
 
 
 def rate(differ: Differ, old: m.Run, new: m.Run, scope: Scope) -> None:
     """Compare the rates of a run: its own in the place of those of its workloads."""
     lines = (old.span, new.span)
     if (old.rate is None) == (new.rate is None):
-        _lasting(differ, "load", "the rate", old.rate, new.rate, scope, lines)
+        _lasting(differ, "load", "the rate", old.rate, new.rate, scope, lines, caveats.heavier_load)
         return
     from planc.diff.declarations import faster
 
@@ -64,7 +77,7 @@ def rate(differ: Differ, old: m.Run, new: m.Run, scope: Scope) -> None:
                                      else "as fast as answers come" for each in held))
              for side, held in ((differ.old, rates[0]), (differ.new, rates[1]))]  # fmt: skip
     differ.add(joined(each or NEUTRAL for each in steps), "load", "the rate", old, new, scope,
-               texts=(texts[0], texts[1]), lines=lines)  # fmt: skip
+               texts=(texts[0], texts[1]), lines=lines, caveat=caveats.heavier_load)  # fmt: skip
 
 
 def _rates(side: Side, run: m.Run) -> list[m.Rate | None]:
@@ -75,16 +88,16 @@ def _rates(side: Side, run: m.Run) -> list[m.Rate | None]:
     return [each.rate if isinstance(each, m.Workload) else None for each in declared]
 
 
-def exchanged(differ: Differ, old: m.Reference, new: m.Reference) -> Verdict:
+def exchanged(differ: Differ, old: m.Reference, new: m.Reference) -> tuple[Verdict, caveats.Caveat]:
     """Judge one declaration in the place of another by what they are."""
     from planc.diff.declarations import compare
 
     one, other = differ.old.declarations.get(old.key), differ.new.declarations.get(new.key)
     if one is None or other is None:
-        return DIFFERENT
+        return DIFFERENT, caveats.either()
     asked = differ.part()
     compare(asked, one, other)
-    return asked.verdict
+    return asked.verdict, asked.caveat
 
 
 def _lasting(
@@ -95,43 +108,81 @@ def _lasting(
     new: m.Expression | None,
     scope: Scope,
     lines: tuple[Any, Any],
+    caveat: caveats.Caveat | None = None,
 ) -> None:
     """Compare how long or how much something is that is stronger when it is more."""
     before, after = differ.forms(old, new, scope)
     verdict = orders.amount(before, after, STRONGER)
-    differ.add(verdict, kind, subject, old, new, scope, lines=lines)
+    differ.add(verdict, kind, subject, old, new, scope, lines=lines, caveat=caveat)
 
 
 def over(differ: Differ, old: m.Over, new: m.Over, scope: Scope) -> None:
-    lines = (old.span, new.span)
-    _lasting(differ, "duration", "the timeline", old.duration, new.duration, scope, lines)
+    lines, later = (old.span, new.span), caveats.later_steps(new)
+    _lasting(differ, "duration", "the timeline", old.duration, new.duration, scope, lines, later)
+    _timeline(differ, old, new, scope)
+
+
+def _timeline(differ: Differ, old: m.Run | m.Over, new: m.Run | m.Over, scope: Scope) -> None:
+    differ.lengths = differ.forms(old.duration, new.duration, scope)
     block(differ, old.body, new.body, scope)
 
 
 def at(differ: Differ, old: m.At, new: m.At, scope: Scope) -> None:
     if not differ.same(old.when, new.when, scope):
-        lines = (old.span, new.span)
-        differ.add(DIFFERENT, "fault-rhythm", "the moment", old.when, new.when, scope, lines=lines)
+        whens = differ.forms(old.when, new.when, scope)
+        lasts = [troubles.longest(canon, each.body, env) for canon, each, env in (
+            (differ.old_canon, old, scope.old), (differ.new_canon, new, scope.new))]  # fmt: skip
+        before, after = map(_until_the_end, whens, lasts, differ.lengths)
+        # A fault that is moved towards the end of its block is cut short there.
+        cut = lasts[0] == lasts[1] and differ.lengths[0] == differ.lengths[1]
+        verdict = (cut and by_size(before, after, STRONGER)) or DIFFERENT
+        differ.add(verdict, "fault-rhythm", "the moment", old.when, new.when, scope,
+                   lines=(old.span, new.span),
+                   caveat=caveats.always("less has happened before the fault"))  # fmt: skip
     block(differ, old.body, new.body, scope)
 
 
+def _until_the_end(when: Form, lasts: float, length: Form) -> float:
+    """Return how long a fault lasts before its block ends, as far as that is known."""
+    start, end = orders.numbers(when), orders.numbers(length)
+    return min(lasts, end[0] - start[0]) if start and end else lasts
+
+
+def step(differ: Differ, old: m.Invoke | m.Bind, new: m.Invoke | m.Bind, scope: Scope) -> None:
+    if old.call is None or new.call is None:
+        return
+    if type(old) is not type(new):
+        # A call whose result is named may end in any way.
+        verdict = WEAKER if isinstance(new, m.Bind) else STRONGER
+        differ.add(verdict, "step", "whether the call has to succeed", old, new, scope)
+    calls.call(differ, old.call, new.call, scope)
+
+
 def times(differ: Differ, old: m.RepeatTimes, new: m.RepeatTimes, scope: Scope) -> None:
-    lines = (old.span, new.span)
-    _lasting(differ, "fault-rhythm", "how often it is repeated", old.times, new.times, scope, lines)
+    _lasting(differ, "fault-rhythm", "how often it is repeated", old.times, new.times, scope,
+             (old.span, new.span), caveats.of_statements(new.body))  # fmt: skip
     block(differ, old.body, new.body, scope)
 
 
 def every(differ: Differ, old: m.RepeatEvery, new: m.RepeatEvery, scope: Scope) -> None:
     verdict = orders.amount(*differ.forms(old.every, new.every, scope), WEAKER)
-    differ.add(verdict, "fault-rhythm", "the time from one to the next", old.every, new.every,
-               scope, lines=(old.span, new.span))  # fmt: skip
+    differ.add(
+        verdict,
+        "fault-rhythm",
+        "the time from one to the next",
+        old.every,
+        new.every,
+        scope,
+        lines=(old.span, new.span),
+        caveat=caveats.of_statements(new.body),
+    )
     block(differ, old.body, new.body, scope)
 
 
 def pick(differ: Differ, old: m.Pick, new: m.Pick, scope: Scope) -> None:
     if not differ.same(old.count, new.count, scope):
         _lasting(differ, "fault-rhythm", "how many are picked", old.count, new.count, scope,
-                 (old.span, new.span))  # fmt: skip
+                 (old.span, new.span), caveats.more_faults)  # fmt: skip
     forms = ([differ.old_canon.block(each.body, scope.old) for each in old.choices],
              [differ.new_canon.block(each.body, scope.new) for each in new.choices])  # fmt: skip
     pairs = pair(*forms, ([0] * len(forms[0]), [0] * len(forms[1])))
@@ -139,7 +190,11 @@ def pick(differ: Differ, old: m.Pick, new: m.Pick, scope: Scope) -> None:
         weights = (old.choices[i].weight, new.choices[j].weight)
         if not differ.same(*weights, scope):
             lines = (old.choices[i].span, new.choices[j].span)
-            differ.add(DIFFERENT, "fault-rhythm", "the weight", *weights, scope, lines=lines)
+            # More weight for a choice that does nothing leaves less to the faults.
+            idle = not old.choices[i].body and not new.choices[j].body
+            verdict = orders.amount(*differ.forms(*weights, scope), WEAKER) if idle else DIFFERENT
+            differ.add(verdict, "fault-rhythm", "the weight", *weights, scope, lines=lines,
+                       caveat=caveats.more_faults)  # fmt: skip
     for i, j in pairs.changed:
         block(differ, old.choices[i].body, new.choices[j].body, scope)
     for i in pairs.gone:
@@ -150,27 +205,12 @@ def pick(differ: Differ, old: m.Pick, new: m.Pick, scope: Scope) -> None:
 
 def _choice(differ: Differ, old: m.Weighted | None, new: m.Weighted | None) -> None:
     """Tell of a choice that is gone or new; one that does nothing leaves more to the others."""
-    verdict = WEAKER if troubles.harmful(old or new) else DIFFERENT
-    differ.add(verdict if old else verdict.mirrored, "fault", "one of the choices", old, new)
-
-
-def loop(differ: Differ, old: m.For, new: m.For, scope: Scope) -> None:
-    if old.largest != new.largest:
-        differ.add(DIFFERENT, "step", "whether the largest value is looked for", old, new, scope)
-    if old.generated and new.generated and old.generated.form == new.generated.form:
-        counts, lines = (old.generated.count, new.generated.count), (old.span, new.span)
-        _lasting(differ, "step", "how many values are tried", *counts, scope, lines)
-    elif old.generated or new.generated:
-        differ.add(DIFFERENT, "step", "what values are tried", old, new, scope)
-    differ.different("step", "what is gone through", old.values, new.values, scope)
-    name = differ.fresh()
-    block(differ, old.body, new.body, scope.inner({old.name: name}, {new.name: name}))
-
-
-def when(differ: Differ, old: m.When, new: m.When, scope: Scope) -> None:
-    differ.different("condition", "when it is done", old.condition, new.condition, scope)
-    block(differ, old.body, new.body, scope)
-    block(differ, old.otherwise, new.otherwise, scope)
+    choice = old or new
+    idle = choice is not None and not choice.body
+    verdict = WEAKER if troubles.harmful(choice) else STRONGER if idle else DIFFERENT
+    caveat = caveats.more_faults if idle else caveats.always("the others are chosen less often")
+    differ.add(verdict if old else verdict.mirrored, "fault", "one of the choices", old, new,
+               caveat=caveat)  # fmt: skip
 
 
 def together(differ: Differ, old: m.Together, new: m.Together, scope: Scope) -> None:
@@ -193,7 +233,7 @@ def within(
 
 def stays(differ: Differ, old: m.Stays, new: m.Stays, scope: Scope) -> None:
     _lasting(differ, "window", "how long it must hold", old.duration, new.duration, scope,
-             (old.span, new.span))  # fmt: skip
+             (old.span, new.span), caveats.later_steps(new))  # fmt: skip
     expectations.condition(differ, old.condition, new.condition, scope)
 
 
@@ -218,8 +258,10 @@ _COMPARED: dict[type[m.Statement], Callable[[Differ, Any, Any, Scope], None]] = 
     m.RepeatTimes: times,
     m.RepeatEvery: every,
     m.Pick: pick,
-    m.For: loop,
-    m.When: when,
+    m.For: loops.loop,
+    m.When: loops.when,
+    m.Invoke: step,
+    m.Bind: step,
     m.Together: together,
     m.Eventually: within,
     m.WaitUntil: within,

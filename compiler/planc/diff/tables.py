@@ -2,24 +2,31 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from planc import model as m
+from planc.diff import caveats
 from planc.diff.canon import Form
-from planc.diff.change import DIFFERENT, STRONGER, WEAKER, by_set
+from planc.diff.change import DIFFERENT, STRONGER, WEAKER, Verdict, by_set
 from planc.diff.differ import Differ, Scope
+from planc.diff.loops import by_values
 from planc.diff.pairing import pair
 from planc.diff.values import UNKNOWN, items, known
+
+Judge = Callable[[list[tuple[dict[str, Form], dict[str, Form]]]], Verdict]
+"""Judges other values of names by what the scenario does with them."""
+_REPLACED = caveats.always("the scenario is no longer tried with the former value")
 
 
 def tables(differ: Differ, old: m.Scenario, new: m.Scenario) -> Scope:
     """Compare loops and cases; return what the names of their columns stand for."""
     names: tuple[dict[str, object], dict[str, object]] = ({}, {})
+    loops = []
     for a, b in matched([e.name for e in old.loops], [e.name for e in new.loops]):
         one = next((each for each in old.loops if each.name == a), None)
         other = next((each for each in new.loops if each.name == b), None)
         tie(differ, names, a, b, [_listed(differ, one, 0), _listed(differ, other, 1)])
-        values(differ, one, other)
+        loops.append((one, other))
     columns = [each.cases.columns if each.cases else () for each in (old, new)]
     pairs = matched(list(columns[0]), list(columns[1]))
     for a, b in pairs:
@@ -30,9 +37,17 @@ def tables(differ: Differ, old: m.Scenario, new: m.Scenario) -> Scope:
             b,
             [_column(differ, old.cases, a, 0), _column(differ, new.cases, b, 1)],
         )
+    scope = Scope(dict(names[0]), dict(names[1]))
+
+    def judge(changed: list[tuple[dict[str, Form], dict[str, Form]]]) -> Verdict:
+        bound = [scope.inner(*each) for each in changed]
+        return by_values(differ, old.body, new.body, scope, bound)
+
+    for one, other in loops:
+        values(differ, one, other, judge)
     if old.cases or new.cases:
-        cases(differ, old.cases, new.cases, pairs)
-    return Scope(dict(names[0]), dict(names[1]))
+        cases(differ, old.cases, new.cases, pairs, judge)
+    return scope
 
 
 def matched(old: list[str], new: list[str]) -> list[tuple[str | None, str | None]]:
@@ -80,7 +95,7 @@ def _column(differ: Differ, table: m.Cases | None, name: str | None, side: int) 
     return [canon.of(row[at], {}) for row in table.rows]
 
 
-def values(differ: Differ, old: m.Loop | None, new: m.Loop | None) -> None:
+def values(differ: Differ, old: m.Loop | None, new: m.Loop | None, judge: Judge) -> None:
     """Compare what a scenario is repeated for."""
     if old is None or new is None:
         differ.add(STRONGER if old is None else WEAKER, "cases", "the loop", old, new)
@@ -91,8 +106,13 @@ def values(differ: Differ, old: m.Loop | None, new: m.Loop | None) -> None:
     items = [dict(form[1:]).get("items") if form[0] == "ListOf" else None for form in forms]
     known = items[0] is not None and items[1] is not None
     verdict = by_set(items[0] or (), items[1] or (), STRONGER) if known else DIFFERENT
+    replaced = known and verdict is DIFFERENT and len(items[0] or ()) == len(items[1] or ())
+    if replaced:
+        pairs = zip(items[0] or (), items[1] or (), strict=True)
+        verdict = judge([({old.name: a}, {new.name: b}) for a, b in pairs if a != b])
     # Of two lists with the same members the order does not count.
-    differ.add(verdict, "cases", "the values", old.values, new.values, lines=(old.span, new.span))
+    differ.add(verdict, "cases", "the values", old.values, new.values, lines=(old.span, new.span),
+               caveat=_REPLACED if replaced else None)  # fmt: skip
 
 
 def cases(
@@ -100,6 +120,7 @@ def cases(
     old: m.Cases | None,
     new: m.Cases | None,
     columns: list[tuple[str | None, str | None]],
+    judge: Judge,
 ) -> None:
     """Compare the rows of two tables, in whatever order they stand."""
     if old is None or new is None:
@@ -114,7 +135,10 @@ def cases(
     kinds = ([0] * len(before), [0] * len(after))
     found = pair(before, after, kinds)
     for i, j in found.changed:
-        differ.add(DIFFERENT, "cases", "a row of the table", old.rows[i], new.rows[j])
+        one = {old.columns[at]: form for (at, _), form in zip(shared, before[i], strict=True)}
+        other = {new.columns[at]: form for (_, at), form in zip(shared, after[j], strict=True)}
+        differ.add(judge([(one, other)]), "cases", "a row of the table", old.rows[i], new.rows[j],
+                   caveat=_REPLACED)  # fmt: skip
     for i in found.gone:
         differ.add(WEAKER, "cases", "a row of the table", old.rows[i], None)
     for j in found.come:

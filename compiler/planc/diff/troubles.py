@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from math import inf
+
 from planc import model as m
-from planc.diff import orders
-from planc.diff.change import DIFFERENT, STRONGER, WEAKER, Verdict
+from planc.diff import caveats, orders
+from planc.diff.canon import Canon, Env, Form
+from planc.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Verdict, by_size
 from planc.diff.differ import Differ, Scope
 from planc.vocabulary import FAULTS
 
@@ -16,6 +19,7 @@ _HARDER = {kind: _LARGER[word.larger] for kind, word in FAULTS.items() if word.l
 """What a larger amount makes of a fault; a limit that leaves more is milder."""
 _AROUND_ZERO = ("skew", "jump", "drift")
 
+_ONE: Form = ("=", "number", 1)
 _MILDER = {
     ("crash", "stop"),
     ("crash", "restart"),
@@ -27,6 +31,19 @@ _MILDER = {
     ("isolate", "drop"),
     ("fill_disk", "slow_disk"),
     ("jump", "drift"),
+    *(("lose_unsynced", each) for each in ("crash", "stop", "restart", "pause")),
+    *((each, "signal") for each in ("crash", "stop", "restart", "pause")),
+    *(("isolate", each) for each in ("partition", "partition_one_way", "flap", "refuse", "cut")),
+    *(("partition", each) for each in ("bridge", "flap", "refuse", "cut", "limit")),
+    *(
+        (each, other)
+        for each in ("partition", "isolate", "drop")
+        for other in ("duplicate", "reorder")
+    ),
+    ("stop", "restart"),
+    ("fail_fsync", "slow_disk"),
+    ("delete", "truncate"),
+    *((each, other) for each in ("lie", "equivocate") for other in ("silence", "crash")),
 }
 """A fault and one that asks less of a system: what cuts nothing, or stops with a warning."""
 
@@ -34,7 +51,11 @@ _MILDER = {
 def trouble(differ: Differ, old: m.Trouble, new: m.Trouble, scope: Scope) -> None:
     """Compare two faults of the list."""
     if old.name != new.name:
-        differ.add(replaced(old.name, new.name), "fault", "the fault", old, new, scope)
+        includes = (new.name, old.name) == ("lose_unsynced", "crash")
+        caveat = caveats.more_faults if includes else caveats.always("the former is not injected")
+        differ.add(
+            replaced(old.name, new.name), "fault", "the fault", old, new, scope, caveat=caveat
+        )
         return
     before = len(differ.found)
     word = f"`{FAULTS[new.name].form}`"
@@ -54,6 +75,8 @@ def replaced(old: str, new: str) -> Verdict:
 
 def amounts(differ: Differ, old: m.Trouble, new: m.Trouble, scope: Scope, word: str) -> None:
     before, after = differ.forms(old.amount, new.amount, scope)
+    if new.name == "flip_bits":
+        before, after = before or _ONE, after or _ONE
     if before == after:
         return
     if before is None or after is None:
@@ -65,23 +88,49 @@ def amounts(differ: Differ, old: m.Trouble, new: m.Trouble, scope: Scope, word: 
     else:
         verdict = DIFFERENT
     differ.add(verdict, "fault-amount", f"the amount of {word}", old.amount, new.amount, scope,
-               lines=(old.span, new.span))  # fmt: skip
+               lines=(old.span, new.span), caveat=caveats.expected_failure)  # fmt: skip
+
+
+def longest(canon: Canon, body: object, env: Env) -> float:
+    """Return how long the faults of a block last if nothing cuts them short; 0 if not known."""
+    found = [0.0]
+    for each in m.walk(body):
+        if isinstance(each, m.Trouble) and each.name not in HEALING and each.name != "restart":
+            known = orders.numbers(canon.of(each.duration, env))
+            found.append(
+                known[0] if known else inf if FAULTS[each.name].lasts and not each.duration else 0
+            )
+    return max(found)
+
+
+def _rank(duration: Form) -> int:
+    """Order the kinds of duration: a time, until the block ends, and `for good`."""
+    return 1 if duration is None else 2 if duration[:2] == ("apply", "for_good") else 0
 
 
 def lasting(differ: Differ, old: m.Trouble, new: m.Trouble, scope: Scope, word: str) -> None:
     before, after = differ.forms(old.duration, new.duration, scope)
     if before != after:
         verdict = orders.amount(before, after, STRONGER)
-        if before is None or after is None:
-            # Without `for` it lasts until it is mended, at the latest when its block ends.
-            verdict = WEAKER if before is None else STRONGER
+        if ranked := by_size(_rank(before), _rank(after), STRONGER):
+            # Without `for`, a restart takes no time, and another fault lasts until it is healed.
+            verdict = ranked.mirrored if new.name == "restart" else ranked
         subject = f"how long {word} lasts"
         texts = tuple(
             side.text(each.span) if each else "until it is mended"
             for side, each in ((differ.old, old.duration), (differ.new, new.duration))
         )
-        differ.add(verdict, "fault-duration", subject, old.duration, new.duration, scope,
-                   texts=(texts[0], texts[1]), lines=(old.span, new.span))  # fmt: skip
+        differ.add(
+            verdict,
+            "fault-duration",
+            subject,
+            old.duration,
+            new.duration,
+            scope,
+            texts=(texts[0], texts[1]),
+            lines=(old.span, new.span),
+            caveat=caveats.more_faults,
+        )
     before, after = differ.forms(old.every, new.every, scope)
     if before != after:
         known = before is not None and after is not None
@@ -97,12 +146,24 @@ def lasting(differ: Differ, old: m.Trouble, new: m.Trouble, scope: Scope, word: 
 def targets(differ: Differ, old: m.Trouble, new: m.Trouble, scope: Scope) -> None:
     before, after = ends(old), ends(new)
     if len(before) != len(after):
-        differ.add(DIFFERENT, "target", "the sides", old, new, scope)
+        # A second end limits the fault to some of the links of the first.
+        limited = new.name != "partition" and differ.same(before[0], after[0], scope)
+        verdict = by_size(len(before), len(after), WEAKER) if limited else DIFFERENT
+        differ.add(verdict, "target", "the sides", old, new, scope, caveat=caveats.expected_failure)
         return
     for one, other in paired(differ, before, after, scope, new.name == "partition"):
         target(differ, one, other, scope, (old, new))
-    if (old.links and old.links.form) != (new.links and new.links.form):
-        differ.add(DIFFERENT, "target", "the links", old.links, new.links, scope)
+    if old.links and new.links and old.links.form != new.links.form:
+        verdict = WEAKER if new.links.form == "to" else STRONGER
+        differ.add(
+            verdict,
+            "target",
+            "the links",
+            old.links,
+            new.links,
+            scope,
+            caveat=caveats.always("a fault in one direction only is not injected"),
+        )
 
 
 def ends(trouble: m.Trouble) -> list[m.Expression]:
@@ -141,22 +202,59 @@ def target(
     before, after = differ.forms(old, new, scope)
     verdict = orders.target(before, after, differ.sizes)
     lines = (around[0].span, around[1].span)
-    differ.add(verdict, "target", "the target", old, new, scope, lines=lines)
+    named = isinstance(old, m.NodeReference) or getattr(old, "function", "") == "followers"
+    moved = named and getattr(new, "function", "") in ("leader", "leaders")
+    caveat = caveats.always("the former nodes are spared") if moved else caveats.expected_failure
+    differ.add(verdict, "target", "the target", old, new, scope, lines=lines, caveat=caveat)
 
 
 def fault_use(differ: Differ, old: m.FaultUse, new: m.FaultUse, scope: Scope) -> None:
     """Compare two uses of declared faults: of the same one by what it is given."""
     same = differ.old.identity(old.key) == differ.new.identity(new.key)
     if not same or len(old.arguments) != len(new.arguments):
-        differ.add(DIFFERENT, "fault", "the fault", old, new, scope)
+        asked = _expanded(differ, old, new, differ.forms(old.arguments, new.arguments, scope))
+        differ.add(_verdict_of(asked), "fault", "the fault", old, new, scope, caveat=asked.caveat)
         return
-    for one, other in zip(old.arguments, new.arguments, strict=True):
+    for position, (one, other) in enumerate(zip(old.arguments, new.arguments, strict=True)):
         if differ.same(one, other, scope):
             continue
         if "nodes" in (one.type, other.type) or "cluster" in (one.type, other.type):
             target(differ, one, other, scope, (old, new))
         else:
-            differ.add(DIFFERENT, "fault-amount", f"what `{new.name}` is given", one, other, scope)
+            shared = [differ.fresh() for _ in old.arguments]
+            given = [(*shared[:position], form, *shared[position + 1 :])
+                     for form in differ.forms(one, other, scope)]  # fmt: skip
+            asked = _expanded(differ, old, new, (given[0], given[1]))
+            differ.add(
+                _verdict_of(asked),
+                "fault-amount",
+                f"what `{new.name}` is given",
+                one,
+                other,
+                scope,
+                caveat=asked.caveat,
+            )
+
+
+def _expanded(differ: Differ, old: m.FaultUse, new: m.FaultUse, given: tuple[Form, Form]) -> Differ:
+    """Compare the statements of two declared faults, with their arguments put in."""
+    from planc.diff.blocks import block  # Blocks hold faults in turn.
+
+    asked = differ.part()
+    one, other = differ.old.declarations.get(old.key), differ.new.declarations.get(new.key)
+    if isinstance(one, m.Fault) and isinstance(other, m.Fault) and asked.depth <= _DEEPEST:
+        names = (dict(zip(fault.parameters, forms, strict=False))
+                 for fault, forms in zip((one, other), given, strict=True))  # fmt: skip
+        block(asked, one.body, other.body, Scope(*names))
+    return asked
+
+
+_DEEPEST = 4
+"""How many declared faults are followed into each other: their expansion can be exponential."""
+
+
+def _verdict_of(asked: Differ) -> Verdict:
+    return DIFFERENT if asked.verdict is NEUTRAL else asked.verdict
 
 
 def harmful(part: object) -> bool:

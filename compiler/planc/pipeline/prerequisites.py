@@ -104,6 +104,9 @@ class Prerequisites:
                 case m.Client(over="sql"):
                     message = f"`sim` cannot run the driver of the SQL client `{part.name}`"
                     yield part.span, message, "run it `--on local`"
+                case m.Measure(name="memory growth") | m.Apply(function="memory"):
+                    message = "`sim` cannot measure the memory of a node: all share one process"
+                    yield part.span, message, "run it `--on local`"
                 case m.ExecCall():
                     yield part.span, "`sim` cannot run a program", "run it `--on local`"
 

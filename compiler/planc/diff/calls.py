@@ -1,0 +1,72 @@
+"""Calls compared: how they have to end, which nodes they ask, and how long they wait."""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.diff import accepted, caveats, orders
+from planc.diff.canon import Form
+from planc.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Verdict
+from planc.diff.differ import Differ, Scope
+
+_REQUEST_TIMEOUT: Form = ("=", "duration", 5)
+_FAILURES: tuple[Form, ...] = (
+    *(("<=", ("=", "number", 400), ("name", word)) for word in ("code", "status")),
+    ("!=", ("=", "number", 0), ("name", "exit")),
+    ("!=", ("=", "text", "ok"), ("name", "outcome")),
+)
+"""Conditions after `has` under which a call did not succeed."""
+_OF_ERRORS = (("name", "error"), ("name", "errors"))
+
+
+def call(differ: Differ, old: m.Call, new: m.Call, scope: Scope) -> None:
+    """Compare two calls. Anything but their nodes and their timeout makes them different."""
+    if differ.same(old, new, scope):
+        return
+    field = "timeout" if isinstance(new, m.HttpCall) else "on"
+    alike = type(old) is type(new) and not isinstance(new, m.PythonCall)
+    unset = {field: None}
+    if not alike or not differ.same(old.changed(**unset), new.changed(**unset), scope):
+        differ.add(DIFFERENT, "step", "the step", old, new, scope)
+        return
+    a, b = getattr(old, field), getattr(new, field)
+    before, after = differ.forms(a, b, scope)
+    lines = (old.span, new.span)
+    if field == "timeout":
+        verdict = orders.amount(before or _REQUEST_TIMEOUT, after or _REQUEST_TIMEOUT, WEAKER)
+        differ.add(verdict or NEUTRAL, "timeout", "the timeout", a, b, scope, lines=lines,
+                   caveat=caveats.expected_failure)  # fmt: skip
+    else:
+        verdict = orders.covered(_asked(a, before), _asked(b, after), differ.sizes)
+        differ.add(verdict or DIFFERENT, "target", "which nodes are asked", a, b, scope,
+                   lines=lines, caveat=caveats.later_steps(new))  # fmt: skip
+
+
+def _asked(target: m.Expression | None, form: Form) -> Form:
+    """Without `on`, or on a cluster by its name, a client asks one node of its choice."""
+    return orders.ONE_NODE if target is None or target.type == "cluster" else form
+
+
+def ending(differ: Differ, old: m.Ending, new: m.Ending, scope: Scope) -> None:
+    """Compare how two calls have to end."""
+    call(differ, old.call, new.call, scope)
+    before, after = differ.forms(old.has, new.has, scope)
+    if before is not None and after is not None:
+        verdict = accepted.verdict(before, after, differ.columns)
+    elif old.form == new.form:
+        verdict = None
+    elif _implied(old.form, before) == new.form:
+        verdict = WEAKER
+    else:
+        verdict = STRONGER if _implied(new.form, after) == old.form else DIFFERENT
+    kind = "condition" if verdict is DIFFERENT else "threshold"
+    differ.add(verdict, kind, "how the call has to end", old, new, scope)
+
+
+def _implied(form: str, has: Form) -> str | None:
+    """Return the plain ending, `ok` or `fails`, that a more specific one implies."""
+    if has is None:
+        return "fails" if form == "late" else None
+    narrower: tuple[Verdict | None, ...] = (WEAKER, NEUTRAL, None)
+    if any(accepted.verdict(has, failure) in narrower for failure in _FAILURES):
+        return "fails"
+    return "ok" if accepted.subjects(has).isdisjoint(_OF_ERRORS) else "fails"

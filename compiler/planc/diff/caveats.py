@@ -1,0 +1,140 @@
+"""Ways in which an edit that asks for more can also hide a defect.
+
+A longer run finds more, and it also dilutes an outage in `availability >= 95%`. Such an edit is
+reported as *different*, with the reason, wherever a scenario has an expectation that it can make
+easier. The opposite edit stays *weaker*: the gate must not miss it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+
+from planc import model as m
+from planc.analysis.numbers import number_of
+
+Parts = Sequence[m.Part]
+"""All parts of a scenario, and of the declared faults that it uses."""
+Caveat = Callable[[Parts], str]
+"""Says how an edit can make a scenario easier to pass, or returns "" if it cannot."""
+
+_SHARES = ("availability", "availability over time", "error rate", "share")
+_RATES = ("throughput", "throughput in bytes", "goodput")
+_EXTREMES = ("max", "min", "p100", "increase")
+_FIXED_WINDOWS = ("during faults", "before faults", "between")
+
+
+def is_average(measure: m.Measure) -> bool:
+    """Return whether good operations can make up for bad ones in a measure."""
+    summarised = measure.stat is not None and measure.stat not in _EXTREMES
+    return summarised or measure.name in (*_SHARES, *_RATES)
+
+
+def always(reason: str) -> Caveat:
+    return lambda parts: reason
+
+
+def either(*caveats: Caveat) -> Caveat:
+    return lambda parts: next(filter(None, (each(parts) for each in caveats)), "")
+
+
+def longer_load(parts: Parts) -> str:
+    for measure in _averages(parts) if _has_faults(parts) else ():
+        if measure.window is None or measure.window.form not in _FIXED_WINDOWS:
+            return f"more operations dilute the faults in `{measure.name}`"
+    return expected_failure(parts)
+
+
+def heavier_load(parts: Parts) -> str:
+    for each in parts:
+        counts = isinstance(each, m.ExpectMeasure) and each.measure.name in (*_RATES, "metric")
+        if counts and isinstance(each, m.ExpectMeasure) and each.form in (">", ">=", "within"):
+            return f"more load raises `{each.measure.name}` towards its limit"
+    return expected_failure(parts)
+
+
+def other_load(parts: Parts) -> str:
+    for measure in _averages(parts):
+        if measure.of is None or measure.workload is None:
+            return f"other operations dilute `{measure.name}`"
+    return heavier_load(parts)
+
+
+def more_faults(parts: Parts) -> str:
+    for each in parts:
+        if isinstance(each, m.Window) and each.form in ("outside faults", "before faults"):
+            return f"less of the run is `{each.form}`"
+        if isinstance(each, m.ExpectNoLogLine) and each.excepted:
+            return "more log lines are excepted"
+        if isinstance(each, m.Measure) and each.name.endswith("growth"):
+            return f"a restart resets `{each.name}`"
+    for measure in _averages(parts):
+        if measure.window is not None and measure.window.form == "during faults":
+            return f"more time `during faults` dilutes `{measure.name}`"
+    return expected_failure(parts)
+
+
+def more_nodes(parts: Parts) -> str:
+    if _has_faults(parts):
+        return "more nodes tolerate more faults"
+    return other_load(parts) and "more nodes share the load"
+
+
+def shorter_timeout(seconds: float | None) -> Caveat:
+    """Return the caveat of lowering a timeout to so many seconds."""
+
+    def caveat(parts: Parts) -> str:
+        for each in parts:
+            if isinstance(each, m.ExpectMeasure) and each.measure.name == "latency":
+                limit = number_of(each.value)
+                if seconds is None or limit is None or seconds <= limit:
+                    return "a response slower than the latency limit is no longer seen"
+        if any(isinstance(each, m.ExpectHistory) for each in parts):
+            return "the history no longer has what slow responses returned"
+        return expected_failure(parts)
+
+    return caveat
+
+
+def of_statements(statements: object) -> Caveat:
+    """Return the caveat of executing some statements in addition, or more often."""
+    parts = list(m.walk(statements))
+    found: list[Caveat] = []
+    if any(isinstance(each, m.Trouble | m.FaultUse) for each in parts):
+        found.append(more_faults)
+    if any(isinstance(each, m.Run) for each in parts):
+        found += [other_load, longer_load]
+    waiting = (each for each in parts if isinstance(each, m.Eventually | m.WaitUntil | m.Stays))
+    return either(*found, *map(later_steps, waiting))
+
+
+def later_steps(step: m.Item) -> Caveat:
+    """Return the caveat of a step that takes time or changes state before later checks."""
+
+    def caveat(parts: Parts) -> str:
+        after = (
+            each
+            for each in parts
+            if isinstance(each, m.Eventually | m.ExpectCondition)
+            and each.span.path == step.span.path
+            and each.span.start >= step.span.end
+        )
+        return "conditions after it can benefit from it" if next(after, None) else ""
+
+    return caveat
+
+
+def _averages(parts: Parts) -> Iterator[m.Measure]:
+    return (each for each in parts if isinstance(each, m.Measure) and is_average(each))
+
+
+def _has_faults(parts: Parts) -> bool:
+    return any(isinstance(each, m.Trouble) for each in parts)
+
+
+def expected_failure(parts: Parts) -> str:
+    """Say so if a scenario expects something to go wrong, which harder conditions bring about."""
+    for each in parts:
+        refused = isinstance(each, m.Ending) and each.form in ("fails", "late")
+        if refused or (isinstance(each, m.ExpectHistory) and each.negated):
+            return "a failure that the scenario expects becomes more likely"
+    return ""

@@ -1,0 +1,196 @@
+"""For each clause, edits that let a defect pass: `--fail-on weaker` has to stop every one."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from planc.diff import Verdict, compare
+from planc.pipeline.snapshots import snapshots
+
+PLAN = """plan "p"
+service app {
+  python "app:main"
+  ports  http 8000
+  status GET "/status"
+  role   leader when status.role == "leader"
+}
+client kv over http on port http {
+  read(k)     GET "/{k}" returns json.value
+  write(k, v) PUT "/{k}" json { value: v } fails when json.ok == false
+  fail on 4xx, 503
+  route any
+  timeout 1s
+}
+cluster store { nodes 3 of app }
+workload load on store {
+  client kv
+  rate   10/s to 100/s over 5s
+  mix    read 50%, write 50%
+  keys   5 zipf
+  values size 64KiB
+}
+fault down(time) { crash store.n1 for time }
+fault blip(time) { restart store.n1 }
+scenario "load" {
+  always count(leaders(store)) <= 1
+  run load for 20s {
+    at 2s  crash n2 for 5s
+    at 8s  slow links between n1 and n2 by 1s for 1s
+    at 9s  refuse connections to n1 for 1s
+    at 10s down(4s)
+    at 11s isolate n3 for good
+    at 12s flip 9 bits in "*" of n1
+    pick one {
+      weight 3 pause n1 for 1s
+      weight 1
+    }
+  }
+  expect availability during faults >= 80%
+  expect max latency < 800ms
+  expect history is linearizable
+  expect goodput >= 5/s
+  expect increase of metric "errors" of store < 3
+  expect no log line of store matches "panic"
+}
+scenario "calls" {
+  call kv.write("a", 1) on n1
+  wait 100ms
+  expect call kv.read("a") on all of store has value == 1
+  expect call kv.write("b", 1) has code == 403
+  expect call kv.read("slow") times out
+  expect http GET "{url(n1, http)}/a" timeout 1s has status == 200 and text contains "a"
+  for n in nodes(store) { eventually within 2s n.running }
+  for v in 50 values like { n: "integer" } { call kv.write("c", v) }
+  when count(running(store)) >= 1 { expect n1.running }
+}
+scenario "capacity" {
+  for r in [100/s, 200/s] find largest {
+    run load for 5s at r
+    expect p99 latency < 50ms
+  }
+  for size in [1, 2] { expect count(running(store)) >= size }
+}
+scenario "{limit} and {most}" for most in [10%] {
+  cases
+    | limit |
+    | 100ms |
+  run load for 5s
+  expect p90 latency < limit
+  expect error rate < most
+}
+"""
+EDITS = [
+    ("returns json.value", "returns json.value or none"),
+    (" fails when json.ok == false", ""),
+    ("json.ok == false", "json.ok == false unknown when code == 200"),
+    ("fail on 4xx, 503", "fail on 4xx"),
+    ("route any", "route leader"),
+    ("route any", "route any\n  absent on 410"),
+    ("  timeout 1s", "  timeout 3s"),
+    ("100/s over 5s", "100/s over 50s"),
+    ("read 50%, write 50%", "read 100%, write 0%"),
+    ("read 50%, write 50%", "read 99%, write 1%"),
+    ("keys   5 zipf", "keys 5000 zipf"),
+    ("keys   5 zipf", "keys 5 uniform"),
+    ("size 64KiB", "size 1KiB"),
+    ("values size 64KiB", "values size 64KiB\n  operations 10"),
+    ("values size 64KiB", "values size 64KiB\n  nodes n1"),
+    ('scenario "load" {', 'scenario "load" {\n  timeout 1h'),
+    ("for 20s {", "until n1.running within 20s {"),
+    ("at 2s  crash", "at 19s crash"),
+    ("between n1 and n2", "n1 -> n2"),
+    ("to n1 for 1s", "to n1 from n2 for 1s"),
+    ("down(4s)", "down(10ms)"),
+    ("down(4s)", "blip(4s)"),
+    ("isolate n3 for good", "isolate n3 for 1s"),
+    ("isolate n3 for good", "isolate n3"),
+    ("isolate n3", "partition n3 | others"),
+    ("flip 9 bits", "flip bits"),
+    ("weight 1\n", "weight 100\n"),
+    ("availability during faults", "availability"),
+    ("history is linearizable", "no acknowledged write is lost"),
+    ("max latency", "mean latency"),
+    ("p99 latency", "mean latency"),
+    ("goodput", "throughput"),
+    ('"errors" of store', '"errors" of n1'),
+    ('"errors" of store', '"errors" with { code: "599" } of store'),
+    ("line of store", "line of n1"),
+    ('call kv.write("a", 1) on n1', 'let ignored = call kv.write("a", 1) on n1'),
+    ("wait 100ms", "wait 10s"),
+    ('  expect call kv.write("b"', '  wait 10s\n  expect call kv.write("b"'),
+    ("on all of store has", "on n1 has"),
+    ("on all of store has", "on store has"),
+    ("on all of store has", "has"),
+    (" has value == 1", ""),
+    ("has value == 1", "has value in [1, none]"),
+    ("has code == 403", "fails"),
+    ("has code == 403", "has code >= 400"),
+    ("times out", "fails"),
+    ("timeout 1s has", "timeout 9s has"),
+    (' and text contains "a"', ""),
+    ("in nodes(store)", "in [n1]"),
+    ("in nodes(store)", "in followers(store)"),
+    ("in nodes(store)", "in running(store)"),
+    ('{ n: "integer" }', '{ n: { type: "integer", minimum: 0 } }'),
+    (">= 1 {", ">= 4 {"),
+    ("[100/s, 200/s]", "[20/s, 100/s, 200/s]"),
+    ("[100/s, 200/s]", "[100/s]"),
+    ("in [1, 2] {", "in [1] {"),
+    ("in [1, 2] {", "in [1, 0] {"),
+    ("in [1, 2] {", "in [1, 2] find largest {"),
+    ("| 100ms |", "| 900ms |"),
+    ("[10%]", "[90%]"),
+]
+MOVED = PLAN.replace("  always count(leaders(store)) <= 1\n", "").replace(
+    "  expect availability", "  always count(leaders(store)) <= 1\n  expect availability"
+)
+
+
+def verdicts(folder: Path, old: str, new: str) -> set[Verdict]:
+    for name, text in (("old", old), ("new", new)):
+        (folder / name / "plans").mkdir(parents=True, exist_ok=True)
+        (folder / name / "plans/p.plan").write_text(text)
+    comparison = compare(*snapshots(str(folder / "old"), str(folder / "new")))
+    assert not comparison.broken, [each.diagnostics[0].message for each in comparison.broken]
+    return {each.verdict for each in comparison.changes}
+
+
+@pytest.mark.parametrize(("old", "new"), EDITS)
+def test_the_edit_is_weaker_and_undoing_it_is_not(old: str, new: str, tmp_path: Path) -> None:
+    assert PLAN.count(old) == 1
+    edited = PLAN.replace(old, new)
+
+    assert verdicts(tmp_path, PLAN, edited) == {Verdict.WEAKER}
+    assert verdicts(tmp_path, edited, PLAN) <= {Verdict.STRONGER, Verdict.DIFFERENT}
+
+
+def test_an_invariant_that_begins_after_the_faults_is_weaker(tmp_path: Path) -> None:
+    assert Verdict.WEAKER in verdicts(tmp_path, PLAN, MOVED)
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("  timeout 1s", "  timeout 500ms"),
+        ("nodes 3 of", "nodes 5 of"),
+        ("10/s to 100/s", "50/s to 500/s"),
+        ("crash n2 for 5s", "crash n2 for 6s"),
+        ("  wait 100ms\n", "  wait until n1.running within 9s\n  wait 100ms\n"),
+    ],
+)
+def test_an_edit_that_can_hide_a_defect_is_not_stronger(old: str, new: str, tmp_path: Path) -> None:
+    assert verdicts(tmp_path, PLAN, PLAN.replace(old, new)) == {Verdict.DIFFERENT}
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("< 800ms", "< 80ms"),
+        ("run load for 5s\n", "run load for 50s\n"),
+        ("in [1, 2]", "in [1, 2, 3]"),
+    ],
+)
+def test_an_edit_that_hides_nothing_is_stronger(old: str, new: str, tmp_path: Path) -> None:
+    assert verdicts(tmp_path, PLAN, PLAN.replace(old, new)) == {Verdict.STRONGER}
