@@ -60,7 +60,7 @@ _PARTS = {
     "Look up": ["reference/README", "reference/properties", "reference/measures",
                 "reference/evidence", "reference/http",
                 "reference/functions", "reference/python", "command-line", "gates",
-                "reference/run-files", "reference/backends", "reference/lint",
+                "reference/run-files", "reference/backends", "reference/lint", "reference/limits",
                 "reference/diagnostics"],
     "More": ["accuracy", "catalogue", "track-record", "performance", "*"],
     "Inside": ["internals/README", "decisions/README"],

@@ -56,8 +56,9 @@ GROUPS = {
         "starts_slowly",
     ),
     "end of the run": Group(
-        'call api.write("a", 1)\n run traffic $x\n expect call api.read("a") has value == 1',
-        ("for 3s", "until n1.running within 3s"),
+        'call api.write("a", 1)\n run traffic $x { at 1s call api.write("b", 1) }\n'
+        ' expect call api.read("a") has value == 1',
+        ("for 3s", 'until call api.read("b") has value == 1 within 3s'),
         "expires",
     ),
     "moment of the fault": Group(

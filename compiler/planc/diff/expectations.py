@@ -23,7 +23,7 @@ _LEVELS = (
     "strict-serializable",
 )
 """Isolation as it is judged, the weaker first."""
-_DURABLE = 
+_DURABLE = "no-lost-writes"
 _IMPLIES = {
     *((_LEVELS[high], _LEVELS[low]) for high in range(len(_LEVELS)) for low in range(high)),
     *(("strong-snapshot-isolated", each) for each in _LEVELS[:4]),

@@ -17,6 +17,11 @@ from planc.lint.values import Declarations, number
 
 CONNECTS = ("start", "resume")
 """Words of the vocabulary that undo, and are no trouble themselves."""
+READ_AT_THE_END = (
+    "no-lost-writes", "replicas-equal", "set-total", "counter-total", "queue-total",
+    "at-least-once", "exactly-once",
+)  # fmt: skip
+"""Properties for which planc reads or drains after the load, so that they see any earlier fault."""
 _MOST_STEPS = 20_000
 """Faults that use each other are expanded only this far: their size can be exponential."""
 

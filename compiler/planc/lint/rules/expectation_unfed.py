@@ -1,5 +1,5 @@
 """
-An expectation that none of the scenario's operations can break is true of every system. `no
+An expectation that none of the scenario's operations can break proves nothing. `no
 acknowledged write is lost` needs writes, `counter-total` something that counts, `latency of cas`
 a mix with `cas` in it, `on W` a run of W.
 """

@@ -1,7 +1,8 @@
 """
 A fault shows something only while somebody asks. What strikes when the last operation is done
 meets a silent system: nothing is recorded while it lasts, and availability, recovery and the
-history say what they would have said without it.
+history say what they would have said without it. A scenario that only checks what is read back at
+the end, such as `no acknowledged write is lost`, is exempt.
 
 `operations N` ends a workload early, whatever `for` says: at 100/s, 500 operations are over after
 5 s. Let the fault come earlier, or the load last longer.
@@ -11,7 +12,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from planc import model as m
 from planc.lint.rule import Finding, rule
+from planc.lint.scene import READ_AT_THE_END
 from planc.lint.subject import Subject
 
 
@@ -30,7 +33,7 @@ from planc.lint.subject import Subject
       run few for 30s {
         at 10s  crash leader(store) for 5s
       }
-      expect no acknowledged write is lost
+      expect history is linearizable
     }
     """,
     good="""
@@ -38,12 +41,17 @@ from planc.lint.subject import Subject
       run registers for 30s {
         at 10s  crash leader(store) for 5s
       }
-      expect no acknowledged write is lost
+      expect history is linearizable
     }
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
     for scene in plan.scenes:
+        wanted = scene.expectations((m.ExpectHistory, m.ExpectMeasure))  # type: ignore[arg-type]
+        if wanted and all(
+            getattr(each, "property", "") in READ_AT_THE_END for _, each, _ in wanted
+        ):
+            continue
         for strike in scene.troubles:
             loads = strike.block.loads
             lengths = [load.length for load in loads]

@@ -14,12 +14,10 @@ from collections.abc import Iterator
 
 from planc import model as m
 from planc.lint.rule import Finding, rule
-from planc.lint.scene import Judged, Scene, Strike
+from planc.lint.scene import READ_AT_THE_END, Judged, Scene, Strike
 from planc.lint.subject import Subject
 
 _OF_NODES = ("memory growth", "open files", "open files growth", "metric")
-_OF_THE_END = ("no-lost-writes", "replicas-equal")
-"""Judged by reads that are made last of all."""
 
 
 @rule(
@@ -69,7 +67,7 @@ def _looks(scene: Scene, judged: Judged, strike: Strike) -> bool:
         return True
     match part.expectation:
         case m.ExpectHistory(property=name, workload=workload):
-            return name in _OF_THE_END or _loaded(scene, strike, workload)
+            return name in READ_AT_THE_END or _loaded(scene, strike, workload)
         case m.ExpectMeasure(measure=measure):
             if measure.window is not None and measure.window.form == "before faults":
                 return False

@@ -1,8 +1,7 @@
 """
 Without `as`, the keys of a workload are named after the workload: what one writes no other reads.
 A workload that only reads then sees keys that nobody has ever written, and every system agrees
-about those, however broken. A verdict about consistency over such reads is green without having
-looked.
+about those, however broken. Such reads are no evidence of consistency.
 
 Put reads and writes into the mix of one workload, or let two share their keys: `keys 20 uniform as
 accounts` in both.

@@ -42,6 +42,9 @@ def check(plan: Subject) -> Iterator[Finding]:
             limit = number(expectation.value)
             if expectation.measure.name != "recovery" or expectation.form not in ("<", "<="):
                 continue
+            window = expectation.measure.window
+            if window is not None and window.form == "between":
+                continue  # Only the faults between the marks count, and those may be earlier ones.
             for strike in scene.troubles:
                 left = _left(scene, strike)
                 if limit is not None and left is not None and left < limit:

@@ -1,7 +1,7 @@
 """
 Some limits hold of everything: an availability of at least 0 %, an error rate of at most 100 %, a
-count that is not negative, a latency below a limit that is longer than the client waits before it
-gives up. A tolerance of 100 % is none. Such a line looks like a check and is none.
+count that is not negative. A tolerance of 100 % is none. Such a line looks like a check
+and is none.
 """
 
 from __future__ import annotations
