@@ -20,7 +20,7 @@ RECORDED = {
     "test_nodes_come_and_go": "1000 c788b3a21cd31639",
     "test_clocks_disks_and_names_suffer": "1200 bfca741a9a8f429a",
 }
-"""Digests of the loads of faults/tour.plan, which pins seed 11, as run before there were versions."""
+"""Digests of the loads of faults/tour.plan, which pins seed 11, from before the versions."""
 
 
 def run(module, test, **chosen):

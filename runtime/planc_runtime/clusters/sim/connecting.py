@@ -10,7 +10,7 @@ import ssl as tls_module
 from collections.abc import Callable, Iterable
 from contextvars import copy_context
 from typing import TYPE_CHECKING, Any
-from weakref import WeakKeyDictionary, finalize
+from weakref import WeakKeyDictionary, ref
 
 from planc_runtime.clusters.sim import names
 from planc_runtime.clusters.sim.connect import Handshake, accept, tls_protocol
@@ -48,8 +48,8 @@ class Connecting(_Base):
         super().__init__()
         self._connected: WeakKeyDictionary[Any, StreamTransport] = WeakKeyDictionary()
         """Connections made through a socket of the caller's, until they get a protocol."""
-        self._prebound: WeakKeyDictionary[Any, tuple[Listener, Any]] = WeakKeyDictionary()
-        """The ports that programs have bound with sockets of their own, and their finalizers."""
+        self._prebound: WeakKeyDictionary[Any, Listener] = WeakKeyDictionary()
+        """The ports that programs have bound with sockets of their own."""
 
     def process(self) -> Process:
         """The process whose code runs now."""
@@ -190,21 +190,19 @@ class Connecting(_Base):
 
     def bind_socket(self, sock: socket.socket, host: Any, port: int) -> Listener:
         """Hold a port for a program's own socket, until that is closed or collected."""
-        listener = self._bind(_hosts(host), port, reuse_of(sock)).taken[0]
-        self._prebound[sock] = listener, finalize(sock, listener.close)
+        listener = self._prebound[sock] = self._bind(_hosts(host), port, reuse_of(sock)).taken[0]
+        listener.watch = ref(sock, lambda _: listener.close())
         return listener
 
     def listener_of(self, sock: socket.socket) -> Listener | None:
-        found = self._prebound.get(sock)
-        return None if found is None else found[0]
+        return self._prebound.get(sock)
 
     def _take_over(self, sock: socket.socket) -> Places:
         """Return the port of a program's own socket, which now belongs to a server."""
         if sock not in self._prebound:
             host, port = sock.getsockname()[:2]
             return self._bind([host], port, reuse_of(sock))
-        listener, finalizer = self._prebound[sock]
-        finalizer.detach()
+        listener = self._prebound[sock]
         listener.backing = sock
         listener.sock.inherit(sock)
         return Places(listener.process, [listener])

@@ -83,8 +83,9 @@ class Disk:
         self._rules: list[DiskRule] = []
         self._inodes: Inodes = {}
         self._entries = Entries()
-        self._untouched: dict[Key, tuple[int, int]] = {}
-        """Size and time of change of the files that were unknown when the node last started."""
+        self._stamps: dict[Key, tuple[int, int]] = {}
+        """Size and time of change of each file when the node last started or ended."""
+        self._running = False
 
     def mount(self, root: Path) -> None:
         self.root = os.path.realpath(root)
@@ -246,15 +247,19 @@ class Disk:
     def node_starts(self) -> None:
         self._adopt_external()
         self.external.clear()
-        self._untouched = {
-            key_of(found): (found.st_size, found.st_mtime_ns) for _, found in tree(self.root)
-        }
+        self._running = True
+        self._take_stamps()
 
     def node_ended(self) -> None:
         """Find the files that the node has written by calls that the simulator does not see."""
         for path, found in tree(self.root):
             if stat.S_ISREG(found.st_mode) and self._changed_unseen(found):
                 self._written_unseen(path)
+        self._running = False
+        self._take_stamps()
+
+    def _take_stamps(self) -> None:
+        self._stamps = {key_of(found): _stamp(found) for _, found in tree(self.root)}
 
     def _changed_unseen(self, found: os.stat_result) -> bool:
         key = key_of(found)
@@ -262,7 +267,7 @@ class Disk:
             return False
         if (file := self.known(key)) is not None:
             return file.size != found.st_size
-        return self._untouched.get(key) != (found.st_size, found.st_mtime_ns)
+        return self._stamps.get(key) != _stamp(found)
 
     def _written_unseen(self, path: str) -> None:
         if not self.unseen:
@@ -270,7 +275,14 @@ class Disk:
 
     def _adopt_external(self) -> None:
         """Take what the scenario has written or removed for durable."""
-        present = {key_of(found) for _, found in tree(self.root)} - self.external
+        present = {
+            key_of(found)
+            for _, found in tree(self.root)
+            # While the node is down, the scenario's C code, such as sqlite, may change files too.
+            if self._running
+            or stat.S_ISDIR(found.st_mode)
+            or self._stamps.get(key_of(found)) == _stamp(found)
+        } - self.external
         self._inodes = {key: one for key, one in self._inodes.items() if key in present}
         paths = locate(self._inodes, self.root)
         for (folder, name), difference in list(self._entries.pending.items()):
@@ -297,6 +309,7 @@ class Disk:
                     stream.write(file.durable)
                     stream.truncate()
             file.reset()
+        self._take_stamps()
         self._adopt_external()
         seen = self.counts["syncs"] + len(losses) + names
         return Loss(sum(map(bool, losses)), sum(losses), names, seen)
@@ -347,10 +360,15 @@ class Disk:
 
     def _injected(self, path: str) -> File | None:
         """Return a known file that a fault has changed; that does not make it durable."""
-        key = key_of(real.stat(path))
-        if (file := self.known(key)) is not None:
-            self.external.discard(key)
+        found = real.stat(path)
+        if (file := self.known(key_of(found))) is not None:
+            self.external.discard(key_of(found))
+            self._stamps[key_of(found)] = _stamp(found)
         return file
+
+
+def _stamp(found: os.stat_result) -> tuple[int, int]:
+    return found.st_size, found.st_mtime_ns
 
 
 def _beyond_common(now: bytes, durable: bytearray) -> int:

@@ -154,6 +154,8 @@ class Listener:
     """Connections that are established and not yet accepted."""
     backing: socket.socket | None = None
     """The program's own socket, once a server has taken it over."""
+    watch: object = None
+    """Until then, a weak reference that frees the port when that socket is collected."""
 
     def listen(self, backlog: int) -> None:
         ports, loop = self.process.machine.ports, self.process.loop

@@ -378,6 +378,7 @@ def test_durable_content_is_that_of_the_last_sync(
     disk = Disk()
     disk.mount(root)
     Path(path).write_bytes(b"")
+    disk.node_starts()
     process: Any = Mock(dead=False, machine=Mock(disk=disk))
     now = durable = b""
     for step, *details in steps:
@@ -399,7 +400,9 @@ def test_durable_content_is_that_of_the_last_sync(
                 descriptors[file.fileno()].sync()
                 durable = now
         if step == "cut":
+            disk.node_ended()
             disk.lose_unsynced()
+            disk.node_starts()
             now = durable
         assert Path(path).read_bytes() == now
 

@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import sqlite3
+from contextlib import closing
+from random import Random
 from typing import Any
 
 import pytest
@@ -136,3 +139,32 @@ def test_what_the_scenario_writes_while_the_node_runs_is_durable(stage: Any) -> 
         return [file.read_text() for file in files]
 
     assert stage.run(scenario) == ["scenario", "scenario"]
+
+
+def test_what_sqlite_of_the_scenario_writes_while_the_node_is_down_is_durable(stage: Any) -> None:
+    create = "import sqlite3; sqlite3.connect('db').execute('create table first(a)')"
+
+    async def scenario() -> int:
+        path = (await stage.start("n1", f"{HEAD}        {create}")).placement.data / "db"
+        await stage.world.lose_unsynced("n1")
+        with closing(sqlite3.connect(path)) as database:
+            database.execute("create table second(a)")
+        await stage.world.lose_unsynced("n1")
+        with closing(sqlite3.connect(path)) as database:
+            return len(database.execute("select * from second").fetchall())
+
+    assert stage.run(scenario) == 0
+
+
+def test_damage_does_not_make_a_file_durable(stage: Any) -> None:
+    source = (
+        f"{HEAD}        put('f', 'old', synced=True); put('f', 'newer', synced=False, mode='a')"
+    )
+
+    async def scenario() -> str:
+        node = await stage.start("n1", source)
+        await stage.world.damage_files("n1", "f", lambda size, _: size - 1, Random(0))
+        await stage.world.lose_unsynced("n1")
+        return str((node.placement.data / "f").read_text())
+
+    assert stage.run(scenario) == "old"

@@ -153,3 +153,28 @@ def test_a_socket_that_is_dropped_frees_its_port(stage: Any) -> None:
         await asyncio.start_server(print, None, 80)
 
     stage.run(scenario)
+
+
+def test_a_blocking_socket_sends_all_before_its_shutdown_and_can_wait_for_all(stage: Any) -> None:
+    source = """
+        import asyncio, socket
+
+        async def echo(reader, writer):
+            await asyncio.sleep(1)
+            writer.write(await reader.read())
+
+        def ask(address):
+            with socket.create_connection((address, 7000)) as sock:
+                sock.sendall(bytes(500_000))
+                sock.shutdown(socket.SHUT_WR)
+                print(len(sock.recv(500_000, socket.MSG_WAITALL)))
+
+        async def main(node):
+            await asyncio.start_server(echo, None, 7000)
+            await asyncio.to_thread(ask, node.address)
+    """
+
+    async def scenario() -> int:
+        return int(await (await stage.start("n1", source)).wait_exit())
+
+    assert (stage.run(scenario), stage.log("n1")) == (0, "500000\n")

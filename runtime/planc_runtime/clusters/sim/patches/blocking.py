@@ -37,14 +37,18 @@ class Blocking:
 
     def recv(self, process: Process, sock: socket.socket, size: int, flags: int = 0) -> bytes:
         reader, _ = self._of(sock)
-        data: bytes = _wait(process, sock, "recv", reader.read(size))
+        try:
+            read = reader.readexactly if flags & socket.MSG_WAITALL else reader.read
+            data: bytes = _wait(process, sock, "recv", read(size))
+        except asyncio.IncompleteReadError as end:
+            return end.partial
         return data
 
     def recv_into(
         self, process: Process, sock: socket.socket, buffer: Any, size: int = 0, flags: int = 0
     ) -> int:
         room = memoryview(buffer).cast("B")
-        data = self.recv(process, sock, size or len(room))
+        data = self.recv(process, sock, size or len(room), flags)
         room[: len(data)] = data
         return len(data)
 
@@ -63,10 +67,15 @@ class Blocking:
 
     def shutdown(self, process: Process, sock: socket.socket, how: int) -> None:
         _, writer = self._of(sock)
-        if process.loop.behaviour.socket_states:
-            writer.get_extra_info("socket").shutdown(how)
-        elif how != socket.SHUT_RD:
-            process.loop.call_soon(writer.write_eof, context=process.context.copy())
+        if not process.loop.behaviour.socket_states:
+            if how != socket.SHUT_RD:
+                process.loop.call_soon(writer.write_eof, context=process.context.copy())
+            return
+        if how != socket.SHUT_WR:
+            writer.get_extra_info("socket").shutdown(socket.SHUT_RD)
+        if how != socket.SHUT_RD:
+            # What sendall() has taken may still be in the transport, and goes out first.
+            writer.write_eof()
 
     def close(self, process: Process, sock: socket.socket) -> None:
         """Close the connection behind a socket, if there is one."""
