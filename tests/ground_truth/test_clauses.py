@@ -174,7 +174,8 @@ def test_every_option_matters(
 
         wrong = []
         for option, (common, value, aspect) in OPTIONS.items():
-            without, given = observed(common), observed(f"{common} {option} {value}")
+            other = "sim" if value == backend else value  # `--on` needs another backend.
+            without, given = observed(common), observed(f"{common} {option} {other}")
             refused = backend != "sim" and given.status == 2 and option in given.output
             if not refused and (given.status == 2 or aspect(given) == aspect(without)):
                 wrong.append(f"{option}: {aspect(without)}, then {aspect(given)}\n{given.output}")
