@@ -113,14 +113,18 @@ async def test_the_larger_part_of_a_divided_store_writes_and_cut_in_two(
     needs=["isolate", "partition"],
 )  # :53
 async def test_under_load_machines_are_cut_off_and_come_back(s: planc.Scenario) -> None:
-    async with s.run(traffic, seconds=6.0) as run:  # :58
+    async with s.run(traffic, seconds=12.0) as run:  # :58
         run.at(
             1.0,
-            planc.partition(planc.any_of(2, store), planc.others(), seconds=2.0),
+            planc.partition(planc.any_of(2, store), planc.others(), seconds=4.0),
         )  # :59
-        run.at(4.0, planc.isolate(planc.any_of(1, store), seconds=1.0))  # :60
-    await s.expect(planc.history().is_("linearizable"))  # :63
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :64
+        run.at(
+            6.0,
+            planc.partition(planc.any_of(2, store), planc.others(), seconds=3.0),
+        )  # :60
+        run.at(10.0, planc.isolate(planc.any_of(1, store), seconds=1.0))  # :61
+    await s.expect(planc.history().is_("linearizable"))  # :64
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :65
 
 
 @planc.scenario(
@@ -131,20 +135,20 @@ async def test_under_load_machines_are_cut_off_and_come_back(s: planc.Scenario) 
     catches=["two_will_do"],
     timeout=60.0,
     needs=["crash"],
-)  # :67
-@planc.for_values("lost", [1, 2])  # :67
+)  # :68
+@planc.for_values("lost", [1, 2])  # :68
 async def test_of_five_machines_fail_at_once(
     s: planc.Scenario,
     lost: planc.Expr,
 ) -> None:
-    async with s.run(archive):  # :72
+    async with s.run(archive):  # :73
         pass
-    await s.do(planc.crash(planc.any_of(lost, store)))  # :73
-    async with s.run(traffic, seconds=3.0):  # :74
+    await s.do(planc.crash(planc.any_of(lost, store)))  # :74
+    async with s.run(traffic, seconds=3.0):  # :75
         pass
-    await s.expect(planc.history().is_("linearizable"))  # :75
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :76
-    await s.expect(planc.availability() >= 0.95)  # :77
+    await s.expect(planc.history().is_("linearizable"))  # :76
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :77
+    await s.expect(planc.availability() >= 0.95)  # :78
 
 
 @planc.scenario(
@@ -155,23 +159,23 @@ async def test_of_five_machines_fail_at_once(
     catches=["never_mends"],
     timeout=120.0,
     needs=["crash", "start"],
-)  # :80
+)  # :81
 async def test_machines_fail_one_after_the_other_until_too_few_are_left(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(archive):  # :85
+    async with s.run(archive):  # :86
         pass
-    await s.do(planc.crash(planc.node(store, "n1")))  # :86
+    await s.do(planc.crash(planc.node(store, "n1")))  # :87
     await s.eventually(
         planc.sum_(planc.status_of(planc.running(store))["copies"]) == 120,
         within=10.0,
-    )  # :87
-    await s.do(planc.crash(planc.node(store, "n2")))  # :88
+    )  # :88
+    await s.do(planc.crash(planc.node(store, "n2")))  # :89
     await s.eventually(
         planc.sum_(planc.status_of(planc.running(store))["copies"]) == 120,
         within=10.0,
-    )  # :89
-    await s.do(planc.crash(planc.node(store, "n3")))  # :90
+    )  # :90
+    await s.do(planc.crash(planc.node(store, "n3")))  # :91
     await s.expect(
         planc.fails(
             planc.do_call(
@@ -182,9 +186,9 @@ async def test_machines_fail_one_after_the_other_until_too_few_are_left(
                 on=planc.node(store, "n4"),
             ),
         ),
-    )  # :91
-    await s.do(planc.start(planc.node(store, "n1")))  # :92
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :93
+    )  # :92
+    await s.do(planc.start(planc.node(store, "n1")))  # :93
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :94
 
 
 @planc.scenario(
@@ -194,26 +198,26 @@ async def test_machines_fail_one_after_the_other_until_too_few_are_left(
     catches=["hoards"],
     timeout=60.0,
     needs=["start"],
-)  # :96
+)  # :97
 async def test_a_machine_that_joins_takes_its_share(s: planc.Scenario) -> None:
     store = await s.cluster(
         "store",
         planc.nodes(4, volumes.volume),
         planc.nodes(1, volumes.volume, name="late", spare=True),
-    )  # :101
-    async with s.run(archive):  # :106
+    )  # :102
+    async with s.run(archive):  # :107
         pass
     await s.expect(
         planc.sum_(planc.status_of(planc.running(store))["copies"]) == 120,
-    )  # :107
-    await s.do(planc.start(planc.node(store, "late")))  # :108
+    )  # :108
+    await s.do(planc.start(planc.node(store, "late")))  # :109
     await s.eventually(
         planc.both(
             planc.status_of(planc.node(store, "late"))["copies"] >= 12,
             planc.sum_(planc.status_of(planc.running(store))["copies"]) == 120,
         ),
         within=10.0,
-    )  # :109
+    )  # :110
 
 
 @planc.scenario(
@@ -224,16 +228,16 @@ async def test_a_machine_that_joins_takes_its_share(s: planc.Scenario) -> None:
     catches=["trusts_disks"],
     timeout=60.0,
     needs=["corrupt", "flip_bits"],
-)  # :112
+)  # :113
 async def test_flipped_bits_are_noticed_and_repaired_from_another_machine(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(archive):  # :117
+    async with s.run(archive):  # :118
         pass
-    await s.do(planc.flip_bits("blocks/*", planc.node(store, "n1"), count=40))  # :118
-    await s.do(planc.corrupt(planc.links_of(store), 0.02))  # :119
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :120
+    await s.do(planc.flip_bits("blocks/*", planc.node(store, "n1"), count=40))  # :119
+    await s.do(planc.corrupt(planc.links_of(store), 0.02))  # :120
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :121
     await s.eventually(
         planc.sum_(planc.status_of(planc.nodes_of(store))["damaged"]) == 0,
         within=10.0,
-    )  # :121
+    )  # :122

@@ -85,6 +85,15 @@ def test_linearizable_reads_back_what_a_restart_could_have_lost(project):
     assert results(project, template, "loses_data", "history is linearizable") == ["failed"]
 
 
+def test_a_pinned_seed_keeps_its_operations_and_says_what_that_costs(project):
+    template = plan(
+        "register", REGISTER, LOAD + "mix write 100%\n keys 1 uniform", f"seed 0\n{CRASH}"
+    )
+    (verdict,) = run(project, template, "loses_data", DURABLE).expectations
+    assert verdict.result.value == "inconclusive"
+    assert "`simulator 2`" in verdict.measured
+
+
 def calls(*lines):
     restart = "restart n1\n wait until ready(n1) within 5s\n wait 100ms"
     body = "\n".join(restart if line == "restart" else f"call api.{line}" for line in lines)

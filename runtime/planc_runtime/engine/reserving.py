@@ -32,12 +32,16 @@ _MOST_BYTES = 4 << 20
 _LEAST_PAUSE = 0.05
 
 
+def keeps_evidence(stage: Stage) -> bool:
+    """Say whether loads may keep evidence: an older finding must send the same operations."""
+    return simulator_version(stage.declaration, stage.options) != FIRST
+
+
 def with_evidence(
     spec: LoadSpec, workload: Workload, stage: Stage, seconds: float | None
 ) -> LoadSpec:
     """Return a load that keeps the evidence which the expectations of its scenario need."""
-    if simulator_version(stage.declaration, stage.options) == FIRST:
-        # A finding that was saved before loads kept evidence must send the same operations.
+    if not keeps_evidence(stage):
         return spec
     body = stage.declaration.body
     durable = not _DURABILITY.isdisjoint(names_in(body))
@@ -54,9 +58,7 @@ def with_evidence(
     first = first_reserved(workload, stage) + run * _RANGE
     most = max(3, min(_MOST_KEYS, _MOST_BYTES // (spec.values.high or spec.values.low or 1)))
     pause = max(_LEAST_PAUSE * _MOST_KEYS, seconds or 0.0) / most
-    return replace(
-        spec, reservation=Reservation(first, first + _RANGE - 1, durable, durable, pause)
-    )
+    return replace(spec, reservation=Reservation(first, first + _RANGE - 1, durable, pause))
 
 
 def first_reserved(workload: Workload, stage: Stage) -> int:

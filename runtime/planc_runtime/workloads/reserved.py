@@ -138,7 +138,7 @@ class ReservedKeys(Rule):
         began, meaning, key = self._began.pop(process), drawn[0].meaning, key_of(drawn)
         if _is_movable(meaning) and self._sampler.ended(process, reply):
             self._reservation.rejected.extend(self._tried)
-        if not self._reservation.holds or self._reservation.rejected:
+        if not self._reservation.sampled or self._reservation.rejected:
             return
         if meaning.verb == "read" and (reply.outcome is Outcome.OK or reply.error in NOT_THERE):
             found = reply.value if reply.outcome is Outcome.OK else None

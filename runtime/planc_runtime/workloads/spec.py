@@ -104,9 +104,7 @@ class Reservation:
     first: int
     last: int
     sampled: bool = True
-    """Whether keys are reserved throughout the run. Otherwise only the first write is kept."""
-    holds: bool = True
-    """Whether a key is held while its reads are behind its writes."""
+    """Whether keys are reserved and held throughout the run. Otherwise only one write is kept."""
     pause: float = 0.0
     """Least number of seconds between two reserved keys."""
     rejected: list[str] = field(default_factory=list)

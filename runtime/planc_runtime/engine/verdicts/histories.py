@@ -10,6 +10,7 @@ from planc_runtime.checkers.spans import Fault
 from planc_runtime.checkers.values import canonical
 from planc_runtime.checkers.windowed import windowed
 from planc_runtime.engine.escapes import find_escape
+from planc_runtime.engine.reserving import keeps_evidence
 from planc_runtime.engine.verdicts.checked import checked
 from planc_runtime.engine.verdicts.convergence import converged, retries
 from planc_runtime.engine.verdicts.draining import drain
@@ -31,6 +32,7 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.expectations import AcknowledgedWrites, HistoryIs
+from planc_vocabulary.simulator import CURRENT
 from planc_vocabulary.windows import IN_A_WINDOW
 
 if TYPE_CHECKING:
@@ -38,6 +40,7 @@ if TYPE_CHECKING:
 
 LOST = "no-acknowledged-write-lost"
 _STRETCHED = "a change from outside the window is shown as a client of its own, and may end later"
+_NEED_EVIDENCE = OF_MESSAGES | {"linearizable", "set-total", "fenced"}
 _SURVIVOR_PATIENCE = 5.0
 """Seconds to wait for a restarted cluster where the property itself does not ask for reads."""
 
@@ -53,6 +56,8 @@ async def history_is(wanted: HistoryIs, window: Window | None, stage: Stage) -> 
     else:
         with stage.time_limit.suspended():
             verdict = await _of_the_run(wanted, stage)
+        if wanted.prop in _NEED_EVIDENCE:
+            verdict = _with_seed_hint(verdict, stage)
     if _may_be_leased(wanted):
         verdict = with_lease_hint(verdict, _history(wanted, stage))
     return verdict if wanted.holds else _weakness(verdict, f"not {wanted.prop}")
@@ -141,6 +146,14 @@ async def _checked(wanted: HistoryIs, history: History, stage: Stage) -> Verdict
     return checked(prop, history, {"model": find_escape(model, stage.folders())}, stage)
 
 
+def _with_seed_hint(verdict: Verdict, stage: Stage) -> Verdict:
+    """Say that a pinned seed kept the load from gathering the evidence that a verdict lacks."""
+    if verdict.result is not Result.INCONCLUSIVE or not stage.workloads or keeps_evidence(stage):
+        return verdict
+    hint = f"with `simulator {CURRENT}` beside the seed, the load keeps evidence by itself"
+    return replace(verdict, measured=f"{verdict.measured}; {hint}")
+
+
 def _weakness(verdict: Verdict, wanted: str) -> Verdict:
     """Turn a verdict round: a known weakness must show, and its evidence is what was wanted."""
     return replace(verdict, result=OPPOSITE[verdict.result], wanted=wanted)
@@ -149,7 +162,7 @@ def _weakness(verdict: Verdict, wanted: str) -> Verdict:
 async def acknowledged_writes(wanted: AcknowledgedWrites, stage: Stage) -> Verdict:
     """Evaluate `no acknowledged write is lost`, or that some is."""
     with stage.time_limit.suspended():
-        verdict = await _durability(wanted, stage)
+        verdict = _with_seed_hint(await _durability(wanted, stage), stage)
     return _weakness(verdict, wanted.describe()) if wanted.lost else verdict
 
 
