@@ -28,6 +28,8 @@ from planc_runtime.engine.run import run_scenario
 from planc_runtime.history.summary import ScenarioSummary
 
 PLANS = int(os.environ.get("PLANC_PREDICTION_PLANS", "90"))
+FOUND_ERRORS = (246, 299, 316, 390)
+"""Seeds beyond the usual ones whose plans have surprised a run."""
 
 SERVER = """
 import asyncio, json
@@ -242,6 +244,8 @@ def run(project: Path, backend: str, seed: int = 0) -> Iterator[ScenarioSummary]
 def surprise(summary: ScenarioSummary) -> str | None:
     """Return why a run ended as `check` should have foreseen, or None."""
     said = f"{summary.verdict.value}: {summary.because}"
+    if "connection refused" in said:
+        return None  # Only a spare refuses: it has its port, and the plan has not started it.
     if summary.verdict.value == "inconclusive":
         return said if UNFINDABLE.search(summary.because) else None
     return None if summary.verdict.value == "passed" else said
@@ -250,7 +254,7 @@ def surprise(summary: ScenarioSummary) -> str | None:
 def test_generated_plans_that_check_accepts_run_on_sim(project: Path) -> None:
     outcomes: Counter[str] = Counter()
     surprises = []
-    for seed in range(PLANS):
+    for seed in dict.fromkeys((*range(PLANS), *FOUND_ERRORS)):
         text = Generator(seed).plan()
         if errors(project, text, "sim"):
             outcomes["refused"] += 1

@@ -69,16 +69,25 @@ def _of_cluster(of: Expressions, node: n.Attribute, owner: m.Reference) -> m.Exp
     if node.name in ("url", "endpoint"):
         return m.Apply(span=node.span, type="text", function=node.name, arguments=(owner,))
     if node.name not in NODE_FIELDS:
+        misspelt = [each for each in cluster.node_names if not is_another_node(node.name, each)]
+        listed = ", ".join(f"`{each}`" for each in cluster.node_names[:8])
         of.problems.unknown(
             "unknown-node",
             name_span(node),
             f"the cluster `{cluster.name}` has no node `{node.name}`",
             node.name,
-            (*cluster.node_names, *NODE_FIELDS)
-            if len(cluster.node_names) > 8
-            else cluster.node_names,
+            (*misspelt, *NODE_FIELDS) if len(cluster.node_names) > 8 else misspelt,
+            help=f"its nodes are {listed}{', ...' * (len(cluster.node_names) > 8)}",
         )
     return m.Member(span=node.span, type="any", value=owner, field=node.name)
+
+
+def is_another_node(word: str, node: str) -> bool:
+    """Return whether a word names another node instead of misspelling this one, as `lb` and `db`.
+
+    Suggesting this node would send a fault to the wrong place.
+    """
+    return len(word) <= 3 or word.rstrip("0123456789") == node.rstrip("0123456789")
 
 
 def _known(of: Expressions, node: n.Attribute, what: str, fields: tuple[str, ...]) -> None:

@@ -64,7 +64,11 @@ class Names:
             node.span,
             message,
             node.id,
-            (each for each in scope.known() if not _is_another_node(node.id, each, scope)),
+            (
+                each
+                for each in scope.known()
+                if not (scope.owners(each) and members.is_another_node(node.id, each))
+            ),
             also=_MEASURED,
             help="a node is known by its name in scenarios that use its cluster"
             if _NODE_NAME.fullmatch(node.id)
@@ -246,15 +250,6 @@ _MEANS: dict[str, m.Means] = {
     kind: kind
     for kind in ("cluster", "client", "workload", "service", "mock", "machine", "schedule")
 }
-
-
-def _is_another_node(word: str, known: str, scope: Scope) -> bool:
-    """Return whether `known` is a node that `word` is no misspelling of, as `lb` and `db` are.
-
-    Suggesting it would send a fault to the wrong node.
-    """
-    numbered = word != known and word.rstrip("0123456789") == known.rstrip("0123456789")
-    return bool(scope.owners(known)) and (numbered or len(word) <= 3)
 
 
 def _nearest_of_kind(file: FileSymbols, kind: str) -> str:

@@ -33,12 +33,7 @@ class Nodes:
         return Nodes(tuple(filter(test, self.members)), self.exact and exact)
 
     def some(self, *, single: bool = False) -> Nodes:
-        return Nodes(self.members, exact=False, single=single)
-
-    @property
-    def several(self) -> bool:
-        """Whether the target certainly selects more than one node."""
-        return self.exact and len(self.members) > 1
+        return Nodes(self.members, exact=single and len(self.members) == 1, single=single)
 
     def __str__(self) -> str:
         names = [f"`{node.name}`" for node in self.members[:4]]

@@ -256,10 +256,13 @@ class Statements:
             limited(of, limits.TIME_BOUND, call.timeout, names)
         if isinstance(call, m.ClientCall | m.HttpCall) and call.origin is not None:
             origin = of.nodes(call.origin, names)
-            if origin is not None and origin.several:
+            everyone = getattr(call.origin, "function", "") in ("running", "nodes")
+            if origin is not None and len(origin.members) > 1 and (origin.exact or everyone):
                 message = f"a call comes from one node, and these are {len(origin.members)}"
                 help = "write `from any 1 of ...`, or name the node"
-                self.findings.failure("several-nodes", call.origin.span, message, help)
+                self.findings.failure(
+                    "several-nodes", call.origin.span, message, help, origin.exact
+                )
 
     def _reach(self, reference: m.Reference, on: Value, span: Span) -> None:
         """Check that a client finds its port on the given nodes, or on any if `on` is None."""

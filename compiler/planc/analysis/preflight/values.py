@@ -222,6 +222,7 @@ class Evaluator:
             self.findings.unknown("unknown-field", span, message, field, NODE_FIELDS)
         elif field == "status":
             self._require_status(owner, span)
+            return DATA if all(node.name != field for node in owner.members) else UNKNOWN
         elif owner.exact and owner.single and field in ("name", "cluster", "zone", "spare"):
             return getattr(owner.members[0], field)
         elif owner.single or all(node.name != field for node in owner.members):
@@ -297,7 +298,10 @@ class Evaluator:
             return len(items) if isinstance(items, tuple | str) else UNKNOWN
         if function in _OF_VALUES:
             return _called(_OF_VALUES[function], given)
-        nodes = as_nodes(given[0 if function == "changed" else -1])
+        target = given[0 if function == "changed" else -1]
+        if apply.type == "nodes" and target is DATA:
+            self.require_nodes(target, apply.span)
+        nodes = as_nodes(target)
         return UNKNOWN if nodes is None else self._selected(apply, given[0], nodes)
 
     def _selected(self, apply: m.Apply, first: Value, nodes: Nodes) -> Value:
@@ -339,12 +343,12 @@ class Evaluator:
         return everyone.some() if len(roles) > 1 else able.some(single=apply.function == "leader")
 
     def _require_status(self, nodes: Nodes, span: Span) -> None:
-        silent = nodes.members and not any(node.service.status for node in nodes.members)
-        if silent and self.findings.strict:
+        silent = nodes.where(lambda node: node.service.status is None).members
+        if silent and (nodes.exact or silent == nodes.members) and self.findings.strict:
             self.findings.failure(
                 "no-status",
                 span,
-                f"`{nodes.members[0].service.name}` does not say where its status is read",
+                f"`{silent[0].service.name}` does not say where its status is read",
                 'declare it in the service: status GET "/status" on PORT',
             )
 

@@ -76,7 +76,7 @@ class Dealer:
 
     def delay(self, source: str, target: str, by: int, lasts: int) -> None:
         """Hold up what goes one way, as the next of a chain."""
-        if "slow" in self.arena.drawn and self.goes_on():
+        if "slow" in self.arena.drawn and len(self.arena.nodes) > 1 and self.goes_on():
             words = f"slow links {source} -> {target} by {duration(by)}"
             self.strikes.append(
                 Strike(self._at, min(lasts, self._room - self._at), words, chained=True)
