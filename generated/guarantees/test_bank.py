@@ -50,3 +50,4 @@ async def test_all_accounts_always_add_up_to_the_same(s: planc.Scenario) -> None
         run.at(2.0, planc.pause(planc.all_of(branch), seconds=0.5))  # :26
     await s.expect(planc.history().is_("bank-total"))  # :29
     await s.expect(planc.goodput(of="pay_out") > 5.0)  # :30
+    await s.expect(planc.availability(window=planc.after_heal()) >= 0.9)  # :31

@@ -62,6 +62,7 @@ async def test_serializable_is_as_if_one_came_after_the_other_in_real_time(
         )  # :38
     await s.expect(planc.history().is_("strict-serializable"))  # :41
     await s.expect(planc.goodput() > 10.0)  # :42
+    await s.expect(planc.availability(window=planc.after_heal()) >= 0.9)  # :43
 
 
 @planc.scenario(
@@ -70,11 +71,11 @@ async def test_serializable_is_as_if_one_came_after_the_other_in_real_time(
     clusters=[snapshot],
     catches=["checks_nothing", "shows_unfinished_work"],
     timeout=60.0,
-)  # :45
+)  # :46
 async def test_snapshots_lose_no_update_and_show_nothing_unfinished_but(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(loosely, seconds=3.0):  # :49
+    async with s.run(loosely, seconds=3.0):  # :50
         pass
-    await s.expect(planc.history().is_("snapshot-isolated"))  # :51
-    await s.expect(planc.history().is_not("serializable"))  # :52
+    await s.expect(planc.history().is_("snapshot-isolated"))  # :52
+    await s.expect(planc.history().is_not("serializable"))  # :53

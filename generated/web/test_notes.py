@@ -58,6 +58,7 @@ async def test_with_one_replica_cut_off_notes_are_read_and_written(
     await s.expect(planc.history().is_("linearizable"))  # :32
     await s.expect(planc.no_acknowledged_write_is_lost())  # :33
     await s.expect(planc.availability() >= 0.6)  # :34
+    await s.expect(planc.availability(window=planc.after_heal()) >= 0.9)  # :35
 
 
 @planc.scenario(
@@ -67,9 +68,9 @@ async def test_with_one_replica_cut_off_notes_are_read_and_written(
     catches=["no_write_back"],
     timeout=60.0,
     needs=["slow"],
-)  # :37
+)  # :38
 async def test_two_readers_never_see_a_note_go_back_in_time(s: planc.Scenario) -> None:
-    async with s.run(readers_and_writers, seconds=8.0) as run:  # :41
+    async with s.run(readers_and_writers, seconds=8.0) as run:  # :42
         run.do(
             planc.slow(
                 planc.links_to(
@@ -79,8 +80,8 @@ async def test_two_readers_never_see_a_note_go_back_in_time(s: planc.Scenario) -
                 0.2,
                 jitter=0.02,
             ),
-        )  # :42
-    await s.expect(planc.history().is_("linearizable"))  # :45
+        )  # :43
+    await s.expect(planc.history().is_("linearizable"))  # :46
 
 
 @planc.scenario(
@@ -94,7 +95,7 @@ async def test_two_readers_never_see_a_note_go_back_in_time(s: planc.Scenario) -
     ),
     clusters=[replicas],
     timeout=20.0,
-)  # :48
+)  # :49
 @planc.cases(
     ["method", "path", "status"],
     [
@@ -103,7 +104,7 @@ async def test_two_readers_never_see_a_note_go_back_in_time(s: planc.Scenario) -
         ("GET", "/elsewhere", 404),
         ("DELETE", "/notes/one", 405),
     ],
-)  # :48
+)  # :49
 async def test_gets(
     s: planc.Scenario,
     method: planc.Expr,
@@ -113,5 +114,5 @@ async def test_gets(
     reply = await s.http(
         method,
         planc.text(planc.url(planc.any_of(1, replicas), "http"), path),
-    )  # :58
-    await s.expect(reply["status"] == status)  # :59
+    )  # :59
+    await s.expect(reply["status"] == status)  # :60
