@@ -88,19 +88,21 @@ async def test_without_descriptors_and_with_hardly_a_processor_no_document(
 ) -> None:
     async with s.run(writers):  # :50
         pass
-    await s.do(planc.restart(planc.node(gate, "gate")))  # :51
-    await s.wait_until(planc.is_ready(planc.node(gate, "gate")), within=10.0)  # :52
-    async with s.run(readers, seconds=6.0) as run:  # :53
-        run.at(1.0, planc.exhaust_files(planc.node(gate, "gate"), seconds=1.0))  # :54
+    async with s.run(readers, seconds=0.2):  # :51
+        pass
+    await s.do(planc.restart(planc.node(gate, "gate")))  # :52
+    await s.wait_until(planc.is_ready(planc.node(gate, "gate")), within=10.0)  # :53
+    async with s.run(readers, seconds=6.0) as run:  # :54
+        run.at(1.0, planc.exhaust_files(planc.node(gate, "gate"), seconds=1.0))  # :55
         run.at(
             3.0,
             planc.throttle_cpu(planc.node(gate, "gate"), 0.02, seconds=1.0),
-        )  # :55
+        )  # :56
     await s.expect(
         planc.contains(planc.log_of(planc.node(gate, "gate")), "out of descriptors"),
-    )  # :57
-    await s.expect(planc.history().is_("linearizable"))  # :58
-    await s.expect(planc.error_rate(window=planc.after_heal()) == 0.0)  # :59
+    )  # :58
+    await s.expect(planc.history().is_("linearizable"))  # :59
+    await s.expect(planc.error_rate(window=planc.after_heal()) == 0.0)  # :60
 
 
 @planc.scenario(
@@ -112,12 +114,12 @@ async def test_without_descriptors_and_with_hardly_a_processor_no_document(
     timeout=30.0,
     only_on=["local", "docker"],
     needs=["limit_memory"],
-)  # :62
+)  # :63
 async def test_reports_for_which_there_is_no_memory_are_refused_and_take(
     s: planc.Scenario,
 ) -> None:
-    await s.do(planc.limit_memory(planc.node(gate, "gate"), 536870912))  # :68
-    for _ in s.times(8):  # :69
+    await s.do(planc.limit_memory(planc.node(gate, "gate"), 536870912))  # :69
+    for _ in s.times(8):  # :70
         await s.expect(
             planc.answers(
                 planc.do_http(
@@ -129,6 +131,6 @@ async def test_reports_for_which_there_is_no_memory_are_refused_and_take(
                     planc.var("json")["error"] == "out of memory",
                 ),
             ),
-        )  # :70
-    await s.do(planc.heal())  # :72
-    await s.expect(planc.succeeds(planc.do_call(gateway.clerk, "report")))  # :73
+        )  # :71
+    await s.do(planc.heal())  # :73
+    await s.expect(planc.succeeds(planc.do_call(gateway.clerk, "report")))  # :74
