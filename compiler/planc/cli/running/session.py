@@ -61,7 +61,6 @@ class Settings:
     """Single tests, as `PLAN::TEST[CASE]`; of a plan without one all are run."""
     seed: int | None = None
     plant: str | None = None
-    control: str | None = None
     repeat: int = 1
     stretch: float = 1.0
     coverage: bool = False
@@ -89,6 +88,8 @@ class Settings:
     extra: Sequence[str] = ()
     """More arguments for pytest: -k, -m, -x, -n and whatever followed `--`."""
     simulator: int | None = None
+    control: str | None = None
+    """The built-in defect to apply, with its settings."""
 
     def environment(self) -> dict[str, str]:
         own = {"PYTHONHASHSEED": str(self.hash_seed), "PYTHONUNBUFFERED": "1"}
