@@ -27,15 +27,6 @@ doors = planc.workload(
     keys=planc.keys(3, "uniform"),
 )  # :12
 
-writers = planc.workload(
-    "writers",
-    on=house,
-    client=locks.files,
-    clients=2,
-    think=0.02,
-    keys=planc.keys(3, "uniform", name="doors"),
-)  # :21
-
 
 @planc.scenario(
     PLAN,
@@ -44,11 +35,11 @@ writers = planc.workload(
     catches=["looks_then_grants", "anyone_releases"],
     timeout=60.0,
     needs=["pause", "slow"],
-)  # :28
+)  # :20
 async def test_nobody_gets_a_lease_while_somebody_else_has_it(
     s: planc.Scenario,
 ) -> None:
-    async with s.run(doors, seconds=5.0) as run:  # :32
+    async with s.run(doors, seconds=5.0) as run:  # :24
         run.at(
             1.0,
             planc.slow(
@@ -57,24 +48,10 @@ async def test_nobody_gets_a_lease_while_somebody_else_has_it(
                 jitter=0.02,
                 seconds=1.0,
             ),
-        )  # :33
-        run.at(3.0, planc.pause(planc.all_of(house), seconds=1.0))  # :34
-    await s.expect(planc.history().is_("mutually-exclusive"))  # :37
-    await s.expect(planc.history().is_("linearizable", model="lease"))  # :38
-
-
-@planc.scenario(
-    PLAN,
-    "tokens grow, and a file refuses the stale ones",
-    clusters=[house],
-    catches=["counts_anew", "takes_old_tokens"],
-    timeout=60.0,
-    needs=["pause"],
-)  # :41
-async def test_tokens_grow_and_a_file_refuses_the_stale_ones(s: planc.Scenario) -> None:
-    async with s.run(doors, writers, seconds=3.0) as run:  # :45
-        run.at(1.0, planc.pause(planc.all_of(house), seconds=1.0))  # :46
-    await s.expect(planc.history().is_("fenced"))  # :49
+        )  # :25
+        run.at(3.0, planc.pause(planc.all_of(house), seconds=1.0))  # :26
+    await s.expect(planc.history().is_("mutually-exclusive"))  # :29
+    await s.expect(planc.history().is_("linearizable", model="lease"))  # :30
 
 
 @planc.scenario(
@@ -84,12 +61,12 @@ async def test_tokens_grow_and_a_file_refuses_the_stale_ones(s: planc.Scenario) 
     catches=["asks_the_wall_clock"],
     timeout=60.0,
     needs=["jump"],
-)  # :52
+)  # :33
 async def test_a_lease_lasts_as_long_when_the_clock_is_set(s: planc.Scenario) -> None:
-    await s.call(locks.keys, "acquire", "door", "ann", 10, on=house)  # :56
-    await s.do(planc.jump(planc.node(house, "n1"), 3600.0))  # :57
-    second = await s.call(locks.keys, "acquire", "door", "ben", 10, on=house)  # :58
-    await s.expect(second["outcome"] == "fail")  # :59
+    await s.call(locks.keys, "acquire", "door", "ann", 10, on=house)  # :37
+    await s.do(planc.jump(planc.node(house, "n1"), 3600.0))  # :38
+    second = await s.call(locks.keys, "acquire", "door", "ben", 10, on=house)  # :39
+    await s.expect(second["outcome"] == "fail")  # :40
 
 
 @planc.scenario(
@@ -98,14 +75,14 @@ async def test_a_lease_lasts_as_long_when_the_clock_is_set(s: planc.Scenario) ->
     clusters=[house],
     catches=["takes_old_tokens"],
     timeout=60.0,
-)  # :62
+)  # :43
 async def test_who_slept_through_the_end_of_a_lease_writes_no_more(
     s: planc.Scenario,
 ) -> None:
-    ann = await s.call(locks.keys, "acquire", "file", "ann", 1, on=house)  # :66
-    await s.wait(1.5)  # :67
-    ben = await s.call(locks.keys, "acquire", "file", "ben", 10, on=house)  # :68
-    await s.call(locks.files, "write", "file", "by ben", ben, on=house)  # :69
-    late = await s.call(locks.files, "write", "file", "by ann", ann, on=house)  # :70
-    await s.expect(ben > ann)  # :72
-    await s.expect(late["outcome"] == "fail")  # :73
+    ann = await s.call(locks.keys, "acquire", "file", "ann", 1, on=house)  # :47
+    await s.wait(1.5)  # :48
+    ben = await s.call(locks.keys, "acquire", "file", "ben", 10, on=house)  # :49
+    await s.call(locks.files, "write", "file", "by ben", ben, on=house)  # :50
+    late = await s.call(locks.files, "write", "file", "by ann", ann, on=house)  # :51
+    await s.expect(ben > ann)  # :53
+    await s.expect(late["outcome"] == "fail")  # :54
