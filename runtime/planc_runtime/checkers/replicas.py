@@ -37,7 +37,9 @@ def replicas_equal(history: History, *, options: Mapping[str, Any], budget: Budg
     if not compared:
         return inconclusive(wanted, "no key was read on two nodes")
     if silent:
-        return inconclusive(wanted, f"{plural(silent, 'read')} of single nodes had no answer")
+        fix = f"`start` or `heal` {', '.join(sorted(set(silent)))} first, or read the log"
+        reads = plural(len(silent), "read")
+        return inconclusive(wanted, f"{reads} of single nodes had no answer; {fix}")
     if all(read.value is None for found in keys.values() for read in found.values()):
         return inconclusive(wanted, "no node held anything, so nothing was compared")
     alike = "is" if compared == 1 else "are"
@@ -64,8 +66,8 @@ def _differ(name: Hashable, one: Operation, other: Operation) -> str:
 
 def _last_reads(
     history: History,
-) -> tuple[dict[Hashable, dict[str, Operation]], int]:
-    """Return by key and node the last final read that was answered; how many never were."""
+) -> tuple[dict[Hashable, dict[str, Operation]], list[str]]:
+    """Return by key and node the last final read that was answered; the node of each other."""
     keys: dict[Hashable, dict[str, Operation]] = {}
     unanswered: set[tuple[Hashable, str]] = set()
     for read in history.of_operation("final_read"):
@@ -76,7 +78,7 @@ def _last_reads(
             keys.setdefault(key, {})[read.node] = read
         else:
             unanswered.add((key, read.node))
-    silent = sum(node not in keys.get(key, {}) for key, node in unanswered)
+    silent = [node for key, node in unanswered if node not in keys.get(key, {})]
     return keys, silent
 
 

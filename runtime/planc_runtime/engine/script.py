@@ -22,7 +22,7 @@ from planc_runtime.engine.nodes.texts import filled, number
 from planc_runtime.engine.search import Search
 from planc_runtime.engine.steps import Steps
 from planc_runtime.engine.unsent import why_unsent
-from planc_runtime.engine.verdicts.concerns import concern_of, is_guarantee
+from planc_runtime.engine.verdicts.concerns import compares_data, concern_of, is_guarantee
 from planc_runtime.engine.verdicts.judge import judge
 from planc_runtime.engine.waits import not_in_time
 from planc_runtime.errors import Inconclusive, StepFailed
@@ -31,7 +31,7 @@ from planc_runtime.history.verdict import Concern
 from planc_runtime.history.windows import Window
 from planc_runtime.plan import declarations
 from planc_runtime.plan.actions import Action, Step
-from planc_runtime.plan.answers import AbsentAnswer, CommonAnswer, UnsentAnswer
+from planc_runtime.plan.answers import AbsentAnswer, CommonAnswer, DataAnswer, UnsentAnswer
 from planc_runtime.plan.endings import UNSENT_HELP
 from planc_runtime.plan.expr import Answer, Expr, Known, describe, evaluate, value_of
 from planc_runtime.plan.limits import limited
@@ -292,7 +292,8 @@ class Script:
         if found_nothing(first, rest[0], reply):
             assume = partial(self._steps.assume_absent, first, rest[0], reply)
             return AbsentAnswer(None, None, step.spot, beside, assume=assume)
-        return Answer(reply.value, None, step.spot, beside)
+        is_data = reply.value is not None and first.operations[rest[0]].meaning.verb == "read"
+        return (DataAnswer if is_data else Answer)(reply.value, None, step.spot, beside)
 
     async def _wait_until(self, condition: Any, within: Any) -> None:
         seconds = limited(limits.TIME_BOUND, number(within, self._stage.scope()))
@@ -319,10 +320,18 @@ class Script:
             return
         words = f"expect {describe(expectation)}"
         words = words if window is None else f"{words} {window}"
+        earlier = {name: len(each.history) for name, each in self._stage.called.items()}
         with self._stage.controls.check(spot, expectation, window):
             verdict = await judge(expectation, window, self._stage)
             self._stage.judged(spot, words, verdict, concern_of(expectation))
-        if self._stage.since > -math.inf and not is_guarantee(expectation):
+        if self._stage.since == -math.inf or is_guarantee(expectation):
+            return
+        calls = [
+            operation
+            for name, each in self._stage.called.items()
+            for operation in each.history.operations[earlier.get(name, 0) :]
+        ]
+        if not compares_data(expectation, calls):
             self._thresholds.append(self._stage.summary.expectations[-1])
 
     def _watch(self, monitor: Monitor) -> None:

@@ -51,6 +51,12 @@ def with_absences(operations: list[Operation], *, as_data: bool = False) -> list
     ]
 
 
+def is_assumed_absent(operation: Operation) -> bool:
+    """Say whether `with_absences` has turned the 404 or 410 of this read into the value none."""
+    own = operation.own
+    return operation.outcome is Outcome.OK and own is not None and _is_not_found(own)
+
+
 class _Routes:
     """Tracks for each node whether the latest write that it answered got 404."""
 

@@ -113,6 +113,15 @@ class Intervals:
 
 
 @dataclass(frozen=True, slots=True)
+class Load:
+    """What a workload addressed, and when it last ran."""
+
+    client: str = ""
+    cluster: str = ""
+    end: float = inf
+
+
+@dataclass(frozen=True, slots=True)
 class Timeline:
     """When load ran, which faults were in force, which marks were set."""
 
@@ -123,6 +132,8 @@ class Timeline:
     settle: float = SETTLE
     loads: Intervals | None = None
     """When the load that is measured ran, where it paused between `start` and `end`."""
+    workloads: Mapping[str, Load] = field(default_factory=dict)
+    """The measured workloads by name, where they are known."""
 
     def intervals(self, window: Window) -> Intervals:
         """Return the spans of time that a window covers; empty where it covers none.

@@ -34,6 +34,11 @@ class AbsentAnswer(Answer):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
+class DataAnswer(Answer):
+    """The result of a read that found a value."""
+
+
+@dataclass(frozen=True, eq=False, slots=True)
 class CommonAnswer(Known):
     """The result of a step on several nodes. A field has a value only where all nodes agree."""
 

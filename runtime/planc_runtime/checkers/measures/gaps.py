@@ -8,19 +8,23 @@ down since the previous one.
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import accumulate, pairwise
 from math import inf
 
-from planc_runtime.checkers.measures.samples import GRACE, by_kind, patience
-from planc_runtime.history import Operation, Outcome, Timeline
+from planc_runtime.checkers.measures.samples import GRACE, patience
+from planc_runtime.history import FaultWindow, Operation, Outcome, Timeline
+from planc_runtime.history.windows import Load
 
 Span = tuple[float, float]
 _PAUSE = 1.0
 """Seconds between two failed requests within which the service is assumed to have stayed down."""
 _LEAST_FAILURES = 5
 """Consecutive failures that prove one kind of operation down while other kinds are served."""
+_STARTUP = 2.0
+"""Seconds after a heal in which one node may fail while the others serve."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -149,9 +153,14 @@ class KindService(Service):
     Only the times at which requests were due count. One slow request of a rare kind is no outage.
     """
 
-    def __init__(self, operations: Sequence[Operation], timeline: Timeline, whole: Service) -> None:
+    def __init__(
+        self, kind: str, operations: Sequence[Operation], timeline: Timeline, whole: Service
+    ) -> None:
         super().__init__(operations, timeline)
-        self.kind = operations[0].f
+        self.kind = kind
+        names = {o.workload for o in operations}
+        self.load_end = max(timeline.workloads.get(name, Load()).end for name in names)
+        """When the last workload that sends this kind ended."""
         self._whole = whole
         if self._faults:
             # If most requests stalled, the median of the whole run would call that usual.
@@ -186,10 +195,41 @@ def services(
 ) -> tuple[Service, list[KindService]]:
     """Return the service as a whole and, if there are several, each kind of operation."""
     operations = _before_final_heal(operations, timeline)
-    whole, kinds = Service(operations, timeline), by_kind(operations)
+    whole, kinds = Service(operations, timeline), _kinds(operations, timeline)
     if len(kinds) < 2:
         return whole, []
-    return whole, [KindService(kind, timeline, whole) for kind in kinds.values()]
+    return whole, [KindService(name, kind, timeline, whole) for name, kind in kinds.items()]
+
+
+def _kinds(operations: Sequence[Operation], timeline: Timeline) -> dict[str, list[Operation]]:
+    """Group operations by name, client and cluster: each cluster has to recover by itself."""
+    loads = timeline.workloads
+    is_ambiguous = len({(load.client, load.cluster) for load in loads.values()}) > 1
+    kinds: dict[str, list[Operation]] = defaultdict(list)
+    for o in operations:
+        load = loads.get(o.workload) if is_ambiguous else None
+        kinds[o.f if load is None else f"{load.client}.{o.f} on {load.cluster}"].append(o)
+    return kinds
+
+
+def unrecovered_node(whole: Service, fault: FaultWindow, timeline: Timeline) -> str | None:
+    """Return a target of a fault that kept failing every request long after it was healed.
+
+    That is a defect only where all nodes used to serve: a former leader may refuse for good.
+    """
+    first = min(each.start for each in timeline.faults)
+    before = [o for o in whole.operations if o.node and (o.completed or inf) < first]
+    serving = {o.node for o in before if o.served}
+    if len(serving) < 2 or any(o.node not in serving for o in before):
+        return None
+    for node in filter(serving.__contains__, fault.targets):
+        ends = (each.end for each in timeline.faults if node in each.targets)
+        healed = max(inf if end is None else end for end in ends)
+        asked = [o for o in whole.operations if o.node == node and o.invoked > healed]
+        is_lasting = len(asked) >= _LEAST_FAILURES and asked[-1].invoked > healed + _STARTUP
+        if is_lasting and not any(o.served for o in asked):
+            return node
+    return None
 
 
 def _before_final_heal(operations: Sequence[Operation], timeline: Timeline) -> Sequence[Operation]:

@@ -12,7 +12,14 @@ from dataclasses import dataclass, replace
 from math import inf, isinf
 
 from planc_runtime.checkers.measures.bounds import Bounds
-from planc_runtime.checkers.measures.gaps import KindService, Outage, Service, Span, services
+from planc_runtime.checkers.measures.gaps import (
+    KindService,
+    Outage,
+    Service,
+    Span,
+    services,
+    unrecovered_node,
+)
 from planc_runtime.checkers.measures.measurement import Measurement, nothing
 from planc_runtime.checkers.measures.samples import GRACE
 from planc_runtime.checkers.words import plural, seconds
@@ -88,6 +95,8 @@ def _recovery(
         reason = f"no operation was due during {name} or after it; {_RUN_LONGER}"
     elif untested:
         reason = f"no {untested[0]} was served after {name}; {_RUN_LONGER}, or raise its share"
+    elif node := unrecovered_node(whole, fault, timeline):
+        reason = f"after {name}, {node} failed every request; read its log, or {_RUN_LONGER}"
     elif fault.start < load:
         reason = f"no load was running when {name} began; inject it inside the `run` block"
         return _Recovery(fault, worst, Bounds(low, high), reason)
@@ -99,7 +108,7 @@ def _recovery(
 def _is_expected(kind: KindService, fault: FaultWindow, load: float) -> bool:
     """Say whether a kind of operation is part of the load, and was not broken before the fault."""
     worked = kind.was_served(-inf, fault.start) or not kind.was_due(-inf, fault.start - GRACE)
-    return worked and kind.was_due(load, inf)
+    return worked and kind.load_end > fault.start and kind.was_due(load, inf)
 
 
 def _not_recovered(outage: Outage) -> str:

@@ -10,6 +10,8 @@ from math import inf
 from statistics import median
 
 from planc_runtime.history import Intervals, Operation, Outcome, Timeline
+from planc_runtime.history.absent import is_assumed_absent
+from planc_runtime.history.operation import REDIRECTS
 from planc_vocabulary import verb_called
 
 GRACE = 0.5
@@ -17,7 +19,8 @@ GRACE = 0.5
 REFUSED = "refused, and no later request succeeded"
 DOUBTFUL_REFUSALS = (
     "requests were refused and no later one of their kind ended ok, so the refusals may be errors;"
-    " check `fails when`, and send requests that the service accepts"
+    " check `fails when`, and send requests that the service accepts. Declare an expected 404 with"
+    " `absent on`, and an expected redirect with `ok on`"
 )
 LATE = "not answered inside the window"
 _UNCONDITIONAL = frozenset({"read", "write", "add", "append", "increment", "enqueue", "push"})
@@ -49,6 +52,7 @@ def without_doubtful_refusals(
 
     A refusal shows a working service only if the service also accepts requests. It is doubtful if
     nothing ever succeeded, or if a fault began an unusually long streak that never ended.
+    Redirects and undeclared 404s count as refusals here: a service without routes answers that way.
     """
     if not any(map(_is_refusal, operations)):
         return None
@@ -61,11 +65,16 @@ def without_doubtful_refusals(
     }
     if not doubtful:
         return None
-    return [replace(o, error=REFUSED) if id(o) in doubtful else o for o in operations]
+    return [
+        replace(o, outcome=Outcome.FAIL, error=REFUSED) if id(o) in doubtful else o
+        for o in operations
+    ]
 
 
 def _is_refusal(operation: Operation) -> bool:
-    return operation.outcome is Outcome.FAIL and operation.served
+    if operation.outcome is Outcome.FAIL:
+        return operation.served
+    return operation.error in REDIRECTS or is_assumed_absent(operation)
 
 
 def _doubtful(kind: Sequence[Operation], faults: Intervals, any_success: bool) -> list[Operation]:
@@ -76,6 +85,9 @@ def _doubtful(kind: Sequence[Operation], faults: Intervals, any_success: bool) -
     last = streaks[-1][1]
     if len(streaks) == 1:
         verb = verb_called(last[0].f) if last[0].means is None else last[0].means.verb
+        if not any(o.outcome is Outcome.FAIL for o in last):
+            # A form answers every change with a redirect, and a sparse store every read with 404.
+            return last if verb == "read" and not any_success else []
         return last if verb in _UNCONDITIONAL or not any_success else []
     usual = max((len(run) for refused, run in streaks[:-1] if refused), default=0)
     began_in_fault = faults.touches(streaks[-2][1][-1].intended, last[0].intended)

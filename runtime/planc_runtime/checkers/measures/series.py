@@ -66,6 +66,11 @@ class Scraped:
         samples = [value for values in self.series for value in values if value is not None]
         return bool(samples) and all(map(math.isnan, samples))
 
+    @property
+    def is_infinite(self) -> bool:
+        """Say whether some sample was infinite, so that no difference can be taken."""
+        return any(math.isinf(value or 0.0) for values in self.series for value in values)
+
     def total(self, at: int) -> float | None:
         """Return the sum of all series at a reading; None where there was none."""
         samples = (values[at] for values in self.series)
@@ -99,6 +104,8 @@ def of_metric(name: str, stat: str, nodes: Mapping[str, Scraped], spans: Interva
     stat.
     """
     unit = unit_of(name, stat)
+    if stat in ("increase", "rate") and any(scraped.is_infinite for scraped in nodes.values()):
+        return nothing(unit, f"{name} was infinite, so it has no {stat}: use `max` or `min`")
     found: dict[str, float] = {}
     lines: list[str] = []
     for node, scraped in nodes.items():

@@ -7,10 +7,15 @@ tells the two apart by what is decided here.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any
 
 from planc_runtime.errors import StepFailed
+from planc_runtime.history.judged import judged_operation
+from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern
+from planc_runtime.plan.answers import CommonAnswer, DataAnswer
+from planc_runtime.plan.endings import Ends
 from planc_runtime.plan.expectations import (
     AcknowledgedWrites,
     HistoryIs,
@@ -21,7 +26,7 @@ from planc_runtime.plan.expectations import (
     NoLogLine,
     NotSlower,
 )
-from planc_runtime.plan.expr import Binary, Expr
+from planc_runtime.plan.expr import Binary, Expr, Var
 
 SERVED = frozenset(
     {"availability", "availability over time", "goodput", "throughput", "throughput in bytes"}
@@ -67,6 +72,31 @@ def is_guarantee(expectation: Any) -> bool:
         case Binary(symbol="==") if refuses_service(expectation):
             return True
     return isinstance(expectation, Expr) and any(map(is_guarantee, expectation.parts()))
+
+
+def compares_data(expectation: Any, calls: Sequence[Operation]) -> bool:
+    """Say whether an expectation tests a value that a read found for equality.
+
+    An overloaded service may fail a read or evict a key, but another value is a safety violation.
+    `calls` are the operations that the expectation itself has sent.
+    """
+    match expectation:
+        case Ends(has=Binary(symbol="==") as has) if any(map(_is_value, has.parts())):
+            sent = map(judged_operation, calls)
+            return bool(calls) and all(o.f == "read" and o.value is not None for o in sent)
+        case Binary(symbol="=="):
+            return any(map(_is_data, expectation.parts()))
+    return False
+
+
+def _is_value(side: Expr) -> bool:
+    return isinstance(side, Var) and side.name == "value"
+
+
+def _is_data(side: Expr) -> bool:
+    if isinstance(side, CommonAnswer):
+        return all(map(_is_data, side.parts()))
+    return isinstance(side, DataAnswer)
 
 
 def refuses_service(wanted: Binary) -> bool:

@@ -8,7 +8,7 @@ on to acknowledge and to answer, but never with what it was told, does serve: it
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Collection, Hashable, Sequence
+from collections.abc import Collection, Hashable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -28,6 +28,7 @@ from planc_runtime.engine.reserving import (
     operation_of,
     reader_of,
 )
+from planc_runtime.history.absent import NOT_THERE
 from planc_runtime.history.history import History
 from planc_runtime.history.judged import judged_operation
 from planc_runtime.history.operation import Operation as Recorded
@@ -70,6 +71,9 @@ async def read_finals(stage: Stage, *, each_node: bool = False) -> str | None:
             await reader.beginning_at(probe.node).read(written, node)
         if not probe.read_back:
             _excuse_reserved(workload, stage)
+    for reader, written in _of_calls_alone(stage) if each_node else ():
+        for endpoint in reader.endpoints:
+            await reader.read(written, endpoint.node)
     return reasons[0] if reasons else None
 
 
@@ -90,10 +94,11 @@ async def read_again(stage: Stage, keys: Collection[Hashable] | None) -> None:
     answered = [o for o in stage.history if o.f == "final_read" and o.outcome is Outcome.OK]
     nodes = dict.fromkeys(o.node for o in answered)
     asked = {(canonical(o.key), o.node) for o in answered}
-    for workload in _driven(stage):
-        if (reader := _reader(workload, stage)) is None:
+    of_loads = [(_reader(each, stage), _written(each, stage)) for each in _driven(stage)]
+    for reader, arguments in (*of_loads, *_of_calls_alone(stage)):
+        if reader is None:
             continue
-        written = {canonical(args[0] if args else None): args for args in _written(workload, stage)}
+        written = {canonical(args[0] if args else None): args for args in arguments}
         for node in nodes:
             wanted = [
                 args
@@ -212,6 +217,18 @@ def _reader(workload: Workload, stage: Stage) -> _Reader | None:
     return _Reader(stage, client, where, stage.history, ("final reads", workload.name))
 
 
+def _of_calls_alone(stage: Stage) -> Iterator[tuple[_Reader, list[_Arguments]]]:
+    """In a scenario without a load, yield a reader for each client and the keys that it changed."""
+    for cluster, called in () if stage.workloads else stage.called.items():
+        written: dict[Client, dict[Hashable, _Arguments]] = {}
+        for call, client in zip(map(judged_operation, called.history), called.clients, strict=True):
+            if call.f in _KEPT and _keyed_read(client):
+                written.setdefault(client, {})[canonical(call.key)] = (call.key,)
+        for client, keys in written.items():
+            where, stream = endpoints_of(client, cluster, stage), ("final reads", client.name)
+            yield _Reader(stage, client, where, stage.history, stream), list(keys.values())
+
+
 def endpoints_of(client: Client, cluster: str, stage: Stage) -> list[Endpoint]:
     """Return the nodes of a cluster that a client can ask."""
     nodes = stage.nodes_of(cluster)
@@ -303,6 +320,7 @@ async def read_called(stage: Stage) -> list[History]:
             operation.index = index
         history.columns.events = called.history.columns.events
         deadline = stage.world.now() + PATIENCE
+        probed: set[Client] = set()
         for key, write in last.items():
             if key in readers:
                 where = endpoints_of(readers[key], cluster, stage)
@@ -311,5 +329,11 @@ async def read_called(stage: Stage) -> list[History]:
                     write.node
                 )
                 await reader.read([(write.key,)], patience=deadline - stage.world.now())
+                # A 404 shows a loss only if the read can find a key at all. The probe tells.
+                unproven = history.operations[-1].error in NOT_THERE and reader.client not in probed
+                if unproven:
+                    probed.add(reader.client)
+                    await reader.probe(_SILENCE)
+                    await reader.read([(write.key,)], patience=0.0)
         found += [history] if last else []
     return found

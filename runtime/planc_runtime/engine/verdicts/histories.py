@@ -6,7 +6,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from planc_runtime.checkers import NEED_FINAL_READS, NEED_FINAL_READS_OF_EACH_NODE
-from planc_runtime.checkers.spans import Fault
+from planc_runtime.checkers.spans import Evidence, Fault
 from planc_runtime.checkers.values import canonical
 from planc_runtime.checkers.windowed import windowed
 from planc_runtime.engine.escapes import find_escape
@@ -27,7 +27,7 @@ from planc_runtime.engine.verdicts.spanning import (
 )
 from planc_runtime.engine.verdicts.windows import unless_silent
 from planc_runtime.history.history import History
-from planc_runtime.history.judged import judged_operation
+from planc_runtime.history.judged import judged_form, judged_operation
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
@@ -192,7 +192,26 @@ async def _durability(wanted: AcknowledgedWrites, stage: Stage) -> Verdict:
         verdicts.insert(
             0, await converged(lambda: checked(LOST, of_loads(), options, stage), stage)
         )
-    return durable_across(worst(*verdicts), [of_loads(), *called], _faults(stage))
+    histories = [of_loads(), *called]
+    verdict = durable_across(worst(*verdicts), histories, _faults(stage))
+    return _durable_in_each_cluster(verdict, histories, stage)
+
+
+def _durable_in_each_cluster(verdict: Verdict, histories: list[History], stage: Stage) -> Verdict:
+    """Where clients write to a cluster directly, only its own data is evidence for its restarts."""
+    clusters = dict.fromkeys([*(each.on.name for each in stage.workloads), *stage.called])
+    began = min((o.invoked for history in histories for o in history), default=0.0)
+    for cluster in clusters if len(clusters) > 1 else ():
+        nodes = {node.name for node in stage.nodes_of(cluster)}
+        own = [History([o for o in history if o.node in nodes]) for history in histories]
+        restarts = [
+            fault
+            for fault in _faults(stage)
+            if fault.restarts and fault.start > began and nodes.issuperset(fault.targets)
+        ]
+        if Evidence(map(judged_form, own)).changes:
+            verdict = durable_across(verdict, own, restarts)
+    return verdict
 
 
 def _of_calls(history: History, stage: Stage) -> Verdict:

@@ -20,7 +20,7 @@ from planc_runtime.engine.verdicts.periods import (
 from planc_runtime.engine.verdicts.relief import AS_RECORDED, Lens, judged_twice
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Result, Verdict
-from planc_runtime.history.windows import Window
+from planc_runtime.history.windows import Intervals, Window
 from planc_runtime.plan.expectations import (
     Measure,
     Near,
@@ -76,17 +76,29 @@ def _of_metric(wanted: Measure, window: Window | None, stage: Stage) -> Measurem
     spans = stage.timeline().intervals(wanted.window or window or Window())
     scraped = stage.scraper.scraped(_nodes(wanted, stage), name, plain)
     found = of_metric(name, wanted.stat or "", scraped, spans)
-    # A node that ran without a fault has to hold too, so it must have been read.
-    faults = stage.timeline().faults
-    excused = {target for fault in faults for target in fault.targets}
     for node in _nodes(wanted, stage):
-        is_read = node.name not in scraped or scraped[node.name].moments
-        if node.starts and not is_read and excused.isdisjoint((node.name, node.machine)):
-            reason = (
-                f"the metrics of {node.name} could never be read; check `metrics` of its service"
-            )
-            found = found.widened(Bounds(-inf, inf), reason)
+        if found.value is not None and (reason := _unread(node, spans, stage)):
+            # What was not read can only add to an increase or a maximum, or lower a minimum.
+            low = found.value if wanted.stat in ("increase", "max") else -inf
+            found = found.widened(Bounds(low, found.value if wanted.stat == "min" else inf), reason)
     return found
+
+
+def _unread(node: ClusterNode, spans: Intervals, stage: Stage) -> str:
+    """Say why the end of a window is unknown, where a node without a fault stopped answering."""
+    timeline = stage.timeline()
+    excused = replace(timeline, faults=[f for f in timeline.faults if node.name in f.targets])
+    failed = [
+        reading
+        for reading in stage.scraper.last_failures(node)
+        if spans.contains(reading.moment) and not excused.disturbed.contains(reading.moment)
+    ]
+    if not node.running or len(failed) < 2:
+        return ""
+    return (
+        f"the metrics of {node.name} could not be read from {failed[0].moment:.3f} s on "
+        f"({failed[-1].reason}); check `metrics` of its service, or wait until it is ready"
+    )
 
 
 def _nodes(wanted: Measure, stage: Stage) -> list[ClusterNode]:

@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.history.history import History
-from planc_runtime.history.windows import Intervals, Timeline
+from planc_runtime.history.windows import Intervals, Load, Timeline
 from planc_runtime.plan.scope import Missing
 
 if TYPE_CHECKING:
@@ -23,15 +23,20 @@ def timeline_of(workload: str | None, stage: Stage, *, until_heal: bool = False)
     where the block ended and healed its faults.
     """
     names = [w.name for w in stage.workloads] if workload is None else [workload]
-    loads = Intervals.union(
-        span for name in dict.fromkeys(names) for span in _spans(name, stage, until_heal)
-    )
+    spans = {name: list(_spans(name, stage, until_heal)) for name in dict.fromkeys(names)}
+    loads = Intervals.union(span for each in spans.values() for span in each)
     whole = stage.timeline()
     # The faults of an earlier trial of `find largest` are not measured again.
     whole = replace(whole, faults=[f for f in whole.faults if f.end is None or f.end > stage.since])
     if not loads.spans:
         return whole
-    return replace(whole, start=loads.spans[0][0], end=loads.spans[-1][1], loads=loads)
+    workloads = {
+        each.name: Load(each.client.name, each.on.name, max(end for _, end in spans[each.name]))
+        for each in stage.workloads
+        if spans.get(each.name)
+    }
+    start, end = loads.spans[0][0], loads.spans[-1][1]
+    return replace(whole, start=start, end=end, loads=loads, workloads=workloads)
 
 
 def _spans(name: str, stage: Stage, until_heal: bool) -> Iterator[tuple[float, float]]:

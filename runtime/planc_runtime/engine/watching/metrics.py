@@ -13,6 +13,7 @@ import gzip
 import zlib
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
+from itertools import takewhile
 from typing import TYPE_CHECKING
 
 from planc_runtime.checkers.measures import Scraped
@@ -163,6 +164,11 @@ class Scraper:
         if not any(each.series for each in found.values()):
             _check_labels(texts, name, labels)
         return found
+
+    def last_failures(self, node: ClusterNode) -> list[Reading]:
+        """Return the failed readings of a node that no answered one has followed."""
+        readings = reversed(self._readings.get(node, Readings()).all)
+        return list(takewhile(lambda reading: reading.page is None, readings))[::-1]
 
     # --- reading --------------------------------------------------------------------------------
 
