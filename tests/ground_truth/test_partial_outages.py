@@ -150,3 +150,11 @@ def test_replicas_are_compared_on_what_calls_wrote(project):
         project, template, "history is replicas-equal", "gossips_slowly", "one_deaf_node"
     )
     assert found == ["passed", "failed"]
+
+
+def test_a_set_that_calls_filled_is_read_at_the_end(project):
+    client = """add(k, v) POST "/add/{k}" json { value: v }
+  read(k) GET "/elements/{k}" returns json.value"""
+    template = plan("collection", client, LOAD, 'call api.add("s", 1)\n restart n1')
+    found = verdicts(project, template, "history is set-total", "healthy", "loses_data")
+    assert found == ["passed", "failed"]

@@ -71,10 +71,14 @@ async def read_finals(stage: Stage, *, each_node: bool = False) -> str | None:
             await reader.beginning_at(probe.node).read(written, node)
         if not probe.read_back:
             _excuse_reserved(workload, stage)
-    for reader, written in _of_calls_alone(stage) if each_node else ():
-        for endpoint in reader.endpoints:
-            await reader.read(written, endpoint.node)
     return reasons[0] if reasons else None
+
+
+async def read_finals_of_calls(stage: Stage, *, each_node: bool) -> None:
+    """In a scenario without a load, read every key that calls changed into its history."""
+    for reader, written in _of_calls_alone(stage):
+        for node in [each.node for each in reader.endpoints] if each_node else [None]:
+            await reader.read(written, node)
 
 
 async def read_survivors(stage: Stage, patience: float) -> None:

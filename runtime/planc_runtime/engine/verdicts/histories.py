@@ -14,7 +14,12 @@ from planc_runtime.engine.reserving import keeps_evidence
 from planc_runtime.engine.verdicts.checked import checked
 from planc_runtime.engine.verdicts.convergence import converged, retries
 from planc_runtime.engine.verdicts.draining import drain
-from planc_runtime.engine.verdicts.finals import read_called, read_finals, read_survivors
+from planc_runtime.engine.verdicts.finals import (
+    read_called,
+    read_finals,
+    read_finals_of_calls,
+    read_survivors,
+)
 from planc_runtime.engine.verdicts.leases import OF_LOCKS, with_lease_hint, with_leases
 from planc_runtime.engine.verdicts.logic import OPPOSITE, worst
 from planc_runtime.engine.verdicts.periods import no_mark, shared_history
@@ -74,6 +79,7 @@ async def _of_the_run(wanted: HistoryIs, stage: Stage) -> Verdict:
     reads_finals = each_node or prop in NEED_FINAL_READS
     if reads_finals:
         await read_finals(stage, each_node=each_node)
+        await read_finals_of_calls(stage, each_node=each_node)
     if prop in OF_MESSAGES | {"ordered-per-sender"}:
         await drain(stage)
     verdict = await converged(check, stage) if reads_finals else check()
