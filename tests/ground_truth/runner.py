@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import io
+import linecache
 import runpy
 import shutil
 from dataclasses import dataclass
@@ -13,6 +14,7 @@ from planc.cli.main import main
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.run import run_scenario
 from planc_runtime.history.summary import ScenarioSummary
+from planc_runtime.plan.sourcemap import module_map
 
 from .services.reference import EXPOSED
 
@@ -37,6 +39,9 @@ def run_plan(project: Path, text: str, seed: int = 0, backend: str = "sim") -> R
         with contextlib.redirect_stdout(output), contextlib.redirect_stderr(output):
             status = main(["compile"])
         assert status == 0, output.getvalue()
+        # The module has the path of the previous one, whose lines are still cached.
+        linecache.clearcache()
+        module_map.cache_clear()
         names = runpy.run_path(str(project / "generated/test_cell.py"))
         (name,) = (name for name in names if name.startswith("test_"))
         options = Options(backend=backend, seed=seed, reports=project / "reports")
