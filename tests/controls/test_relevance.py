@@ -203,6 +203,20 @@ def test_a_read_on_another_node_must_notice_isolated_replicas(results):
     assert pair.result == "detected"
 
 
+def test_a_step_that_fails_inside_together_fails_the_scenario(results):
+    body = """crash n1 for 1s
+      wait 1s
+      together {
+        call api.write("b", "1")
+        call api.write("c", "1")
+      }
+      expect call api.write("a", "1")"""
+
+    (pair,) = results(body, "no-recovery").values()
+
+    assert pair.result == "covered"
+
+
 def test_find_largest_has_the_controls_of_its_block(results):
     body = """for r in [10/s, 20/s] find largest {
         run traffic for 1s at r

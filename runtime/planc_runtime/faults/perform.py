@@ -112,9 +112,7 @@ class Performer:
                 await self._one_by_one(action.actions)
             case Together():
                 complete()
-                async with asyncio.TaskGroup() as group:
-                    for inner in action.actions:
-                        group.create_task(self.perform(inner, self.plan(inner)))
+                await self._together(action.actions)
             case Pick():
                 complete()
                 await self._one_by_one(self._pick(action))
@@ -168,6 +166,15 @@ class Performer:
     async def heal_opened(self) -> None:
         """Mend everything that this performer opened and that is still in force."""
         await self._ledger.heal_where(lambda trouble: trouble in self.opened)
+
+    async def _together(self, actions: Sequence[Action]) -> None:
+        try:
+            async with asyncio.TaskGroup() as group:
+                for action in actions:
+                    group.create_task(self.perform(action, self.plan(action)))
+        except ExceptionGroup as errors:
+            # A failed step has to reach the verdict as itself, not as an internal error.
+            raise errors.exceptions[0] from None
 
     async def _one_by_one(self, actions: Sequence[Action]) -> None:
         for action, entry in [(action, self.plan(action)) for action in actions]:
