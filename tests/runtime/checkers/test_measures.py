@@ -12,8 +12,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from planc_runtime.checkers.measures import MEASURES, Measurement, measure, show
+from planc_runtime.checkers.measures.bounds import Bounds
 from planc_runtime.checkers.measures.growth import slope, slope_between, student
-from planc_runtime.checkers.measures.latency import percentile, send_lag
+from planc_runtime.checkers.measures.latency import latency, percentile, send_lag
 from planc_runtime.history import (
     FaultWindow,
     History,
@@ -323,3 +324,12 @@ def test_send_lag_is_measured_to_the_sending() -> None:
     late = [op(0, "read", "x", at=(n + 0.25, n + 9), intended=n) for n in range(10)]
     assert send_lag(late, "max").value == 0.25
     assert send_lag([]).value is None
+
+
+def test_declared_load_shedding_is_timed_only_beside_served_requests() -> None:
+    served = op(1, "read", "x", at=(0, 1))
+    shed = failed(2, "read", "x", at=(0, 2), error="503, the plan calls it failed")
+    undeclared = failed(2, "read", "x", at=(0, 2), error="503")
+    assert latency([served, shed], "max").interval == Bounds(2, 2)
+    assert latency([served, undeclared], "max").interval == Bounds(2, float("inf"))
+    assert latency([shed], "max").interval == Bounds(2, float("inf"))

@@ -24,6 +24,8 @@ from planc_runtime.history import Operation, Outcome
 from planc_runtime.protocols.amounts import show
 
 _WORST = 5
+_SHED = frozenset({"429, the plan calls it failed", "503, the plan calls it failed"})
+"""Load shedding that the client declares with `fails when`. It is not served, but it is timed."""
 
 
 def latency(operations: Sequence[Operation], stat: str, now: float = -inf) -> Measurement:
@@ -44,9 +46,11 @@ def latency(operations: Sequence[Operation], stat: str, now: float = -inf) -> Me
     worst = nlargest(_WORST, range(len(waits)), key=waits.__getitem__)
     evidence = [f"{show(waits[at], 's')}: {describe(operations[at])}" for at in worst]
     found = Measurement(low, "s", len(operations), evidence)
-    if not (unserved := [o for o in operations if not o.served]):
+    shed = _SHED if any(o.served for o in operations) else frozenset()
+    exact = [o.served or o.error in shed for o in operations]
+    if not (unserved := [o for o, known in zip(operations, exact, strict=True) if not known]):
         return found
-    most = [wait if o.served else inf for wait, o in zip(waits, operations, strict=True)]
+    most = [wait if known else inf for wait, known in zip(waits, exact, strict=True)]
     return found.widened(Bounds(low, statistic(most, stat)), _why_open(unserved, len(operations)))
 
 
