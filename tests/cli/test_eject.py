@@ -95,12 +95,16 @@ def test_compiling_leaves_it_alone(started: Path, planc: Planc) -> None:
 def test_what_cannot_be_is_said(
     started: Path, planc: Planc, arguments: list[str], message: str
 ) -> None:
-    before = sorted(started.rglob("*"))
+    def files() -> list[Path]:
+        # Every command may cache the settings that it has read.
+        return sorted(path for path in started.rglob("*") if ".planc" not in path.parts)
+
+    before = files()
     done = planc("eject", *arguments)
 
     assert done.status == 2
     assert message in done.err
-    assert sorted(started.rglob("*")) == before
+    assert files() == before
 
 
 def test_nothing_is_overwritten(started: Path, planc: Planc) -> None:
