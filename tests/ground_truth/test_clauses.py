@@ -49,6 +49,12 @@ NO_CLAUSES = {
 }
 
 
+@pytest.fixture(autouse=True)
+def missing_programs_skip(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Some rows lack a module on purpose, which CI's setting would turn into an error."""
+    monkeypatch.delenv("PLANC_REQUIRE_SYSTEMS", raising=False)
+
+
 def run_rows(project: Path, chosen: Sequence[Row], backend: str) -> list[str]:
     """Run both plans of each row in this process, and return what is wrong."""
     shutil.copytree(FOLDER / "project", project / "plans")

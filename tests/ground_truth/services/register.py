@@ -10,6 +10,7 @@ LAG = 1.0
 UNFLUSHED = 1.0
 """How many seconds of writes `loses_recent_writes` has not flushed when it crashes."""
 TTL = 2.0
+LOAD = 10.0
 
 
 class Register(Service):
@@ -68,7 +69,7 @@ class Register(Service):
         if self.after_restart("stale_reads"):
             old = self._value(key, time.time() - LAG)
             # The replacement has to be old enough for its acknowledgement to have arrived.
-            if old != self._value(key, time.time() - 0.6 * LAG):
+            if self._under_load() and old != self._value(key, time.time() - 0.6 * LAG):
                 self.expose()
             value = old
         if self.has("expires") and value and self.versions[key][-1][0] < time.time() - TTL:
@@ -78,6 +79,10 @@ class Register(Service):
         if value is not None and self.has("not_modified_304") and self.requests % 3 == 0:
             return Status(304)
         return value
+
+    def _under_load(self):
+        """Say whether the load still runs. Measures do not look at the final reads after it."""
+        return time.time() < min(each[0][0] for each in self.versions.values()) + LOAD - 1
 
     def _value(self, key, at):
         earlier = [value for written, value in self.versions.get(key, ()) if written <= at]

@@ -112,9 +112,8 @@ def measure(
     operations = counted(name, with_absences(history.operations), of)
     if name == "staleness":
         chosen = {o.index for o in timeline.select(History(operations), window)}
-        found = staleness(
-            judged_form(history if shared is None else shared).operations, chosen, stat or "max"
-        )
+        everything = judged_form(history if shared is None else shared).operations
+        found = staleness(everything, chosen, stat or "max", timeline.disturbed.spans)
     else:
         found = _of_operations(name, operations, timeline, window, of, stat)
         if (worst := without_doubtful_refusals(operations, timeline)) is not None:

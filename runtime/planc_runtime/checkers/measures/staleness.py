@@ -56,14 +56,22 @@ class _Changes:
         return max(0.0, read.invoked - self._ends[bisect_right(self._begins, written)])
 
 
-def staleness(operations: Iterable[Operation], chosen: Collection[int], stat: str) -> Measurement:
-    """Measure the reads whose indexes are `chosen`, against all writes of their keys."""
+def staleness(
+    operations: Iterable[Operation],
+    chosen: Collection[int],
+    stat: str,
+    disturbed: Sequence[tuple[float, float]] = (),
+) -> Measurement:
+    """Measure the reads whose indexes are `chosen`, against all writes of their keys.
+
+    `disturbed` are the spans in which a fault was active or the system was settling after one.
+    """
     keys: dict[Hashable, list[Operation]] = defaultdict(list)
     for operation in operations:
         if operation.outcome is not Outcome.FAIL:
             keys[canonical(operation.key)].append(operation)
     every = [age for found in keys.values() for age in _ages(found)]
-    _open_lasting(every)
+    _open_lasting(every, disturbed)
     ages = [age for age in every if age.read.index in chosen]
     needed = least_samples(stat)
     if len(ages) < needed:
@@ -134,11 +142,12 @@ def _writes(
     return {value: sorted(found) for value, found in writes.items()}
 
 
-def _open_lasting(ages: Sequence[_Age]) -> None:
+def _open_lasting(ages: Sequence[_Age], disturbed: Sequence[tuple[float, float]]) -> None:
     """Make the age of a stale value a lower bound if a node still returned it at the end.
 
     A replica that lags is always a little behind at the end. That is no reason for doubt as long as
-    replicas were seen to catch up from a similar age.
+    replicas were seen to catch up from a similar age. Nor is a stale read during a fault, if that
+    key was not read again, and the node's later reads show that it had caught up.
     """
     series: dict[Hashable, list[_Age]] = defaultdict(list)
     for age in ages:
@@ -151,10 +160,18 @@ def _open_lasting(ages: Sequence[_Age]) -> None:
             age.low for age in found if not found[-1].low or canonical(age.read.value) != final
         )
         caught_up = max(caught_up, max(earlier, default=0.0))
+    newest = {age.read.node: age for age in sorted(ages, key=lambda age: age.read.invoked)
+              if age.follows_change}  # fmt: skip
     for age in last:
-        if age.low > GRACE + 2 * caught_up:
+        if age.low > GRACE + 2 * caught_up and not _healed(age, newest[age.read.node], disturbed):
             age.high = inf
             age.reason = (
                 f"the last read of a key was still stale: {describe(age.read)}; let the load run"
                 " longer"
             )
+
+
+def _healed(stale: _Age, newest: _Age, disturbed: Sequence[tuple[float, float]]) -> bool:
+    """Say whether a stale read fell into a fault, and the node's last read was fresh."""
+    in_fault = any(start <= stale.read.invoked <= end for start, end in disturbed)
+    return in_fault and newest.high <= GRACE
