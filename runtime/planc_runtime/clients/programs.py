@@ -8,6 +8,7 @@ import errno
 import os
 import shutil
 import signal
+from pathlib import Path
 from typing import Any
 
 from planc_runtime.clients.outcome import NotSent, judged
@@ -64,7 +65,9 @@ def tls_files(endpoint: Endpoint) -> dict[str, str]:
     return {word: path for word, path in found.items() if path}
 
 
-async def run(argv: tuple[str, ...], wire: ProgramWire | None = None) -> dict[str, Any]:
+async def run(
+    argv: tuple[str, ...], wire: ProgramWire | None = None, folder: Path | None = None
+) -> dict[str, Any]:
     """Run a program to its end; returns exit, output and errors.
 
     Raises NotSent when it cannot be started. Cancelled, it takes its whole process group along.
@@ -83,6 +86,7 @@ async def run(argv: tuple[str, ...], wire: ProgramWire | None = None) -> dict[st
             stdout=asyncio.subprocess.PIPE,
             stderr=asyncio.subprocess.PIPE,
             start_new_session=True,
+            cwd=folder,
         )
     except OSError as problem:
         raise NotSent(f"{argv[0]}: {problem.strerror}") from problem

@@ -39,7 +39,13 @@ from planc_runtime.errors import CannotRun, Inconclusive, NotSupported
 from planc_runtime.faults.abilities import require, troubles_spoken_of
 from planc_runtime.history.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.plan.scenario import ScenarioDeclaration, bound
-from planc_runtime.protocols.backend import KeepsMessages, RunsErrands, Settings, World
+from planc_runtime.protocols.backend import (
+    KeepsMessages,
+    MeasuresCpuWait,
+    RunsErrands,
+    Settings,
+    World,
+)
 from planc_vocabulary.simulator import CURRENT
 
 TIMEOUT = 600.0
@@ -131,7 +137,7 @@ async def set_up(stage: Stage) -> None:
         await stage.mocks[mock.name].open()
     await stage.bring_up_all(stage.declaration.clusters)
     stage.gauges.begin()
-    if isinstance(stage.world, RunsErrands):
+    if isinstance(stage.world, RunsErrands | MeasuresCpuWait):
         # Where time is real; in a simulation it stands still while planc is at work.
         stage.strain.begin(stage.world)
 

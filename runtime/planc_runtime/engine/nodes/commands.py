@@ -42,8 +42,11 @@ async def run_beside(node: ClusterNode, argv: tuple[str, ...], stage: Stage) -> 
     """
     world = stage.world
     program = (_program(node, argv[0], stage), *argv[1:])
-    if not isinstance(world, RunsErrands) or node.launch is None:
+    if node.launch is None:
         return await run_here(program)
+    if not isinstance(world, RunsErrands):
+        # The program cannot enter the node's host, but it must act on that node's files.
+        return await run_here(program, node.launch.cwd or node.placement.data)
     with _files(stage.folder) as (output, errors):
         try:
             errand = Errand(program, output, errors, launch=node.launch)
@@ -67,12 +70,12 @@ def _program(node: ClusterNode, name: str, stage: Stage) -> str:
     return found if beside.exists() or not Path(found).exists() else str(Path(found).absolute())
 
 
-async def run_here(argv: tuple[str, ...]) -> dict[str, Any]:
+async def run_here(argv: tuple[str, ...], folder: Path | None = None) -> dict[str, Any]:
     """Run a program on the host that we act from; see `run_beside`."""
     from planc_runtime.clients.programs import run
 
     try:
-        return await run(argv)
+        return await run(argv, folder=folder)
     except NotSent as refusal:
         raise StepFailed(str(refusal)) from None
 
