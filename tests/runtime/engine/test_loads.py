@@ -101,7 +101,7 @@ def test_a_load_goes_on_until_a_condition_holds(project: Any) -> None:
     await s.expect(planc.throughput() > 10.0)
     """
     summary = run(project, READS, body)
-    assert summary.because == ""
+    assert "too soon for `crash n2`" in summary.because
     assert [each.result.value for each in summary.expectations] == ["passed", "passed"]
     lines = (project.folder / "history.jsonl").read_text().splitlines()
     assert 40 <= sum('"reads"' in line for line in lines) <= 80, len(lines)

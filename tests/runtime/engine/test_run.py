@@ -61,7 +61,8 @@ def test_the_folder_tells_the_whole_story(play: Any, project: Any) -> None:
     assert {e["role"] for e in events if e["kind"] == "status"} >= {"leader", "follower"}
     history = [json.loads(line) for line in (project.folder / "history.jsonl").open()]
     assert sum(row["workload"] == "load" for row in history) == 400
-    assert sum(row["f"] == "final_read" for row in history) == 5
+    keys = {row["args"][0] for row in history if row["f"] == "write"}
+    assert sorted(row["args"][0] for row in history if row["f"] == "final_read") == sorted(keys)
     assert "n1 serves" in (project.folder / "logs" / "n1.log").read_text()
     assert not (project.folder / "data").exists()
 

@@ -209,6 +209,7 @@ def test_a_constructor_is_tried_anew_and_close_may_raise(author: Any, project: A
         await s.expect(first["outcome"] == "fail")
         await s.expect(planc.contains(first["error"], "still closed (own.py:9)"))
         second = await s.call(own, "read", "a")
+        await s.expect(planc.contains(second["error"], "still closed (own.py:9)"))
         third = await s.call(own, "read", "a")
         await s.expect(third == "here")
         """,
