@@ -52,6 +52,7 @@ def test_a_surviving_expectation_is_reported_everywhere_and_can_be_replayed(regi
     assert "| `dropped-writes` | **survived** |" in (folder / "matrix.md").read_text()
     page = (folder / "index.html").read_text()
     assert "weak &lt;b&gt;" in page
+    assert '<table class="controls"' not in page, "the timeline lays out that class as a row"
     pairs = json.loads((folder / "matrix.json").read_text())["scenarios"][0]["pairs"]
     for pair in pairs:
         path, _, anchor = pair["report"].partition("#")
@@ -69,6 +70,8 @@ def test_a_run_under_a_control_feeds_neither_baselines_nor_trends(register, plan
     planc("run", "-k", "fast", "--control", "slowdown:delay=5ms,from=start")
 
     (summary,) = register.glob("reports/first/scenarios/*+control-slowdown/summary.json")
+    page = (register / "reports/first/index.html").read_text()
+    assert "Run under the control <code>slowdown" in page
     assert "not kept as a baseline" in summary.read_text()
     assert not list(register.glob(".planc/baselines/*"))
     with closing(sqlite3.connect(register / "reports/trends.sqlite")) as trends:
@@ -90,3 +93,27 @@ def test_wrong_options_are_explained(project, planc, command, message):
 
     assert done.status == 2
     assert message in done.err
+
+
+def test_a_campaign_that_tests_nothing_is_not_clean(register, planc):
+    missing = """service absent {
+      needs binary nosuchd from package "nosuchd"
+      command "nosuchd"
+    }
+    service idle { command "sleep 100" }
+    cluster c { nodes 1 of absent }
+    scenario "unavailable" { expect n1.running }
+    scenario "untested" {
+      cluster c { nodes 1 of idle }
+      expect n1.running
+    }
+    """
+    (register / "plans/first.plan").write_text(f'plan "Missing"\n{missing}')
+
+    gated = planc("mutate", "--controls", "--on", "local")
+    untested = planc("mutate", "--controls", "--on", "local", "-k", "untested")
+
+    assert gated.status == 1, gated.out + gated.err
+    assert "the gate `unavailable-rate` was missed: 1 of 2 skipped" in gated.out
+    assert untested.status == 3
+    assert "no control was applied to any scenario" in untested.out

@@ -92,6 +92,9 @@ def check(project: Path, cases: dict[str, str], on: str = "sim") -> list[Scenari
 
 
 WRITE = 'call kv.write("a", 1) on n1'
+DIFFERENT = (
+    f'{WRITE}; call kv.write("a", 2) on n2, n3; let r = http GET "{{url(nodes(store), http)}}/kv/a"'
+)
 SEEN = 'expect log(n1) contains "PUT" and log(n2) contains "PUT" and log(n3) contains "PUT"'
 
 
@@ -111,9 +114,15 @@ def test_every_named_node_is_asked(project: Path) -> None:
         'pause n1, n2; expect call kv.read("a") on n1, n2 times out': "passed",
         'pause n1; expect call kv.read("a") on n1, n2 times out': "failed: on n2",
         'let x = call kv.read("same") on all of store; expect x == 1': "passed",
-        f"{WRITE}; let x = {read}; expect x == 1": "failed: n1: 1, n2: none",
+        f"{WRITE}; let x = {read}; expect x == 1": "failed: on n2: x was none",
         f'{WRITE}; let x = {read}; expect x.outcome == "ok"': "passed",
-        f"{WRITE}; let x = {read}; expect (x or none) == none": "failed: disagree",
+        f"{WRITE}; let x = {read}; expect (x or none) == none": "failed: on n1",
+        f"{WRITE}; let x = {read}; expect x != 2": "passed",
+        f"{WRITE}; let x = {read}; expect x != 1": "failed: on n1",
+        f"{WRITE}; let x = {read}; expect same([x])": "failed: disagree",
+        f"{WRITE}; let x = {read}; for y in x {{ expect y != 2 }}": "failed: for n in nodes(",
+        f'{DIFFERENT}; expect r.json matches schema {{ value: "integer" }}': "passed",
+        f'{DIFFERENT}; expect r.json matches schema {{ value: "string" }}': "failed: on http://",
         'http PUT "{url(nodes(store), http)}/kv/a/1"; ' + SEEN: "passed",
         'expect http PUT "{url(nodes(store), http)}/kv/n2/1" fails': "failed",
         'let r = http GET "{url(nodes(store), http)}/kv/same"; expect r.json.value == 1': "passed",

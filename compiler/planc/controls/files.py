@@ -36,6 +36,7 @@ def as_json(results: Results) -> dict[str, Any]:
         "counts": results.counts,
         "controls": {name: each.defect for name, each in CONTROLS.items() if name in used},
         "findings": results.findings,
+        "missed_gate": results.missed_gate,
         "notes": results.notes,
         "scenarios": [
             asdict(each) | {"finding": each.finding, "pairs": list(map(_pair_json, each.pairs))}
@@ -51,7 +52,7 @@ def _pair_json(pair: Pair) -> dict[str, Any]:
 def as_markdown(results: Results) -> str:
     lines = [f"**Controls**: {results.totals}", ""]
     lines += ["| scenario | expectation | control | result | detail |", "| --- " * 5 + "|"]
-    findings = []
+    findings = [markdown_text(results.missed_gate)] if results.missed_gate else []
     for scenario in results.scenarios:
         name = markdown_text(f"{scenario.line}  {scenario.title}")
         lines.append(
@@ -84,6 +85,11 @@ def as_junit(results: Results) -> str:
         suite = ET.SubElement(root, "testsuite", name=xml_text(f"controls {plan}"))
         for scenario in scenarios:
             _add_cases(suite, scenario)
+    if results.missed_gate:
+        suite = ET.SubElement(root, "testsuite", name="controls gates")
+        case = ET.SubElement(suite, "testcase", name="unavailable-rate", classname="gates")
+        ET.SubElement(case, "failure", type="gate", message=xml_text(results.missed_gate))
+    for suite in root:
         suite.attrib |= {
             "tests": str(len(suite)),
             "failures": str(len(suite.findall("*/failure"))),

@@ -8,6 +8,11 @@ from enum import StrEnum
 
 from planc_vocabulary.controls.catalog import CONTROLS
 
+_NOTHING_APPLIED = (
+    "no control was applied to any scenario, so nothing was tested; choose scenarios that run "
+    "here and that check a response, a measure or a history"
+)
+
 
 class Result(StrEnum):
     DETECTED = "detected"
@@ -94,6 +99,13 @@ class ScenarioResult:
 @dataclass(frozen=True, slots=True)
 class Results:
     scenarios: tuple[ScenarioResult, ...]
+    missed_gate: str = ""
+    """The finding if too many scenarios were skipped for a missing program or capability."""
+
+    @property
+    def nothing_applied(self) -> bool:
+        results = {pair.result for each in self.scenarios for pair in each.pairs}
+        return results <= {Result.NO_CONTROL, Result.NOT_APPLIED}
 
     @property
     def counts(self) -> dict[Result, int]:
@@ -102,16 +114,18 @@ class Results:
 
     @property
     def findings(self) -> list[str]:
-        return [
+        found = [
             finding
             for scenario in self.scenarios
             for finding in (scenario.finding, *(pair.finding for pair in scenario.pairs))
             if finding
         ]
+        return [*found, self.missed_gate] if self.missed_gate else found
 
     @property
     def notes(self) -> list[str]:
-        return [scenario.note for scenario in self.scenarios if scenario.note]
+        notes = [scenario.note for scenario in self.scenarios if scenario.note]
+        return [*notes, _NOTHING_APPLIED] if self.nothing_applied else notes
 
     @property
     def totals(self) -> str:

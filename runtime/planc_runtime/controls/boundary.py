@@ -7,6 +7,7 @@ from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Any
 
+from planc_runtime.controls.matching import PATH
 from planc_runtime.protocols.client import Connection, Reply
 from planc_runtime.protocols.outcome import Outcome
 from planc_vocabulary import Meaning
@@ -45,6 +46,7 @@ class Request:
     transport: Callable[[Arguments], Awaitable[Reply]]
     session: dict[Any, Any] = field(default_factory=dict)
     """State that a defect keeps for one client."""
+    is_http_step: bool = False
 
     @property
     def verb(self) -> str:
@@ -52,6 +54,8 @@ class Request:
 
     @property
     def key(self) -> str:
+        if self.is_http_step:
+            return f"{PATH}{self.args[0]}"
         place = self.meaning.key
         return "" if place is None else repr(self.args[place])
 
@@ -119,15 +123,21 @@ async def intercepted_http(
     url: str,
     seconds: float,
     exchange: Callable[[], Awaitable[dict[str, Any]]],
+    nodes: Mapping[str, str],
 ) -> dict[str, Any]:
-    """Pass an `http` step through a handler, as an operation on the path of its URL."""
+    """Pass an `http` step through a handler, as an operation on the path of its URL.
+
+    `nodes` holds the names of the nodes by their addresses.
+    """
     host, _, path = url.partition("://")[2].partition("/")
+    node = nodes.get(host.rsplit(":", 1)[0].strip("[]"), host)
 
     async def transport(_: Arguments) -> Reply:
         fields = await exchange()
         outcome = Outcome.OK if fields["status"] < 400 else Outcome.FAIL
-        return Reply(outcome, fields.get("text") or None, node=host, fields=fields)
+        return Reply(outcome, fields.get("text") or None, node=node, fields=fields)
 
     meaning = _HTTP_MEANINGS.get(method, Meaning("http", ("key",)))
-    request = Request(method, meaning, (path,), ORIGIN.get() or Origin(), seconds, transport)
+    origin = ORIGIN.get() or Origin()
+    request = Request(method, meaning, (path,), origin, seconds, transport, is_http_step=True)
     return (await handler(request)).fields

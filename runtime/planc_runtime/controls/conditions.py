@@ -11,10 +11,12 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
+from planc_runtime.checkers.values import canonical
+from planc_runtime.controls.matching import body_values, same_key
 from planc_runtime.controls.requirement import Requirement, Requirements, Subject
 from planc_runtime.controls.run import STOPPING_FAULTS, Run, injected_faults
 from planc_runtime.plan.endings import Ends
-from planc_runtime.plan.expr import Binary, Expr, Field, Known
+from planc_runtime.plan.expr import Binary, Expr, Field, Known, subexpressions
 from planc_runtime.plan.forms import Call, Either, Negate, OrNone
 from planc_runtime.plan.functions import CountBy
 from planc_runtime.plan.nodeset import NodeSet
@@ -35,6 +37,17 @@ class LoggedCall:
     ok: bool
     has_value: bool = False
     node: str | None = None
+    payload: Any = None
+    body: str = ""
+    """The body of the response to an `http` step."""
+
+    def reads(self, write: LoggedCall) -> bool:
+        if same_key(self.key, write.key):
+            return True
+        # Only its value identifies a write without a key, and a number may be there by chance.
+        if write.key or not self.body or not isinstance(write.payload, str | dict | list):
+            return False
+        return canonical(write.payload) in body_values(self.body)
 
 
 @dataclass(slots=True)
@@ -53,16 +66,9 @@ class CallLog:
         if read.verb not in READS | DELIVERIES or not read.has_value:
             return None
         for call in reversed(self.calls):
-            if call.ok and call.verb in WRITES and call.key == read.key and call.time <= read.time:
+            if call.ok and call.verb in WRITES and call.time <= read.time and read.reads(call):
                 return None if call.verb in _REMOVALS else call
         return None
-
-
-def subexpressions(thing: Any) -> Iterator[Expr]:
-    if isinstance(thing, Expr):
-        yield thing
-        for part in thing.parts():
-            yield from subexpressions(part)
 
 
 def condition_requirements(condition: Any, line: int, log: CallLog, run: Run) -> Requirements:

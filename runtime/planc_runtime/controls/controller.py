@@ -17,7 +17,7 @@ from planc_runtime.controls.boundary import (
     Request,
     intercepted_http,
 )
-from planc_runtime.controls.conditions import CallLog, LoggedCall, subexpressions
+from planc_runtime.controls.conditions import CallLog, LoggedCall
 from planc_runtime.controls.declared import Derivation, property_of
 from planc_runtime.controls.defects import DEFECTS
 from planc_runtime.controls.records import Check, control_record, survey_record
@@ -26,6 +26,7 @@ from planc_runtime.faults.ledger import Trouble
 from planc_runtime.files import write_whole
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.expectations import Judged
+from planc_runtime.plan.expr import subexpressions
 from planc_runtime.plan.nouns import Client
 from planc_runtime.plan.spot import Spot
 from planc_runtime.protocols.client import Reply
@@ -95,7 +96,13 @@ class Controller:
         """Make the request of an `http` step, and return the fields of its response."""
         if not self._enabled:
             return await exchange()
-        return await intercepted_http(self._handle, method, url, seconds, exchange)
+        nodes = {
+            address: node.name
+            for node in self._run.patients()
+            for address in (node.name, node.placement.address, node.placement.address6)
+            if address
+        }
+        return await intercepted_http(self._handle, method, url, seconds, exchange, nodes)
 
     async def _handle(self, request: Request) -> Reply:
         if self._setting_up:
@@ -104,7 +111,18 @@ class Controller:
         if line := request.origin.line:
             ok, now = reply.succeeded, self._run.world.now()
             has_value = ok and reply.value is not None
-            call = LoggedCall(line, request.verb, request.key, now, ok, has_value, reply.node)
+            body = reply.value if has_value and request.is_http_step else ""
+            call = LoggedCall(
+                line,
+                request.verb,
+                request.key,
+                now,
+                ok,
+                has_value,
+                reply.node,
+                request.payload,
+                body,
+            )
             self._log.calls.append(call)
         return reply
 

@@ -6,7 +6,7 @@ from collections import Counter
 from dataclasses import replace
 from typing import Any
 
-from planc_runtime.controls.conditions import CallLog, condition_requirements, subexpressions
+from planc_runtime.controls.conditions import CallLog, condition_requirements
 from planc_runtime.controls.requirement import Requirement, Requirements, Subject
 from planc_runtime.controls.run import STOPPING_FAULTS, Run, injected_faults
 from planc_runtime.history.windows import Window, WindowKind
@@ -19,7 +19,7 @@ from planc_runtime.plan.expectations import (
     Near,
     NotSlower,
 )
-from planc_runtime.plan.expr import Binary, value_of
+from planc_runtime.plan.expr import Binary, subexpressions, value_of
 from planc_runtime.plan.nouns import Workload
 from planc_runtime.plan.scope import Missing
 from planc_vocabulary.controls.catalog import CONTROLS

@@ -2,13 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from planc_runtime.plan.expr import Answer, Expr, Field, Known
+from planc_runtime.plan.differences import witnessed
+from planc_runtime.plan.endings import Ends
+from planc_runtime.plan.expr import Answer, Expr, Field, Known, subexpressions
+from planc_runtime.plan.forms import Call
 from planc_runtime.plan.scope import Disagreement, Missing, Scope
 from planc_runtime.plan.show import show
+
+_PER_NODE_HELP = (
+    "to use the result of each node, loop over the nodes: "
+    "`for n in nodes(CLUSTER) { let r = call CLIENT.OPERATION() on n }`, "
+    "or with `url(n)` for `http`"
+)
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -45,6 +54,8 @@ class CommonAnswer(Known):
     answers: Mapping[str, Expr] = field(default_factory=dict)
 
     def value(self, scope: Scope) -> Any:
+        if scope.responder is not None and scope.responder in self.answers:
+            return self.answers[scope.responder].value(scope)
         found: dict[str, Any] = {}
         for node, answer in self.answers.items():
             try:
@@ -60,7 +71,9 @@ class CommonAnswer(Known):
             f"{node}: {each.message if isinstance(each, Missing) else show(each)}"
             for node, each in found.items()
         )
-        raise Disagreement(f"the nodes disagree about `{self.describe()}` ({shown})")
+        raise Disagreement(
+            f"the nodes disagree about `{self.describe()}` ({shown}); {_PER_NODE_HELP}"
+        )
 
     def __getitem__(self, key: Any) -> Expr:
         parts = {node: answer[key] for node, answer in self.answers.items()}
@@ -68,3 +81,55 @@ class CommonAnswer(Known):
 
     def parts(self) -> Iterable[Expr]:
         return self.answers.values()
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class OnEachNode(Expr):
+    """A condition that has to hold for the result of each node."""
+
+    condition: Expr
+    nodes: tuple[str, ...]
+
+    def value(self, scope: Scope) -> bool:
+        return all(self.condition.value(replace(scope, responder=node)) for node in self.nodes)
+
+    def describe(self) -> str:
+        return self.condition.describe()
+
+    def parts(self) -> Iterable[Expr]:
+        return (self.condition,)
+
+    def witness(self, scope: Scope) -> Iterator[str]:
+        """Yield the values of the nodes on which the condition fails, or else those of all."""
+        seen: dict[str, list[str]] = {}
+        failed = []
+        for node in self.nodes:
+            own = replace(scope, responder=node)
+            try:
+                holds = self.condition.value(own)
+                seen[node] = list(witnessed(self.condition, own))
+            except Missing as missing:
+                holds, seen[node] = False, [missing.message]
+            if not holds:
+                failed.append(node)
+        for node in failed or self.nodes:
+            yield from (f"on {node}: {text}" for text in seen[node])
+
+
+def per_node(condition: Any) -> Any:
+    """Apply a condition to each node's result, if it reads the result of a step on several."""
+    if not isinstance(condition, Expr) or isinstance(condition, Ends):
+        return condition
+    nodes = dict.fromkeys(_responders(condition))
+    # These functions compare values with each other, which one node's result would always satisfy.
+    compares = any(
+        isinstance(part, Call) and part.name in ("same", "distinct") and any(_responders(part))
+        for part in subexpressions(condition)
+    )
+    return OnEachNode(condition, tuple(nodes)) if nodes and not compares else condition
+
+
+def _responders(expression: Expr) -> Iterator[str]:
+    for part in subexpressions(expression):
+        if isinstance(part, CommonAnswer):
+            yield from part.answers

@@ -134,6 +134,13 @@ async def gather(expr: Expr, scope: Scope) -> None:
         scope.readings[id(expr)] = await expr.read(scope)
 
 
+def subexpressions(thing: Any) -> Iterator[Expr]:
+    if isinstance(thing, Expr):
+        yield thing
+        for part in thing.parts():
+            yield from subexpressions(part)
+
+
 def only_expressions(*things: Any) -> tuple[Expr, ...]:
     return tuple(thing for thing in things if isinstance(thing, Expr))
 

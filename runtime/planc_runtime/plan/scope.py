@@ -103,6 +103,8 @@ class Scope:
     judging: bool = False
     """Whether a verdict hangs on it: then values of unlike types are not simply unequal, as they
     are where a client tells one answer of a system from another."""
+    responder: str | None = None
+    """The node whose result a step on several nodes stands for. With None, all have to agree."""
 
     def with_names(self, **names: Any) -> Scope:
         """Return a scope with more names, and readings of its own."""

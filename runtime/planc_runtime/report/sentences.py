@@ -109,6 +109,8 @@ def _why(expectation: ExpectationSummary, summary: ScenarioSummary, scene: Scene
         for line in summary.because.splitlines()[1:]
         if line.startswith("node ") and "with exit status 0 " not in line
     ]
+    if culprit is not None and expectation.data["evidence"].get("mark") == "lost":
+        return _loss(culprit, summary)
     if culprit is not None:
         return _circumstances(culprit, summary, scene)
     if circle:
@@ -124,6 +126,21 @@ def culprit_of(expectation: ExpectationSummary) -> dict[str, Any] | None:
     evidence = expectation.data.get("evidence")
     operations = evidence.get("operations", ()) if isinstance(evidence, dict) else ()
     return next((each for each in operations if each.get("culprit")), None)
+
+
+def _loss(write: dict[str, Any], summary: ScenarioSummary) -> str:
+    """Name the faults that followed a lost write, because it was lost after it was sent."""
+    at = float(write.get("start") or 0.0)
+    node = f" on {write['node']}" if write.get("node") else ""
+    said = f"client {write.get('process')} {write.get('text')}{node} at {at:.3f} s"
+    faults = [fault for fault in summary.faults if fault.hold is not Hold.SKIPPED]
+    during = [f"`{f.name}` was active" for f in faults if _in_force(f, at) and f.end is not None]
+    later = [f"`{f.name}` followed at {f.start:.3f} s" for f in faults if f.start > at]
+    named = [*during, *later] or [
+        f"`{f.name}` came before, at {f.start:.3f} s" for f in faults[-1:]
+    ]
+    more = [f"and {_count(len(named) - LINKS, 'more fault')}"] if len(named) > LINKS else []
+    return "; ".join([said, *(named[:LINKS] or ["no fault was injected"]), *more])
 
 
 def _circumstances(culprit: dict[str, Any], summary: ScenarioSummary, scene: Scene) -> str:

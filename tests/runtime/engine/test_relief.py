@@ -93,6 +93,7 @@ def test_the_rate_that_was_reached_is_told_beside_the_one_asked_for(
     assert "of the 2,000/s that were asked for" in summary.expectations[0].measured
     assert summary.expectations[1].result.value == "passed"
     assert "the load generator of one could not keep up: it reached " in summary.because
+    assert "lower the workload's `rate`" in summary.because
 
 
 def test_a_system_that_answers_with_errors_is_not_excused(play: Any, breathless: None) -> None:

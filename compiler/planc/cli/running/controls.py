@@ -11,12 +11,15 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from pathlib import Path
 
-from planc.cli import CLEAN, FINDINGS, SKIPPED
+from planc.cli import CLEAN, FINDINGS, INCONCLUSIVE, SKIPPED
 from planc.cli.console import rich_console, width_of_text
 from planc.cli.errors import UsageError
-from planc.cli.project import Compiled
+from planc.cli.project import Compiled, Project
 from planc.cli.running.concluding import NO_TESTS
 from planc.cli.running.controls_table import show
+from planc.cli.running.events import Outcome
+from planc.cli.running.gate import State
+from planc.cli.running.gates import unavailable
 from planc.cli.running.gone import JUNIT
 from planc.cli.running.place import LOG, render_controls, shown
 from planc.cli.running.session import Ended, Settings, stopping
@@ -32,13 +35,14 @@ FOLDER = "controls"
 
 
 def try_controls(
-    root: Path,
+    project: Project,
     compiled: Compiled,
     backends: Sequence[str],
     options: argparse.Namespace,
     folder: Path,
 ) -> int:
     """Run the campaign, show and write its results, and return the exit status."""
+    root = project.root
     # The results of an earlier campaign must not be mistaken for those of this one.
     shutil.rmtree(folder, ignore_errors=True)
     with contextlib.ExitStack() as stack:
@@ -50,6 +54,8 @@ def try_controls(
         results = run_campaign(sessions.run, backends, folder)
     if not results.scenarios:
         raise UsageError(f"no scenario matches `-k {options.k}`", "`planc list` shows the titles")
+    share = project.config.gates.unavailable_rate
+    results = replace(results, missed_gate=_missed_gate(list(sessions.healthy.values()), share))
     for path in folder.glob(f"*/**/{JUNIT}"):
         # Build servers collect every JUnit file, and these are full of intended failures.
         path.unlink()
@@ -59,7 +65,19 @@ def try_controls(
         print(f"report: {shown(path)}")
     if results.findings:
         return FINDINGS
-    return SKIPPED if all(each.skipped for each in results.scenarios) else CLEAN
+    if all(each.skipped for each in results.scenarios):
+        return SKIPPED
+    return INCONCLUSIVE if results.nothing_applied else CLEAN
+
+
+def _missed_gate(healthy: Sequence[Outcome], share: float | None) -> str:
+    """Return the finding if the healthy runs miss the gate `unavailable-rate`."""
+    if share is None or (gate := unavailable(healthy, share)).state is not State.FAILED:
+        return ""
+    return (
+        f"the gate `unavailable-rate` was missed: {gate.measured}, wanted {gate.wanted}; "
+        f"{gate.details[0]}"
+    )
 
 
 class _Sessions:
@@ -67,6 +85,8 @@ class _Sessions:
         self, compiled: Compiled, base: Settings, at_once: int | None, warm: Warm | None
     ) -> None:
         self.together = Together()
+        self.healthy: dict[str, Outcome] = {}
+        """The healthy run of each scenario, on the last backend that tried it."""
         self._compiled = compiled
         self._base = base
         self._at_once = at_once
@@ -98,6 +118,8 @@ class _Sessions:
         self.together.check()
         name = "healthy" if batch.control == SURVEY else f"under {batch.control}"
         _require_complete(ended, name, settings)
+        if batch.control == SURVEY:
+            self.healthy |= {outcome.id: outcome for outcome in ended.outcomes}
         if ended.outcomes:
             where = f"on {settings.backend}"
             print(f"ran {name} {where}: {totals(ended.outcomes)} ({ended.wall:.1f} s)", flush=True)

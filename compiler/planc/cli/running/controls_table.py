@@ -34,7 +34,10 @@ def show(console: Console, results: Results) -> None:
         for pair in scenario.pairs:
             if pair.is_finding:
                 _show_finding(console, pair)
-    _print(console, results.totals, "bold red" if results.findings else "green")
+    if results.missed_gate:
+        _print(console, f"finding: {results.missed_gate}", "bold red")
+    clean = "yellow" if results.nothing_applied else "green"
+    _print(console, results.totals, "bold red" if results.findings else clean)
 
 
 def _show_scenario(console: Console, scenario: ScenarioResult, width: int) -> None:

@@ -68,14 +68,14 @@ def judge(wanted: Gates, measured: Measured) -> list[Gate]:
     if wanted.weakening is not None and measured.weakening is not None:
         gates.append(_weakening(measured.weakening(wanted.weakening), wanted.weakening))
     if wanted.unavailable_rate is not None:
-        gate = _unavailable(measured.outcomes, wanted.unavailable_rate)
+        gate = unavailable(measured.outcomes, wanted.unavailable_rate)
         # New projects have only this gate. It stays quiet while there is nothing to report.
         if gates or gate.details:
             gates.append(gate)
     return gates
 
 
-def _unavailable(outcomes: Sequence[Outcome], share: float) -> Gate:
+def unavailable(outcomes: Sequence[Outcome], share: float) -> Gate:
     """Judge the skips that no plan declares."""
     due = [each for each in outcomes if each.verdict != "skipped" or each.unavailable]
     missing = [each for each in due if each.unavailable]

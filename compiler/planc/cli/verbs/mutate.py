@@ -48,7 +48,7 @@ def main(arguments: Sequence[str]) -> int:
     folder = project.reports(options.reports) / "mutate"
     with alone(folder):
         if options.controls:
-            return try_controls(project.root, compiled, backends, options, folder / CONTROLS)
+            return try_controls(project, compiled, backends, options, folder / CONTROLS)
         if options.source:
             from planc.cli.altering.trying import try_changes
 

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import asyncio
 import math
-from collections.abc import Hashable, Sequence
+from collections.abc import Collection, Hashable, Sequence
 from itertools import permutations
 
 from planc_runtime.checkers.values import canonical
 from planc_runtime.controls.boundary import Request
 from planc_runtime.controls.defects.base import Defect, Effect, elements, succeeded
 from planc_runtime.controls.defects.snapshots import Snapshots
+from planc_runtime.controls.matching import body_values, same_key
 from planc_runtime.controls.run import STOPPING_FAULTS, ControlledNode, Run, injected_faults
 from planc_runtime.errors import PlancError
 from planc_runtime.faults.abilities import troubles_spoken_of
@@ -29,11 +30,17 @@ def _changes_state(request: Request, reply: Reply) -> bool:
     return request.origin.from_plan and request.verb not in READS and succeeded(reply)
 
 
-def _returned(request: Request, reply: Reply) -> list[tuple[str, Hashable]]:
-    """Return the stored values that a response contains, each with its key."""
+def _returned(
+    request: Request, reply: Reply, written: Collection[tuple[str, Hashable]]
+) -> list[tuple[str, Hashable]]:
+    """Return the written values that a response contains, each with its key."""
     if reply.outcome is not Outcome.OK or request.verb not in READS | DELIVERIES:
         return []
-    return [(request.key, value) for value in elements(reply.value)]
+    if not request.is_http_step:
+        found = ((request.key, value) for value in elements(reply.value))
+        return [entry for entry in found if entry in written]
+    values = body_values(reply.value or "")
+    return [(k, v) for k, v in written if v in values and (not k or same_key(k, request.key))]
 
 
 async def _kill_all(run: Run) -> list[ControlledNode]:
@@ -95,7 +102,7 @@ class LostData(Defect):
             self._erased.discard(entry)
             if succeeded(reply):
                 self._written.add(entry)
-        if self.effects and not self._erased.isdisjoint(_returned(request, reply)):
+        if self.effects and _returned(request, reply, self._erased):
             self._failure = (
                 "a value was still there after the nodes' data directories had been erased, so "
                 "the system keeps its data elsewhere"
@@ -147,8 +154,8 @@ class IsolatedReplicas(Defect):
         if request.payload is not None and request.verb not in READS:
             entry = (request.key, canonical(request.payload))
             self._writers.setdefault(entry, set()).add(reply.node if succeeded(reply) else None)
-        for entry in _returned(request, reply):
-            writers = self._writers.get(entry, {None})
+        for entry in _returned(request, reply, self._writers):
+            writers = self._writers[entry]
             if None not in writers and reply.node not in writers:
                 self._neutralized = (
                     "a write reached another node although the links were cut, so the nodes "

@@ -132,7 +132,11 @@ def slow_generators(stage: Stage, blocks: Iterable[DrivenBlock]) -> Iterator[str
         told += [f"it {short}"] if short else []
         out_of_breath = bool(short) and breathless(load.name, stage) > MOSTLY
         if lag > LATE_FOR_GUARANTEES or (served and (lag > LATE or out_of_breath)):
-            yield f"the load generator of {load.name} could not keep up: {', and '.join(told)}"
+            yield (
+                f"the load generator of {load.name} could not keep up: {', and '.join(told)}; "
+                "lower the workload's `rate` or `clients`, run fewer scenarios at once (`-n`), or "
+                "use a less busy machine"
+            )
 
 
 def lag_p99(load: Load) -> float | None:

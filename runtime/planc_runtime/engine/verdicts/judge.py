@@ -15,6 +15,7 @@ from planc_runtime.engine.verdicts.relief import judged_twice
 from planc_runtime.engine.verdicts.windows import condition_in_window
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
+from planc_runtime.plan.answers import per_node
 from planc_runtime.plan.expectations import (
     AcknowledgedWrites,
     HistoryIs,
@@ -81,7 +82,7 @@ def _illegal(stage: Stage) -> Verdict:
 
 
 async def _condition(expectation: Any, stage: Stage) -> Verdict:
-    found = await conditions.now(expectation, stage)
+    found = await conditions.now(per_node(expectation), stage)
     wanted = describe(expectation)
     if found.unseen:
         return conditions.unseen(found, wanted)

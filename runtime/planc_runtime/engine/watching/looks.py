@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
@@ -113,7 +112,9 @@ def _evaluated(condition: Any, scope: Scope) -> tuple[bool | None, Missing | Non
 
 
 def _witness(condition: Any, scope: Scope) -> list[str]:
-    if isinstance(condition, Expr):
-        with contextlib.suppress(Missing):
-            return list(dict.fromkeys(witnessed(condition, scope)))
-    return [f"the condition is {show(condition)}"]
+    if not isinstance(condition, Expr):
+        return [f"the condition is {show(condition)}"]
+    try:
+        return list(dict.fromkeys(witnessed(condition, scope)))
+    except Missing as missing:
+        return [missing.message]
