@@ -49,7 +49,8 @@ TOO_LARGE: list[tuple[Limit, str]] = [
     (limits.BYTES_IN_FLIGHT, load("clients 1000\nvalues size 1GiB")),
     (limits.BYTES_WRITTEN, load("operations 100000000\nvalues size 100MiB", "run w")),
     (limits.TRANSACTION_STEPS, load("steps 1..100000000")),
-    (limits.NODES, steps("  cluster c { nodes n * n of raft_kv }\nwait 1s", loops="for n in [999]")),
+    (limits.NODES, steps("  cluster c { nodes n * n of raft_kv }\nwait 1s",
+                         loops="for n in [999]")),
     (limits.DURATION, steps("run load for 100000h")),
     (limits.DURATION, steps("cases\n| d |\n| 1s |\n| 100000h |\nwait d")),
     (limits.DURATION, steps("let d = 1000h\nwait d * 1000")),
@@ -71,8 +72,10 @@ TOO_LARGE: list[tuple[Limit, str]] = [
     (limits.SEARCH_RANGE, steps("for x in 1..10000000000000 find largest { expect x < 3 }")),
     (limits.STATEMENTS, steps("repeat 100000 times { repeat 100000 times { wait 1s } }")),
     (limits.STATEMENTS, steps("over 100h { repeat every 1ms { pause n1 } }")),
-    (limits.STATEMENTS, steps("for a in many { for b in many { repeat 999 times { heal } } }", THOUSAND)),
-    (limits.STATEMENTS, steps("f44()", doubled("fault f0 { heal }", "fault f{i} {{\nf{h}()\nf{h}()\n}}"))),
+    (limits.STATEMENTS, steps("for a in many { for b in many { repeat 999 times { heal } } }",
+                              THOUSAND)),
+    (limits.STATEMENTS, steps("f44()", doubled("fault f0 { heal }",
+                                              "fault f{i} {{\nf{h}()\nf{h}()\n}}"))),
     (limits.CASES, steps("wait 1s", THOUSAND, "for a in many for b in many for c in many")),
     (limits.TESTS, THOUSAND + "".join(
         f'\nscenario "s{i}" for a in many for b in {list(range(100))} {{ heal }}' for i in range(11)

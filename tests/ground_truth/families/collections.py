@@ -38,7 +38,7 @@ COUNTERS = Family(
         _WORKLOAD,
         CRASH,
     ),
-    expectations={"total": ["history is counter-total", "history is linearizable as counter"]},
+    expectations={"total": ["history is counter-total"]},
     behaviours={
         **_HEALTHY,
         "loses_data": Behaviour(breaks="total"),

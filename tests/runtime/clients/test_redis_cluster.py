@@ -167,7 +167,8 @@ def test_a_load_is_redirected_once_and_counts_every_increment(cluster: Cluster) 
         client, history = cluster.client(5, load._operation(operation, Scope())), History()
         shapes = {"write": OperationShape("write", ("k", "v"))}
         await drive(
-            LoadSpec("w", shapes, {"write": 1.0}, limit=300, keys=KeySpace(20)), [client], [copy_context()],
+            LoadSpec("w", shapes, {"write": 1.0}, limit=300, keys=KeySpace(20)),
+            [client], [copy_context()],
             history=history, clock=time.monotonic, rng=random.Random(2),
             values=itertools.count(1), processes=itertools.count(), seconds=None,
         )  # fmt: skip

@@ -44,5 +44,5 @@ def check(plan: Subject) -> Iterator[Finding]:
             yield Finding(
                 cluster.links.span,
                 "`links` is between nodes, and this cluster has only one; clients are not slowed",
-                help=f"to slow clients, write `slow links of {cluster.name} by ...` in the scenario",
+                help=f"to slow clients, write `slow links of {cluster.name} by ...` in a scenario",
             )
