@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import sqlite3
 from contextlib import closing
 from random import Random
@@ -113,10 +114,15 @@ def test_what_cannot_be_modelled_is_refused_by_name(
             "n = os.open('.', os.O_TMPFILE | os.O_WRONLY); os.write(n, b'x'); os.fsync(n)",
             "os.link(f'/proc/self/fd/{n}', 'f', src_dir_fd=n); sync('.')",
         ],
-        [
-            "put('g', 'x', synced=False); n = os.open('f', os.O_WRONLY | os.O_CREAT)",
-            "os.copy_file_range(os.open('g', 0), n, 1); os.fsync(n)",
-        ],
+        pytest.param(
+            [
+                "put('g', 'x', synced=False); n = os.open('f', os.O_WRONLY | os.O_CREAT)",
+                "os.copy_file_range(os.open('g', 0), n, 1); os.fsync(n)",
+            ],
+            marks=pytest.mark.skipif(
+                not hasattr(os, "copy_file_range"), reason="conda's Python is built without it"
+            ),
+        ),
         [
             "n = os.open('f', os.O_WRONLY | os.O_CREAT)",
             "with open(n, 'w', closefd=False) as file: file.write('x')",

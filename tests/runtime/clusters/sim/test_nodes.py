@@ -299,7 +299,13 @@ def test_the_kernel_of_a_killed_node_resets_connections_with_unread_data(stage: 
         import asyncio
 
         async def main(node):
-            await asyncio.start_server(lambda r, w: w.transport.pause_reading(), None, 7000)
+            writers = []  # Newer Pythons close a connection whose writer is collected.
+
+            def serve(reader, writer):
+                writers.append(writer)
+                writer.transport.pause_reading()
+
+            await asyncio.start_server(serve, None, 7000)
             await asyncio.Future()
     """
 

@@ -128,9 +128,9 @@ def test_servers_that_share_a_port_share_its_connections(stage: Any) -> None:
     async def scenario() -> set[bytes]:
         for name in (b"a", b"b"):
             await asyncio.start_server(lambda r, w, n=name: w.write(n), None, 80, reuse_port=True)
-        return {
-            await (await asyncio.open_connection("127.0.0.1", 80))[0].read(1) for _ in range(20)
-        }
+        # Newer Pythons close a connection whose writer is collected.
+        connections = [await asyncio.open_connection("127.0.0.1", 80) for _ in range(20)]
+        return {await reader.read(1) for reader, _ in connections}
 
     assert stage.run(scenario) == {b"a", b"b"}
 
