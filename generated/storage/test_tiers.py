@@ -228,10 +228,10 @@ async def test_10_bytes_at_for_a_gb_read_times_at_cost(
     await s.call(tiers.objects, "write", "a", "0123456789")  # :99
     if await s.when(reads > 0):  # :100
         for _ in s.times(reads):  # :101
-            await s.call(tiers.objects, "read", "a")  # :101
+            await s.call(tiers.objects, "read", "a")  # :102
     await s.expect(
         planc.answers(
             planc.do_call(tiers.objects, "cost"),
             planc.var("value")["total"] == total,
         ),
-    )  # :103
+    )  # :105
