@@ -54,7 +54,16 @@ async def test_what_was_stored_is_found_although_one_packet_in_ten_is_lost(
     async with s.run(authors):  # :32
         pass
     await s.expect(planc.error_rate() < 0.1)  # :33
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :34
+    for number in await s.each(
+        [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19],
+    ):  # :35
+        await s.expect(
+            planc.answers(
+                planc.do_call(dht.directory, "read", planc.text("authors-", number)),
+                planc.var("value") != None,
+            ),
+        )  # :36
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :38
 
 
 @planc.scenario(
@@ -65,25 +74,25 @@ async def test_what_was_stored_is_found_although_one_packet_in_ten_is_lost(
     catches=["hasty"],
     timeout=120.0,
     needs=["slow"],
-)  # :37
+)  # :41
 async def test_every_node_finds_what_was_stored_although_every_packet(
     s: planc.Scenario,
 ) -> None:
     await s.wait_until(
         planc.min_(planc.status_of(planc.nodes_of(network))["known"]) >= 8,
         within=20.0,
-    )  # :42
+    )  # :46
     await s.call(
         dht.directory,
         "write",
         "colour",
         "green",
         on=planc.node(network, "n1"),
-    )  # :43
-    await s.do(planc.slow(planc.links_of(network), 0.04))  # :44
-    for n in await s.each(planc.nodes_of(network)):  # :45
-        found = await s.call(dht.directory, "read", "colour", on=n)  # :46
-        await s.expect(found == "green")  # :47
+    )  # :47
+    await s.do(planc.slow(planc.links_of(network), 0.04))  # :48
+    for n in await s.each(planc.nodes_of(network)):  # :49
+        found = await s.call(dht.directory, "read", "colour", on=n)  # :50
+        await s.expect(found == "green")  # :51
 
 
 @planc.scenario(
@@ -94,54 +103,54 @@ async def test_every_node_finds_what_was_stored_although_every_packet(
     catches=["joins_once"],
     timeout=120.0,
     needs=["partition"],
-)  # :51
+)  # :55
 async def test_a_network_that_was_divided_becomes_one_again(s: planc.Scenario) -> None:
     await s.wait_until(
         planc.min_(planc.status_of(planc.nodes_of(network))["known"]) >= 8,
         within=20.0,
-    )  # :56
-    async with s.run(authors):  # :57
+    )  # :60
+    async with s.run(authors):  # :61
         pass
     await s.do(
         planc.partition(planc.zone("east", network), planc.zone("west", network)),
-    )  # :58
-    await s.expect(planc.no_acknowledged_write_is_lost())  # :59
+    )  # :62
+    await s.expect(planc.no_acknowledged_write_is_lost())  # :63
     await s.call(
         dht.directory,
         "write",
         "morning",
         "east",
         on=planc.node(network, "n1"),
-    )  # :60
+    )  # :64
     await s.call(
         dht.directory,
         "write",
         "evening",
         "west",
         on=planc.node(network, "n11"),
-    )  # :61
+    )  # :65
     hidden = await s.call(
         dht.directory,
         "read",
         "morning",
         on=planc.node(network, "n11"),
-    )  # :62
-    await s.expect(hidden == None)  # :63
-    await s.do(planc.heal())  # :65
+    )  # :66
+    await s.expect(hidden == None)  # :67
+    await s.do(planc.heal())  # :69
     await s.eventually(
         planc.min_(planc.status_of(planc.nodes_of(network))["far"]) >= 4,
         within=40.0,
-    )  # :66
+    )  # :70
     morning = await s.call(
         dht.directory,
         "read",
         "morning",
         on=planc.node(network, "n20"),
-    )  # :67
+    )  # :71
     evening = await s.call(
         dht.directory,
         "read",
         "evening",
         on=planc.node(network, "n10"),
-    )  # :68
-    await s.expect(planc.both(morning == "east", evening == "west"))  # :69
+    )  # :72
+    await s.expect(planc.both(morning == "east", evening == "west"))  # :73
