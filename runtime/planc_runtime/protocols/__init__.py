@@ -1,1 +1,1 @@
-"""Roles that the parts of the runtime play for each other; no behaviour lives here."""
+"""Interfaces and value types that the layers of the runtime and its plug-ins share."""

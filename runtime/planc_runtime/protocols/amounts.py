@@ -1,10 +1,10 @@
-"""Numbers with their units, as people write them."""
+"""Formatting of numbers with units."""
 
 from __future__ import annotations
 
 
 def show(value: float, unit: str) -> str:
-    """Return a number as people write it: 143 ms, 99.5 %, 1,204/s."""
+    """Format a measured number with its unit: 143 ms, 99.5 %, 1,204/s."""
     match unit:
         case "s" if abs(value) < 1:
             return f"{value * 1000:.3g} ms"
@@ -43,7 +43,7 @@ def _bits(value: float) -> str:
 
 
 def written(value: float, unit: str) -> str:
-    """Return an amount that somebody has written down: 2 s and 10 %, not 2.000 s and 10.00 %."""
+    """Format a number from a plan without padding: 2 s and 10 %, not 2.000 s and 10.00 %."""
     match unit:
         case "s" if abs(value) >= 1:
             return f"{value:.6g} s"

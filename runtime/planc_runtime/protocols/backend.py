@@ -1,9 +1,10 @@
-"""A backend runs a scenario in a world of its own; abilities are optional and stand apart.
+"""The backend interface: `Backend`, `World` and the optional capability protocols.
 
-`World` and `Node` are all that a backend must have. Whatever else it can do it says by
-implementing one of the ability protocols below AND naming it in `World.abilities`; the engine asks
-for the name first, so that what a backend cannot do is a skip with a reason, never an error.
-The names of the abilities are the ones the compiler knows (planc.vocabulary).
+A backend runs a scenario in a world, which holds the hosts and nodes of that scenario. Only `World`
+and `Node` are required. To offer more, a world implements a capability protocol below and also
+lists the capability in `World.capabilities`. The engine checks the list first, so a missing
+capability skips the scenario with a reason and never causes an error. The capability names are
+those of the compiler's tables (planc.vocabulary).
 """
 
 from __future__ import annotations
@@ -26,32 +27,37 @@ T = TypeVar("T")
 PROGRAM_PREFIX: contextvars.ContextVar[tuple[str, ...]] = contextvars.ContextVar(
     "planc_program_prefix", default=()
 )
-"""What stands before the arguments of a program that is to run on the host of this context."""
+"""The command prefix that runs a program on the host of the current context."""
 
 
 HOST: contextvars.ContextVar[str] = contextvars.ContextVar("planc_host", default="")
-"""The host that this context acts from; empty where all act from one."""
+"""The host of the current context. It is empty if all code runs on one host."""
 
 
 @dataclass(frozen=True, slots=True)
 class Settings:
-    """What a world needs to know of the run it serves."""
+    """The settings of the run that a world needs."""
 
     seed: int
     directory: Path
-    """Empty folder for this scenario: nodes' data below data/, logs below logs/."""
+    """An empty directory for this scenario. Local backends put node data in data/ and logs in
+    logs/.
+    """
     coverage: bool = False
     troubles: frozenset[str] = frozenset()
-    """Abilities that the scenario speaks of: what must be prepared before a node starts, and would
-    slow others down, is prepared for these alone."""
+    """The fault capabilities that the scenario uses. Instrumentation that must be installed before
+    a node starts, and that slows the node down, is installed only for these.
+    """
     alias: Path | None = None
-    """A short name that the nodes' data may be given, where programs see its path."""
+    """A short path that the backend may link to the data directory, for programs that limit path
+    lengths.
+    """
     simulator: int = CURRENT
     """The version of the simulator's behaviour. Other backends ignore it."""
 
 
 class Lease(Protocol):
-    """A trouble that is in force until it is healed; healing twice is harmless."""
+    """A fault that is active until it is healed. Healing it twice is harmless."""
 
     @property
     def evidence(self) -> Evidence: ...
@@ -60,14 +66,18 @@ class Lease(Protocol):
 
 
 class World(Protocol):
-    """The machines of one scenario, from set-up to tear-down. Lives inside its event loop."""
+    """The hosts and nodes of one scenario, from setup to teardown. Use it only in its event
+    loop.
+    """
 
     name: str
     """The backend's name: "sim", "local"."""
     abilities: frozenset[str]
 
     def now(self) -> float:
-        """Seconds since the world began, on the controller's clock (virtual in a simulation)."""
+        """Return the seconds since the world started, on the controller's clock (virtual in a
+        simulation).
+        """
 
     def place(self, name: str, ports: dict[str, int]) -> Placement:
         """Reserve address, ports and directories. `ports` are the wanted numbers by name."""
@@ -75,97 +85,107 @@ class World(Protocol):
     def node(self, placement: Placement) -> Node: ...
 
     def host(self, name: str) -> contextvars.Context:
-        """A context in which code runs as a host of its own (a load client) with its own address.
+        """Return a context in which code runs as a separate host with its own address.
 
-        Links between such a host and the nodes can be named in link rules like any node.
+        Load clients run in such contexts. Link rules can name the host like any node.
         """
 
     async def close(self) -> None:
-        """Heal everything, end every node. Called once on every path out; must not hang."""
+        """Heal all faults and terminate all nodes. Called once on every exit path; must not
+        hang.
+        """
 
 
 class Backend(Protocol):
     name: str
 
     def execute(self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
-        """Create the event loop and the world, run `main(world)`, close both on every path out."""
+        """Create the event loop and the world, run `main(world)`, and close both on every exit
+        path.
+        """
 
 
-# --- abilities ----------------------------------------------------------------------------------
+# --- optional capabilities ---
 
 
 @runtime_checkable
 class ExplainsLacks(Protocol):
-    """A world whose abilities depend on the machine says why some are not there."""
+    """A world whose capabilities depend on the host, and that reports why some are missing."""
 
     missing: Mapping[str, str]
-    """Ability -> reason."""
+    """The reason for each missing capability."""
 
 
 @runtime_checkable
 class BringsPrograms(Protocol):
-    """A world whose nodes may find their programs elsewhere than on this machine."""
+    """A world whose nodes can take their programs from an image instead of this host."""
 
     def brings_programs(self, service: str) -> bool:
-        """Tell whether those of a service come with an image."""
+        """Return whether the programs of a service come from an image."""
 
 
 @dataclass(frozen=True, slots=True)
 class Errand:
-    """A program that runs on a host without being its node."""
+    """A program that runs on a host of the world but is not the node of that host."""
 
     argv: tuple[str, ...]
     output: Path
-    """Where its standard output is appended, and its errors if they have no file of their own."""
+    """The local file to which standard output is appended. Standard error goes there too, unless
+    `errors` is set.
+    """
     errors: Path | None = None
     env: Mapping[str, str] = field(default_factory=dict)
     launch: Launch | None = None
-    """Of the node beside which it runs, in the same folder and environment; without one, those of
-    this process."""
+    """The launch of the node whose working directory and environment the command uses. Without it,
+    the command uses those of this process.
+    """
 
 
 class Running(Protocol):
-    """An errand on its way."""
+    """A handle to a running `HostCommand`."""
 
     async def wait(self) -> int:
-        """Return its status, 0..255 or minus a signal's number, when all it started has ended."""
+        """Wait for the command to exit and return its status: 0..255, or the negated signal
+        number.
+        """
 
     async def kill(self) -> None:
-        """SIGKILL to everything that it started; returns when all of it is gone."""
+        """Send SIGKILL to all processes of the command and wait until they have exited."""
 
 
 @runtime_checkable
 class RunsErrands(Protocol):
-    """A world of real processes can run programs where its nodes and clients are."""
+    """A world that can run programs on the hosts of its nodes and clients."""
 
     async def run_errand(self, host: str, errand: Errand) -> Running:
-        """Raises CannotRun when the program is missing or cannot be executed."""
+        """Start a command. Raises CannotRun if the program is missing or cannot be executed."""
 
     def seats(self) -> int | None:
-        """Return a descriptor that gives a process sockets on all hosts; see `clusters.lab.line`.
+        """Return a descriptor through which another process can create sockets on all hosts.
 
-        None where it has none to give: then the process acts from its own host.
+        See `linux.netns.rpc_client`. Return None if the world has no such channel. The process then
+        uses only its own host.
         """
 
 
 @runtime_checkable
 class HostsAuthors(Protocol):
-    """A world in whose own process the Python of a plan's author runs."""
+    """A world that runs the user code of a plan in its own process."""
 
     def expect_authors(self) -> None:
-        """Prepare for it: called before any of it is imported."""
+        """Prepare for user code. Called before any user code is imported."""
 
 
 @runtime_checkable
 class CanPause(Protocol):
-    """ability: pause"""
+    """The capability `pause`."""
 
     async def pause(self, node: str) -> Lease: ...
 
 
 @runtime_checkable
 class SendsSignals(Protocol):
-    """ability: signal"""
+    """The capability `signal`."""
 
     async def send_signal(self, node: str, name: str) -> Evidence:
         """Send a signal (HUP, USR1, USR2, WINCH) to the main process of a node."""
@@ -173,112 +193,122 @@ class SendsSignals(Protocol):
 
 @runtime_checkable
 class HasLinks(Protocol):
-    """abilities: partition, slow, drop, duplicate, reorder, corrupt, limit, refuse, cut"""
+    """The capabilities partition, slow, drop, duplicate, reorder, corrupt, limit, refuse and
+    cut.
+    """
 
     async def impair(self, pairs: Pairs, rule: LinkRule) -> Lease:
-        """Rules on the same pair add up: the lease that heals takes only its own away."""
+        """Apply a rule to links. Rules on the same pair combine, and a handle heals only its own
+        rule.
+        """
 
 
 @runtime_checkable
 class HasClocks(Protocol):
-    """abilities: skew, jump, drift"""
+    """The capabilities skew, jump and drift."""
 
     async def set_clock(self, node: str, rule: ClockRule) -> Lease: ...
 
 
 @runtime_checkable
 class HasDisks(Protocol):
-    """abilities: fill_disk, slow_disk, fail_fsync, lose_unsynced, flip_bits"""
+    """The capabilities fill_disk, slow_disk, fail_fsync, lose_unsynced and flip_bits."""
 
     async def set_disk(self, node: str, rule: DiskRule) -> Lease: ...
 
     async def lose_unsynced(self, node: str) -> Evidence:
-        """Power cut: the node must be down; what it had not synced is gone when it starts."""
+        """Simulate a power cut by discarding unsynced writes. The node must be down."""
 
     async def flip_bits(self, node: str, glob: str, count: int) -> Evidence:
-        """Flip `count` bits in files below the data directory that match `glob`."""
+        """Flip `count` bits in the files of the data directory that match `glob`."""
 
 
 Damage = Callable[[int, Random], int | None]
-"""How many bytes of a file are left, of so many; None leaves not even its name."""
+"""A function from the size of a file to its remaining size. None deletes the file."""
 
 
 @runtime_checkable
 class DamagesFiles(Protocol):
-    """ability: flip_bits"""
+    """File truncation and deletion, which belong to the capability `flip_bits`."""
 
     async def damage_files(self, node: str, glob: str, damage: Damage, draw: Random) -> Evidence:
-        """Damage the files below the data directory that match `glob`."""
+        """Damage the files of the data directory that match `glob`."""
 
 
 @runtime_checkable
 class HasResources(Protocol):
-    """abilities: limit_memory, throttle_cpu, exhaust_files"""
+    """The capabilities limit_memory, throttle_cpu and exhaust_files."""
 
     async def set_resources(self, node: str, rule: ResourceRule) -> Lease: ...
 
 
 @runtime_checkable
 class HasNames(Protocol):
-    """ability: fail_names"""
+    """The capability `fail_names`."""
 
     async def fail_names(self, node: str) -> Lease: ...
 
 
 @runtime_checkable
 class MayBreak(Protocol):
-    """A world that can lose what it works with while the scenario goes on."""
+    """A world whose own infrastructure can fail during a scenario."""
 
     @property
     def broken(self) -> str | None:
-        """Say what was lost: what was seen since says nothing about the system."""
+        """A description of the failure, if any. Later observations say nothing about the system."""
 
 
 @runtime_checkable
 class MayRefuse(Protocol):
-    """A world in which nodes can ask for what it does not have."""
+    """A world in which nodes can request features that it does not support."""
 
     @property
     def refused(self) -> Sequence[NotSupported]:
-        """What was refused to nodes so far, also to those that went on without."""
+        """The unsupported requests so far, including those of nodes that continued without the
+        feature.
+        """
 
 
 @runtime_checkable
 class Remarks(Protocol):
-    """A world that sees more of its nodes than a plan asks about."""
+    """A world that observes more about its nodes than the plan checks."""
 
     @property
     def remarks(self) -> Sequence[str]:
-        """Return a sentence for each thing that its author would want to know."""
+        """One sentence for each observation that the user should know about."""
 
 
 @runtime_checkable
 class TimesOutput(Protocol):
-    """A world that knows when each line of a log was written."""
+    """A world that knows when each log line was written."""
 
     on_output: Callable[[str, int, float], None] | None
-    """Told of each line in the order of causes: the log's name, its length, the second."""
+    """A callback for each line, in causal order, with the log's file name, its length and the
+    time.
+    """
 
 
 @runtime_checkable
 class KeepsMessages(Protocol):
-    """A world that knows what its nodes said to each other."""
+    """A world that records the messages between its nodes."""
 
     def messages(self) -> Iterator[Mapping[str, Any]]:
-        """Yield the newest, in order: t, arrived (None: lost), from, to, size, text."""
+        """Yield the most recent messages in order, with the keys t, arrived (None if lost), from,
+        to, size and text.
+        """
 
 
 @runtime_checkable
 class TellsListeners(Protocol):
-    """Helps to explain why a node does not answer."""
+    """A world that can list a node's listening sockets, which helps to explain a failed probe."""
 
     def listeners(self, node: str) -> list[str]:
-        """Return where the node listens for TCP connections, as `address:port`."""
+        """Return the TCP endpoints on which the node listens, as `address:port`."""
 
 
 @runtime_checkable
 class HasProbes(Protocol):
-    """What can be measured of a running node: {"memory": bytes, "files": open descriptors, ...}."""
+    """A world that measures running nodes: {"memory": bytes, "files": open descriptors, ...}."""
 
     async def probe(self, node: str) -> dict[str, Any]: ...
 
@@ -288,4 +318,6 @@ class MeasuresCpuWait(Protocol):
     """A world whose nodes share CPUs with other processes."""
 
     def cpu_wait(self) -> float:
-        """Return the seconds since the previous call in which nodes waited for other work."""
+        """Return the seconds that nodes waited for a CPU held by other work since the previous
+        call.
+        """

@@ -1,4 +1,4 @@
-"""How the engine and the workloads talk to a client, whatever its protocol."""
+"""The client interface that the engine and the workloads use, independent of the protocol."""
 
 from __future__ import annotations
 
@@ -14,49 +14,53 @@ class Reply:
     outcome: Outcome
     value: Any = None
     error: str | None = None
-    """Why it is not ok, in a few words: "timeout", "503", "not leader"."""
+    """A short reason if the outcome is not ok: "timeout", "503", "not leader"."""
     node: str | None = None
-    """The node that was asked last."""
+    """The node that received the last request."""
     fields: dict[str, Any] = field(default_factory=dict)
-    """What a step may look at: status, headers, json, text; reply; output, exit."""
+    """The fields that a step can inspect: status, headers, json, text; reply; output, exit."""
 
     @property
     def succeeded(self) -> bool:
-        """Say whether the response reported success, even if the effect or value is unknown."""
+        """Return whether the response reported success, even if the effect or value is unknown."""
         unconfirmed = self.outcome is Outcome.UNKNOWN and self.error in UNCONFIRMED
         return unconfirmed or self.outcome is Outcome.OK
 
 
 class Connection(Protocol):
-    """One logical client: at most one operation at a time; reconnects by itself."""
+    """One logical client. It runs at most one operation at a time and reconnects automatically."""
 
     async def prepare(self) -> None:
-        """Do before a load begins what its first operations would have to wait for."""
+        """Do the setup that would otherwise delay the first operations of a load."""
 
     async def invoke(self, operation: str, args: Sequence[Any]) -> Reply:
-        """Run one operation. Never raises for what the network or the server does."""
+        """Run one operation. Network and server failures are reported in the reply and never
+        raised.
+        """
 
     async def close(self) -> None: ...
 
 
 class Asks(Protocol):
-    """Who has begun an operation, and is told how it ended without a task that waits for it."""
+    """The caller of a fast-path operation, which receives the result by callback instead of in a
+    task.
+    """
 
     def heard(self, data: bytes) -> bool:
-        """Take an answer as it arrived, where its sender can read the `value`; say whether it did.
+        """Handle a raw response if the sender's `value` can parse it, and return whether it could.
 
-        Then the exchange is `free`, or carries the next request already.
+        After that, the connection is `free` or already carries the next request.
         """
 
     def ended(self, reply: Reply) -> None:
-        """Take how any operation ended."""
+        """Handle the final reply of an operation."""
 
     def left(self, rest: Coroutine[Any, Any, Reply]) -> None:
-        """Take over an operation that is not over: what is left of it has to be awaited."""
+        """Take over an unfinished operation, whose remainder must be awaited."""
 
 
 class Exchanging(Protocol):
-    """A connection, to those who go on with it from one answer to the next request."""
+    """A connection on which the fast path sends the next request as soon as a response arrives."""
 
     free: bool
     told: Callable[[Any], None] | None
@@ -65,37 +69,41 @@ class Exchanging(Protocol):
 
 
 class Sends(Protocol):
-    """Sends the operations of one name without a task, and reads their usual answers."""
+    """A sender that runs one kind of operation without a task and parses its common responses."""
 
     args: tuple[Any, ...]
-    """Of the operation under way."""
+    """The arguments of the current operation."""
     node: str
-    """Where that led to."""
+    """The target node of the current operation."""
     steady: bool
-    """Whether the next operation goes there, too, as long as all is well."""
+    """True if the next operation goes to the same node unless there is an error."""
     seconds: float
-    """How long an operation may take."""
+    """The timeout of an operation."""
     request: Callable[[tuple[Any, ...]], bytes | None]
-    """Returns a request for that exchange; None, or any exception, where it is not a usual one."""
+    """Builds a request for the connection. It returns None or raises if the request needs the slow
+    path.
+    """
     value: Callable[[bytes, tuple[Any, ...]], Any]
-    """Returns the value that an answer brings; raises whatever it likes for an unusual one."""
+    """Extracts the value from a response. It can raise any exception for an uncommon response."""
     told: Callable[[Any], None]
-    """Takes an unusual answer, or why there is none."""
+    """Receives an uncommon response, or the reason why there is no response."""
 
     @property
     def exchange(self) -> Any:
-        """Return the `Exchanging` that carried its last operation, None before there was one."""
+        """The `ReusableConnection` that carried the last operation, or None before the first
+        one.
+        """
 
     def send(self, args: tuple[Any, ...], now: float) -> bool:
-        """Send an operation now, if that can be done at once; else do nothing."""
+        """Send an operation if that is possible without waiting, and return whether it was sent."""
 
 
 @runtime_checkable
 class Prompt(Protocol):
-    """A connection that can carry an operation without a task, where nothing is unusual."""
+    """A connection that can run common operations without a task."""
 
     def sender(self, operation: str, asker: Asks) -> Sends | None:
-        """Return what sends operations of one name; what it does not send, `invoke`.
+        """Return a sender for one operation, or None if the operation always needs `invoke`.
 
-        None for an operation that has always to be invoked.
+        Use `invoke` for every call that the sender does not send.
         """

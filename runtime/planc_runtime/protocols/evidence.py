@@ -1,4 +1,4 @@
-"""Two proofs of a fault: that it took hold, and that the system met it. No green without both."""
+"""Evidence that a fault was applied and that it had an effect. A pass requires both."""
 
 from __future__ import annotations
 
@@ -12,19 +12,19 @@ from typing import Any
 class Hold(StrEnum):
     INSTALLED = "installed"
     SKIPPED = "skipped"
-    """It was not applied (no such target, the node was down already)."""
+    """The fault was not applied, for example because the node was already down."""
     INDETERMINATE = "indeterminate"
-    """It was applied but nothing could be observed that proves it."""
+    """The fault was applied, but no observation confirms it."""
 
 
 @dataclass(frozen=True, slots=True)
 class Effect:
-    """What the system has met of a fault, as far as that can be counted."""
+    """The countable effect of a fault on the system."""
 
     met: Mapping[str, int]
-    """By what it was: {"packets cut off": 31}."""
+    """The counts by kind of event: {"packets cut off": 31}."""
     unmet: str
-    """What to say where nothing was met: what was missing, and what would bring it about."""
+    """The message for a fault without any effect: what was missing, and how to fix that."""
 
     @property
     def count(self) -> int:
@@ -40,10 +40,10 @@ class Effect:
 class Evidence:
     hold: Hold
     proof: str
-    """One sentence with the figure that was read back: 'pid 4711 gone after 3 ms'."""
+    """One sentence with the value that was read back: 'pid 4711 gone after 3 ms'."""
     data: Mapping[str, Any] = field(default_factory=dict)
     effect: Effect | None = None
-    """Told when a fault is over; None where it cannot be seen."""
+    """Set when the fault is healed. None if the effect cannot be observed."""
 
 
 def installed(proof: str, **data: Any) -> Evidence:
@@ -59,18 +59,18 @@ def indeterminate(proof: str, **data: Any) -> Evidence:
 
 
 def together(proofs: Sequence[Evidence]) -> Evidence:
-    """Return the evidence of several proofs of one trouble: all of them have to hold."""
+    """Combine the evidence of the parts of one fault. It is installed only if all parts are."""
     holds = all(proof.hold is Hold.INSTALLED for proof in proofs)
-    text = "; ".join(dict.fromkeys(proof.proof for proof in proofs)) or "nothing was asked for"
+    text = "; ".join(dict.fromkeys(proof.proof for proof in proofs)) or "nothing was requested"
     data = {name: value for proof in proofs for name, value in proof.data.items()}
     effect = sum_of([proof.effect for proof in proofs])
     return Evidence(Hold.INSTALLED if holds else Hold.INDETERMINATE, text, data, effect)
 
 
 def sum_of(effects: Sequence[Effect | None]) -> Effect | None:
-    """Return what several parts of one fault have met together; None where nobody can say.
+    """Return the combined effect of the parts of one fault, or None if it is unknown.
 
-    A part that cannot be seen may have been met: then there is nothing to say but what others met.
+    An unobservable part may have had an effect, so the result is unknown if no other part had one.
     """
     known = [effect for effect in effects if effect is not None]
     total: Counter[str] = Counter()

@@ -1,4 +1,4 @@
-"""The headers of an HTTP response, as clients make them and expressions read them."""
+"""HTTP response headers, which clients create and expressions read."""
 
 from __future__ import annotations
 

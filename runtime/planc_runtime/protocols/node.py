@@ -1,4 +1,4 @@
-"""A node as the engine describes it to a backend, and as a backend hands it back."""
+"""The node interface, and the values that describe a node to a backend."""
 
 from __future__ import annotations
 
@@ -17,14 +17,16 @@ class NodeState(StrEnum):
     RUNNING = "running"
     PAUSED = "paused"
     STOPPED = "stopped"
-    """Ended because planc asked for it, with a signal that lets a program tidy up."""
+    """planc stopped the node with a signal that allows a graceful shutdown."""
     CRASHED = "crashed"
-    """Ended by a SIGKILL of ours, or by itself when nobody asked for it."""
+    """planc killed the node with SIGKILL, or the node exited unexpectedly."""
 
 
 @dataclass(frozen=True, slots=True)
 class Placement:
-    """Where a node will live; known before any node of the cluster is started."""
+    """The addresses and directory of a node, which are known before any node of its cluster
+    starts.
+    """
 
     name: str
     address: str
@@ -35,7 +37,7 @@ class Placement:
     log: Path
     """Standard output and error of every incarnation, appended."""
     address6: str | None = None
-    """An IPv6 address beside it; None where the world gives none (ability: ipv6)."""
+    """An additional IPv6 address. None if the world lacks the capability `ipv6`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,7 +51,9 @@ class Peer:
 
 @dataclass(frozen=True, slots=True)
 class NodeInfo:
-    """What `async def main(node)` of a Python service receives, in every backend alike."""
+    """The argument of a Python service's `async def main(node)`, which is the same on every
+    backend.
+    """
 
     name: str
     address: str
@@ -62,13 +66,13 @@ class NodeInfo:
     """All nodes of the cluster, this one included, in cluster order."""
     params: Mapping[str, Any] = field(default_factory=dict)
     planted: frozenset[str] = frozenset()
-    """Names of the planted bugs that are switched on."""
+    """The names of the enabled planted bugs."""
     seed: int = 0
     """This node's own seed, derived from the scenario's."""
     address6: str | None = None
-    """An IPv6 address of the node, where the backend gives one."""
+    """The node's IPv6 address, if the backend provides one."""
     tls: Mapping[str, str] = field(default_factory=dict)
-    """Paths of its certificates and their key, where a port of the scenario speaks TLS."""
+    """The paths of the node's certificates and key, if a port of the scenario uses TLS."""
 
     def to_json(self) -> str:
         raw = asdict(self)
@@ -94,34 +98,40 @@ class StopPolicy:
 
 @dataclass(frozen=True, slots=True)
 class Launch:
-    """How one node is started. A backend uses `argv` or `entry`, whichever it can run."""
+    """The instructions for starting one node. A backend uses `argv` or `entry`, whichever it
+    supports.
+    """
 
     info: NodeInfo
     argv: tuple[str, ...] | None = None
-    """A program and its arguments; never a shell line."""
+    """A program and its arguments. It is never interpreted by a shell."""
     entry: str | None = None
     """`package.module:callable`, an `async def main(node: NodeInfo)`."""
     path: tuple[Path, ...] = ()
-    """Folders put first on the import path for `entry`: where the plan and its systems lie."""
+    """Directories that are prepended to the import path for `entry`: those of the plan and its
+    systems.
+    """
     env: Mapping[str, str] = field(default_factory=dict)
     files: Mapping[str, str] = field(default_factory=dict)
-    """Relative path below the data directory -> text, written before it starts."""
+    """The contents of files to write before the start, by path relative to the data directory."""
     modes: Mapping[str, int] = field(default_factory=dict)
-    """Of files that have one of their own."""
+    """The permissions of the files that do not use the default."""
     stop: StopPolicy = StopPolicy()
     cwd: Path | None = None
-    """Working directory of a program; without one it is the node's data directory."""
+    """The working directory. The default is the node's data directory."""
     coverage: bool = False
-    """Measure the node's Python code (contexts, data files under the report's folder)."""
+    """Measure the coverage of the node's code. The data files go into the report directory."""
     service: str = ""
-    """The service that the node is one of, for backends that have settings by service."""
+    """The name of the node's service, for backends that have per-service settings."""
     programs: tuple[Path, ...] = ()
-    """Folders of this machine put first on the PATH: a script must find what the service needs."""
+    """Local directories that are prepended to PATH, so that scripts find the programs of the
+    service.
+    """
 
 
 @runtime_checkable
 class Node(Protocol):
-    """The required role. Everything else that can be done to a node is an ability of its world."""
+    """The required node interface. All other operations on a node are capabilities of its world."""
 
     @property
     def placement(self) -> Placement: ...
@@ -131,19 +141,20 @@ class Node(Protocol):
 
     @property
     def exit_status(self) -> int | None:
-        """Of the last incarnation: 0..255, or minus the signal's number; None while it runs."""
+        """The status of the last incarnation (0..255, or the negated signal number), or None while
+        it runs.
+        """
 
     async def start(self, launch: Launch) -> Evidence:
-        """Start a new incarnation.
-
-        Raises CannotRun when the program is missing or cannot be executed.
+        """Start a new incarnation. Raises CannotRun if the program is missing or cannot be
+        executed.
         """
 
     async def stop(self) -> Evidence:
-        """End it as the service's StopPolicy says; waits until it is gone."""
+        """Stop the node according to its StopPolicy and wait until it has exited."""
 
     async def kill(self) -> Evidence:
-        """SIGKILL to everything the node started; returns when all of it is gone."""
+        """Send SIGKILL to all processes of the node and wait until they have exited."""
 
     async def wait_exit(self) -> int:
-        """Wait until the current incarnation ends, for whatever reason."""
+        """Wait until the current incarnation exits for any reason, and return its status."""

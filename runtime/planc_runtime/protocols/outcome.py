@@ -1,4 +1,4 @@
-"""How an operation ended, as far as its client can know."""
+"""The outcome of an operation from the client's point of view."""
 
 from __future__ import annotations
 
@@ -12,6 +12,6 @@ done, and 304 does not carry the value."""
 class Outcome(StrEnum):
     OK = "ok"
     FAIL = "fail"
-    """Certainly did not happen."""
+    """The operation certainly did not happen."""
     UNKNOWN = "unknown"
-    """May have happened, or may still happen, at any time after its invocation."""
+    """The operation may have happened, or may still happen, at any time after its invocation."""

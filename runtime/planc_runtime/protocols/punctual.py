@@ -1,4 +1,4 @@
-"""Leases of troubles that do not wait for their own proof."""
+"""The interface of fault handles whose verification runs in the background."""
 
 from __future__ import annotations
 
@@ -9,18 +9,19 @@ from planc_runtime.protocols.evidence import Evidence
 
 @runtime_checkable
 class Punctual(Protocol):
-    """A lease that is there as soon as its trouble is, and is proved while that holds.
+    """A handle that is returned as soon as its fault is active, and is verified while it stays
+    active.
 
-    A proof may take longer than the trouble is to last. Moments are those of the event loop.
+    Verification can take longer than the fault lasts. Times are those of the event loop.
     """
 
     @property
     def since(self) -> float | None:
-        """When it took hold; None where that is not known."""
+        """The time at which the fault was applied, or None if it is unknown."""
 
     @property
     def until(self) -> float | None:
-        """When it was lifted, whatever time it took to see that."""
+        """The time at which the fault was removed, regardless of how long verifying that took."""
 
     async def proven(self) -> Evidence:
-        """Wait for the proof that it took hold, or until it is healed."""
+        """Wait until the fault is verified or healed."""

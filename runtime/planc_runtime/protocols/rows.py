@@ -1,4 +1,4 @@
-"""A row of a query, as clients make it and expressions read it."""
+"""A row of an SQL result, which clients create and expressions read."""
 
 from __future__ import annotations
 
@@ -6,11 +6,11 @@ from collections.abc import Sequence
 from typing import Any
 
 NO_COLUMN = "the query has no column"
-"""How the error of an operation tells that its plan has misspelt one."""
+"""The marker in an operation's error that identifies a misspelled column name in the plan."""
 
 
 class Row(dict[str, Any]):
-    """A row by the names of its columns, or by their places: two columns may have one name."""
+    """A row that is indexed by column name or by position, because two columns can share a name."""
 
     _cells: Sequence[Any] = ()
 

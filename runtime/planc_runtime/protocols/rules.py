@@ -1,7 +1,7 @@
-"""Troubles as values: what a link, a clock, a disk or a process is made to suffer.
+"""Fault rules: values that describe a fault of a link, a clock, a disk or a process.
 
-A rule says what holds while its lease is open. Every field at its default means "no trouble".
-Durations are seconds, probabilities 0..1, rates bits per second, sizes bytes.
+A rule applies until its handle is healed. The default of every field means "no fault". Durations
+are in seconds, probabilities in 0..1, rates in bits per second, and sizes in bytes.
 """
 
 from __future__ import annotations
@@ -9,41 +9,41 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 Pairs = frozenset[tuple[str, str]]
-"""Ordered pairs of node names (from, to); a two-way trouble names both directions."""
+"""Ordered pairs of node names (from, to). A two-way fault lists both directions."""
 
 
 @dataclass(frozen=True, slots=True)
 class LinkRule:
     cut: bool = False
-    """Packets vanish; nobody is told (TCP connections stay open and retransmit)."""
+    """Packets are dropped silently. TCP connections stay open and retransmit."""
     refuse: bool = False
-    """New connections are refused (RST); open ones go on."""
+    """New connections are refused (RST). Open connections are not affected."""
     reset: bool = False
     """Open connections are reset once, when the rule is installed."""
     delay: float = 0.0
     jitter: float = 0.0
-    """Uniform in delay +- jitter."""
+    """The delay is uniformly distributed in delay +- jitter."""
     loss: float = 0.0
     duplicate: float = 0.0
     reorder: float = 0.0
     corrupt: float = 0.0
     rate: float | None = None
     retransmit: float | None = None
-    """No trouble: the longest that TCP's back-off may grow to, where it is not the usual one."""
+    """The upper limit of TCP's retransmission timeout. This is a setting and not a fault."""
 
 
 @dataclass(frozen=True, slots=True)
 class ClockRule:
     offset: float = 0.0
-    """Added to the node's wall clock; the monotonic clock is not touched."""
+    """Added to the node's wall clock. The monotonic clock is not affected."""
     drift: float = 0.0
-    """Seconds gained per second, of wall clock and timers alike: 0.02 runs 2 % fast."""
+    """Seconds gained per second by the wall clock and timers: 0.02 runs 2 % fast."""
 
 
 @dataclass(frozen=True, slots=True)
 class DiskRule:
     full: bool = False
-    """Writes that need room fail with ENOSPC."""
+    """Writes that need more space fail with ENOSPC."""
     delay: float = 0.0
     """Added to every fsync and fdatasync."""
     fail_sync: bool = False

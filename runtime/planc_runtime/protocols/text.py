@@ -1,6 +1,6 @@
-"""Scalars as text: one way for what a plan writes, what a client sends and what a judge compares.
+"""Conversion of scalars to strings, shared by plans, clients and checkers.
 
-A value that is sent as one text and compared as another looks like a wrong answer of the system.
+If a value were sent in one form and compared in another, a correct response would look wrong.
 """
 
 from __future__ import annotations
@@ -9,7 +9,7 @@ from collections.abc import Sequence
 
 
 def scalar_text(value: float) -> str:
-    """Return a number or a truth value as text: true, 5 for 5.0."""
+    """Format a number or a boolean: true, and 5 for 5.0."""
     if isinstance(value, bool):
         return "true" if value else "false"
     if isinstance(value, float) and value.is_integer():
@@ -18,20 +18,22 @@ def scalar_text(value: float) -> str:
 
 
 def printable(text: str) -> str:
-    """Return a text that every file and terminal takes: halves of characters are escaped.
+    """Escape lone surrogates, so that the string can be written to any file or terminal.
 
-    A client that makes text of bytes that are none leaves such halves (surrogates), as does JSON.
+    They come from JSON and from clients that decode bytes that are not valid UTF-8.
     """
     return text if text.isascii() else text.encode("utf-8", "backslashreplace").decode("utf-8")
 
 
 def bytes_text(value: bytes) -> str:
-    """Return bytes as UTF-8; what is none is escaped."""
+    """Decode bytes as UTF-8 and escape invalid sequences."""
     return value.decode("utf-8", "backslashreplace")
 
 
 def beginning(lines: Sequence[str], most: int, rest: str) -> list[str]:
-    """Return the first lines, and how many more there are; `rest` says what is with those."""
+    """Return the first lines and a count of the others. `rest` completes the line with the
+    count.
+    """
     if len(lines) <= most + 1:
         return list(lines)
     return [*lines[:most], f"... {len(lines) - most:,} more lines {rest}"]

@@ -1,4 +1,4 @@
-"""What a message says, in a few words: a request, a status, the beginning of a text."""
+"""Short summaries of network messages: an HTTP request line, a status or the first text."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ _TLS = re.compile(rb"[\x14-\x17]\x03[\x00-\x04]")
 _REQUEST = re.compile(rb"([A-Z]+ \S+) HTTP/1\.[01]\r\n")
 _STATUS = re.compile(rb"HTTP/1\.[01] (\d{3}[^\r]*)\r\n")
 _TEXT = re.compile(r"[^\x00-\x1f\x7f-\x9f\ufffd]{4,}")
-"""So many letters in a row are taken for text between other bytes."""
+"""A run of four or more printable characters counts as text within binary data."""
 
 
 def in_words(beginning: bytes) -> str:
-    """Return what a message says; nothing where that is not text."""
+    """Summarize a message from its first bytes. Return an empty string if it contains no text."""
     if _TLS.match(beginning):
         return "TLS"
     if found := _REQUEST.match(beginning) or _STATUS.match(beginning):
@@ -23,7 +23,7 @@ def in_words(beginning: bytes) -> str:
 
 
 def _text(data: bytes) -> str:
-    """Return the first text among bytes, which may stand behind a length or a number."""
+    """Return the first printable run, which can follow a length prefix or another number."""
     found = _TEXT.search(data.decode("utf-8", "replace"))
     return found[0].strip() if found else ""
 

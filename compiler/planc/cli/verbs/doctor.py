@@ -1,6 +1,7 @@
-"""`planc doctor`: tell what this machine lets local clusters do, and what would lift the rest.
+"""The `planc doctor` command, which reports the backends that are available on this host.
 
-Only the runtime can try it, so a process of the runtime does.
+The runtime probes the host. It does so in a fresh process, because the probes fork and require a
+single thread.
 """
 
 from __future__ import annotations
@@ -16,9 +17,12 @@ MODULE = "planc_runtime.doctor"
 
 
 def main(arguments: Sequence[str]) -> int:
-    parser = Parser("doctor", "Say what this machine lets local clusters do.")
+    parser = Parser(
+        "doctor",
+        "Report which backends are available on this host, and how to fix those that are not.",
+    )
     parser.add_argument(
-        "--format", choices=("text", "json"), default="text", help="text (default) or json"
+        "--format", choices=("text", "json"), default="text", help="output format (default: text)"
     )
     options = parser.read(arguments)
     require("local")

@@ -1,4 +1,4 @@
-"""The backends of this release, and what each of them can do: one module each."""
+"""Capability tables of the built-in backends, one module per backend."""
 
 from __future__ import annotations
 
@@ -9,6 +9,6 @@ from planc.vocabulary.backends.sim import SIM
 
 BACKENDS: dict[str, Backend] = {backend.name: backend for backend in (SIM, LOCAL, DOCKER)}
 LATER_BACKENDS = ("kubernetes",)
-"""Names that a plan may say already."""
+"""Reserved backend names that plans may already use."""
 
 __all__ = ["ABILITIES", "BACKENDS", "LATER_BACKENDS", "Backend", "Rung", "Way"]

@@ -1,8 +1,9 @@
-"""What one backend can do, ability by ability: how true to life, and by which means.
+"""Types of the capability tables: how faithfully a backend supports a capability, and by what
+means.
 
-A backend may stand on several *rungs*: ways to come by its machines of which a given machine allows
-some. What is promised for a rung is what its worlds name in `abilities`; the conformance suite
-holds both against each other, so that the table in the documentation is what was seen.
+A backend can have several modes, of which a given host permits some. The table of a mode lists what
+its worlds report in `capabilities`. The conformance tests compare the two, so the table in the
+manual reflects observed behaviour.
 """
 
 from __future__ import annotations
@@ -24,14 +25,15 @@ ABILITIES = (
     ),
     "ipv6", "multicast", "retransmit",
 )  # fmt: skip
-"""All there are, in the order of the documentation: nodes, links, clocks, disks, resources, and
-what a network offers beside troubles."""
+"""All capabilities in the order of the manual: nodes, links, clocks, disks, resources, and network
+features that are not faults.
+"""
 
 
 class Way(NamedTuple):
     fit: Fit
     means: str
-    """How it is done and what differs from the real thing; why not, where it is not possible."""
+    """The mechanism and how it differs from a real fault, or the reason why it is not possible."""
 
 
 def exact(means: str) -> Way:
@@ -49,12 +51,14 @@ def impossible(reason: str) -> Way:
 @dataclass(frozen=True, slots=True)
 class Rung:
     name: str
-    """What `planc doctor` and PLANC_LOCAL_RUNG call it; the backend's name where it has but one."""
+    """The name that `planc doctor` and PLANC_NETWORK_MODE use. A backend with a single mode uses
+    its own name.
+    """
     title: str
     needs: str
-    """What the machine must allow."""
+    """The requirement on the host."""
     ways: Mapping[str, Way]
-    """Of every ability."""
+    """The support for each capability."""
 
     @property
     def abilities(self) -> frozenset[str]:
@@ -66,14 +70,14 @@ class Backend:
     name: str
     title: str
     rungs: tuple[Rung, ...]
-    """The most able first."""
+    """The modes, with the most capable one first."""
 
     @property
     def asks_machine(self) -> bool:
-        """Whether what it can do depends on the machine it runs on."""
+        """Return whether the capabilities depend on the host."""
         return any(rung.needs != "nothing" for rung in self.rungs)
 
     @property
     def abilities(self) -> frozenset[str]:
-        """What it can do on some machine."""
+        """The capabilities of all modes together."""
         return frozenset().union(*(rung.abilities for rung in self.rungs))

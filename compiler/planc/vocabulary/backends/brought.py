@@ -1,4 +1,4 @@
-"""The backends that other packages bring."""
+"""Discovery of the backends that plug-in packages provide."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from planc.vocabulary.backends import BACKENDS
 from planc.vocabulary.brought import brought
 
 GROUP = "planc.backends"
-"""The entry points by which the runtime finds them."""
+"""The entry point group under which the runtime finds backends."""
 
 
 def brought_backends() -> tuple[str, ...]:

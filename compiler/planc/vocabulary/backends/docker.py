@@ -1,4 +1,4 @@
-"""Containers of an engine on this machine; their network is the lab of the backend `local`."""
+"""Capability table of the `docker` backend, which uses the same test network as `local`."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from planc.vocabulary.backends.local import LOCAL
 
 _ALIKE = LOCAL.rungs[0].ways
 WATCHED = ("slow_disk", "fail_fsync", "fill_disk", "lose_unsynced")
-"""What needs a program that is started with its system calls watched."""
+"""Capabilities that require the program to start with its system calls intercepted."""
 
 _WAYS: dict[str, Way] = {
     **_ALIKE,
@@ -17,23 +17,27 @@ _WAYS: dict[str, Way] = {
         )
         for name in WATCHED
     },
-    "crash": exact("SIGKILL to the container's first process, whose end takes all others along"),
-    "stop": exact("the service's signal to the container, SIGKILL when it is ignored"),
-    "restart": exact("the same container again, with all files that it had written"),
+    "crash": exact("SIGKILL to the container's init process, which terminates all other processes"),
+    "stop": exact("the service's stop signal to the container, then SIGKILL if it is ignored"),
+    "restart": exact("the same container starts again and keeps all its files"),
     "pause": exact("the control group is frozen"),
-    "signal": exact("the engine sends it to the container's first process, which passes it on"),
-    "probe": exact("/proc of all processes of the container"),
-    "throttle_cpu": exact("quota of the container's control group, 1 % of a core at the least"),
+    "signal": exact(
+        "the container engine signals the container's init process, which forwards the signal"
+    ),
+    "probe": exact("read from /proc for all processes of the container"),
+    "throttle_cpu": exact(
+        "CPU quota of the container's control group; the minimum is 1 % of a core"
+    ),
 }
 
 DOCKER = Backend(
     "docker",
-    "a container for every node, on an engine of this machine",
+    "one container per node, on a container engine on this host",
     (
         Rung(
             "docker",
-            "containers on the network lab",
-            "an engine, and the right to talk to it",
+            "containers attached to the test network",
+            "a container engine and permission to use its socket",
             _WAYS,
         ),
     ),

@@ -1,6 +1,7 @@
-"""What shows that a system has met a fault: the other half of its proof, ability by ability.
+"""Table of the counters that show that a fault had an effect on the system.
 
-The runtime counts; what it counts is told here, and where nothing can be counted, why.
+The runtime does the counting. This table documents what it counts for each capability, or why
+nothing can be counted.
 """
 
 from __future__ import annotations
@@ -10,53 +11,54 @@ from typing import NamedTuple
 
 
 class Sign(NamedTuple):
-    """What is counted while a fault is in force; without `counted` nothing can be."""
+    """The events that are counted while a fault is active. `counted` is empty if there are none."""
 
     counted: str
     but: str = ""
-    """Where it cannot be seen, or what is different there."""
+    """The backends or modes on which the counter is missing or differs."""
 
 
 def by_itself(what: str) -> Sign:
-    return Sign("", f"{what}: to take hold is its effect")
+    return Sign("", f"{what}, so applying the fault is its effect")
 
 
 _PACKETS = "packets that were {}"
-_ENDED = by_itself("the node has ended")
+_ENDED = by_itself("the node has exited")
 _CLOCK = Sign(
-    "readings of the wall clock",
-    "on sim; elsewhere programs read it without asking anybody. One that never reads its clock"
-    " cannot be misled, and the scenario may pass",
+    "reads of the wall clock",
+    "only on sim; elsewhere, programs read the clock without a system call. A program that never "
+    "reads its clock is not affected, and the scenario can pass",
 )
 
 SIGNS: Mapping[str, Sign] = {
     "crash": _ENDED,
     "stop": _ENDED,
-    "restart": by_itself("the node runs anew"),
-    "pause": by_itself("the node stands still"),
-    "signal": Sign("", "what a node makes of a signal is its own affair"),
-    "partition": Sign(_PACKETS.format("cut off"), "on the rung redirect pieces of streams"),
-    "slow": Sign(_PACKETS.format("late"), "on the rung redirect pieces of streams"),
+    "restart": by_itself("the node runs again"),
+    "pause": by_itself("the node is frozen"),
+    "signal": Sign("", "the reaction to a signal is up to the node"),
+    "partition": Sign(_PACKETS.format("cut off"), "in the mode redirect, chunks of TCP streams"),
+    "slow": Sign(_PACKETS.format("late"), "in the mode redirect, chunks of TCP streams"),
     "drop": Sign(_PACKETS.format("dropped")),
     "duplicate": Sign(_PACKETS.format("doubled")),
     "reorder": Sign(_PACKETS.format("overtaken")),
     "corrupt": Sign(_PACKETS.format("damaged")),
-    "limit": Sign("packets that had to wait for a millisecond or longer"),
+    "limit": Sign("packets that were queued for a millisecond or longer"),
     "refuse": Sign("connections that were refused"),
-    "cut": Sign("ends of connections that were reset"),
+    "cut": Sign("connection endpoints that were reset"),
     "skew": _CLOCK,
     "jump": _CLOCK,
-    "drift": Sign("readings of the clock, and timers that go by it", "on sim; see `skew`"),
-    "fill_disk": Sign("writes that were refused, and questions for room"),
+    "drift": Sign("reads of the clock, and timers that depend on it", "only on sim; see `skew`"),
+    "fill_disk": Sign("writes that were refused, and queries for free space"),
     "slow_disk": Sign("syncs that were delayed"),
     "fail_fsync": Sign("syncs that failed"),
-    "lose_unsynced": Sign("changes and syncs of files before the cut"),
-    "flip_bits": Sign("", "whether anybody reads the files again is not seen"),
-    "limit_memory": Sign("requests for memory that were refused", "not on docker"),
-    "throttle_cpu": Sign("times that the node was held back, having used up its share"),
-    "exhaust_files": Sign("calls that got no descriptor", "not on docker"),
+    "lose_unsynced": Sign("file changes and syncs before the power cut"),
+    "flip_bits": Sign("", "planc cannot observe whether the files are read again"),
+    "limit_memory": Sign("memory allocations that were refused", "not on docker"),
+    "throttle_cpu": Sign("times that the node was throttled after it used its share"),
+    "exhaust_files": Sign("calls that could not get a file descriptor", "not on docker"),
     "fail_names": Sign(
-        "names that were not found", "on sim; elsewhere a node reads a file, which nobody counts"
+        "name lookups that failed",
+        "only on sim; elsewhere, a node reads a hosts file, and those reads are not counted",
     ),
 }
-"""Of every ability that is a trouble."""
+"""One entry for each capability that is a fault."""

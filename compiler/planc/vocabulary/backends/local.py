@@ -1,6 +1,6 @@
-"""Real processes on this machine, by rung: what the machine allows decides about the network.
+"""Capability tables of the `local` backend, one for each network mode.
 
-What is done to processes and disks needs no network of one's own, and is the same on every rung.
+Faults of processes, clocks and disks need no network isolation and are the same in every mode.
 """
 
 from __future__ import annotations
@@ -8,40 +8,46 @@ from __future__ import annotations
 from planc.vocabulary.backends.ability import Backend, Rung, Way, approximate, exact, impossible
 
 _PROCESSES = {
-    "crash": exact("SIGKILL to all that the node started"),
-    "stop": exact("the service's signal, SIGKILL when it is ignored"),
-    "restart": exact("a new process on the same data"),
-    "pause": exact("SIGSTOP to all that the node started"),
-    "signal": exact("kill to the node's main process"),
-    "probe": exact("/proc of all that the node started"),
+    "crash": exact("SIGKILL to all processes of the node"),
+    "stop": exact("the service's stop signal, then SIGKILL if it is ignored"),
+    "restart": exact("a new process on the same data directory"),
+    "pause": exact("SIGSTOP to all processes of the node"),
+    "signal": exact("the signal is sent to the node's main process"),
+    "probe": exact("read from /proc for all processes of the node"),
 }
 _CLOCKS = {
     "skew": exact(
-        "the vDSO in the process' memory is patched; wall clock only (x86-64); programs that a "
-        "node executes later are reached within a quarter of a second"
+        "the vDSO is patched in the memory of each process (x86-64, wall clock only); programs "
+        "that a node executes later are patched within a quarter of a second"
     ),
     "jump": exact("as `skew`"),
-    "drift": exact("as `skew`; timers and the monotonic clock stay right"),
+    "drift": exact("as `skew`; timers and the monotonic clock are not affected"),
 }
 _SYNCS = {
-    "slow_disk": exact("seccomp notification on calls that sync; O_SYNC and io_uring pass unseen"),
+    "slow_disk": exact(
+        "sync calls are intercepted with seccomp; O_SYNC and io_uring are not intercepted"
+    ),
     "fail_fsync": exact("as `slow_disk`, with EIO; a later power cut loses the dirty pages"),
-    "flip_bits": exact("bits of the files, drawn with the seed"),
+    "flip_bits": exact("bits of the files are flipped at positions derived from the seed"),
 }
 _WATCHED_FILES = {
     "fill_disk": exact(
-        "seccomp notification on all writes below the data folder; growing fails with ENOSPC;"
-        " who asks for the room there is (statfs) is told none"
+        "all writes in the data directory are intercepted with seccomp; a write that grows a "
+        "file fails with ENOSPC, and statfs reports no free space"
     ),
     "lose_unsynced": approximate(
-        "what is written is journaled at every call (seccomp) and taken back when the node is down;"
-        " libaio and maps above 64 MiB pass unseen and make it indeterminate"
+        "every write is journaled (seccomp) and rolled back when the node is down; libaio and "
+        "mappings above 64 MiB are not tracked and make the fault indeterminate"
     ),
 }
 _RESOURCES = {
-    "limit_memory": approximate("RLIMIT_DATA: asking fails with ENOMEM, nobody is killed"),
-    "throttle_cpu": approximate("stopped and continued by account; slices of milliseconds"),
-    "exhaust_files": exact("RLIMIT_NOFILE at the lowest free number"),
+    "limit_memory": approximate(
+        "RLIMIT_DATA: allocations fail with ENOMEM, and no process is killed"
+    ),
+    "throttle_cpu": approximate(
+        "SIGSTOP and SIGCONT according to a CPU budget, in slices of milliseconds"
+    ),
+    "exhaust_files": exact("RLIMIT_NOFILE is lowered to the lowest free descriptor"),
 }
 _MACHINE: dict[str, Way] = {
     **_PROCESSES,
@@ -54,42 +60,48 @@ _MACHINE: dict[str, Way] = {
 _LAB: dict[str, Way] = {
     **_MACHINE,
     "partition": exact("frames are dropped in the bridge (nftables)"),
-    "slow": exact("frames wait in a switch; half of them less than 0.3 ms too long"),
-    "drop": exact("frames, in the switch"),
-    "duplicate": exact("frames, in the switch"),
-    "reorder": exact("frames, in the switch"),
-    "corrupt": exact("one bit of the payload; the receiver's checksum finds it"),
-    "limit": exact("frames queue in the switch"),
+    "slow": exact(
+        "frames are queued in a user-space switch; the median extra delay is below 0.3 ms"
+    ),
+    "drop": exact("applied to frames in the switch"),
+    "duplicate": exact("applied to frames in the switch"),
+    "reorder": exact("applied to frames in the switch"),
+    "corrupt": exact("one bit of the payload is flipped; the receiver's checksum detects it"),
+    "limit": exact("frames are queued in the switch"),
     "refuse": exact("RST from the target's firewall"),
     "cut": exact("both ends are reset (SOCK_DESTROY)"),
-    "fail_names": exact("the node's own hosts file; no name server can be reached anyway"),
-    "ipv6": exact("a unique local address beside the IPv4 one; faults hold for both"),
-    "multicast": exact("the bridge, and copies in the switch for impaired links"),
-    "retransmit": approximate("tcp_rto_max_ms on the nodes' hosts: 1 s at the least (Linux 6.15)"),
+    "fail_names": exact(
+        "the node's own hosts file is emptied; no name server is reachable in any case"
+    ),
+    "ipv6": exact("each host also has a unique local address; faults apply to both IP versions"),
+    "multicast": exact("the bridge delivers it, and the switch delivers copies on impaired links"),
+    "retransmit": approximate(
+        "tcp_rto_max_ms on the hosts of the nodes; the minimum is 1 s (Linux 6.15)"
+    ),
 }
 
-_NO_PACKETS = impossible("connections are led as streams, which have no packets")
+_NO_PACKETS = impossible("the proxy forwards TCP streams and does not see packets")
 _REDIRECT: dict[str, Way] = {
     **_MACHINE,
     "partition": approximate(
-        "SYNs get no answer and streams are held, to go on at once when healed; datagrams vanish,"
-        " but not those of sockets that are connected, or by sendmmsg"
+        "SYNs get no response, and streams are buffered and resume as soon as the fault is "
+        "healed; datagrams are dropped, except on connected sockets and with sendmmsg"
     ),
-    "slow": approximate("streams are late, datagrams and handshakes are not"),
+    "slow": approximate("streams are delayed, but datagrams and handshakes are not"),
     "drop": _NO_PACKETS,
     "duplicate": _NO_PACKETS,
     "reorder": _NO_PACKETS,
     "corrupt": _NO_PACKETS,
-    "limit": approximate("streams, in pieces of 4 KiB; not datagrams"),
-    "refuse": exact("RST from a port that is held and not listened on"),
+    "limit": approximate("streams are limited in chunks of 4 KiB, but datagrams are not limited"),
+    "refuse": exact("RST from a port that is bound but not listening"),
     "cut": exact("both ends are reset"),
-    "fail_names": impossible("nodes read the hosts file of this machine"),
-    "ipv6": impossible("addresses below 127 are of IPv4"),
-    "multicast": impossible("all nodes share one interface, and groups on it"),
-    "retransmit": impossible("a setting of the whole machine, which is not ours"),
+    "fail_names": impossible("nodes read the hosts file of this host"),
+    "ipv6": impossible("the addresses in 127.0.0.0/8 are IPv4 only"),
+    "multicast": impossible("all nodes share one interface and its multicast groups"),
+    "retransmit": impossible("the setting is global to this host, so planc does not change it"),
 }
 
-_NO_NETWORK = impossible("all nodes share this machine's network")
+_NO_NETWORK = impossible("all nodes share the network of this host")
 _LOOPBACK: dict[str, Way] = {
     **_MACHINE,
     **{name: _NO_NETWORK for name in _LAB if name not in _MACHINE},
@@ -97,11 +109,18 @@ _LOOPBACK: dict[str, Way] = {
 
 LOCAL = Backend(
     "local",
-    "real processes on this machine, each on a host of its own in a network lab",
+    "real processes on this host, each in its own network namespace",
     (
-        Rung("root", "namespaces made by root", "CAP_SYS_ADMIN", _LAB),
-        Rung("userns", "namespaces of an ordinary user", "unprivileged user namespaces", _LAB),
-        Rung("redirect", "connections are led through a process", "seccomp filters", _REDIRECT),
-        Rung("loopback", "addresses below 127 on this machine's network", "nothing", _LOOPBACK),
+        Rung("root", "network namespaces created by root", "CAP_SYS_ADMIN", _LAB),
+        Rung(
+            "userns",
+            "network namespaces owned by an unprivileged user",
+            "unprivileged user namespaces",
+            _LAB,
+        ),
+        Rung("redirect", "connections pass through a proxy process", "seccomp filters", _REDIRECT),
+        Rung(
+            "loopback", "addresses in 127.0.0.0/8 on the network of this host", "nothing", _LOOPBACK
+        ),
     ),
 )

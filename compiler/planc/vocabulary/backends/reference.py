@@ -1,4 +1,4 @@
-"""docs/reference/backends.md: the table of backends and abilities, made from the vocabulary.
+"""Generator of docs/reference/backends.md, the table of backends and capabilities.
 
 python -m planc.vocabulary.backends.reference FOLDER
 """
@@ -17,10 +17,10 @@ FILE = "backends.md"
 BESIDE_FAULTS = {
     "probe": "expectations on `memory`, `files`, ...",
     "ipv6": "`{node.ip6}`",
-    "multicast": "datagrams to many",
+    "multicast": "multicast and broadcast datagrams",
     "retransmit": "`retransmit D` of a cluster",
 }
-"""What needs an ability that no fault does."""
+"""The plan features that require a capability that is not a fault."""
 _MARKS = {"exact": "exact", "approximate": "approx.", "not possible": "-"}
 _HEAD = """# Backends: what can be done on which
 
@@ -59,7 +59,7 @@ def render() -> str:
     for name, backend in BACKENDS.items():
         lines += ["", f"## {name}: {backend.title}", ""]
         if len(backend.rungs) > 1:
-            lines += ["| rung | what | needs |", "| --- | --- | --- |"]
+            lines += ["| mode | mechanism | requirement |", "| --- | --- | --- |"]
             lines += [_row([f"`{r.name}`", r.title, r.needs]) for r in backend.rungs]
             lines.append("")
         lines += [line for ability in ABILITIES for line in _means(ability, backend.rungs)]
@@ -80,13 +80,13 @@ def _statements(ability: str) -> str:
 
 
 def _means(ability: str, rungs: tuple[Rung, ...]) -> list[str]:
-    """Return a line for each group of neighbouring rungs that do it alike."""
+    """Return one line for each group of adjacent modes that have the same support."""
     groups = [(way, [*alike]) for way, alike in groupby(rungs, lambda rung: rung.ways[ability])]
     if len(groups) == 1:
         way = groups[0][0]
         return [f"- `{ability}`, {way.fit}: {way.means}"]
     return [
-        f"- `{ability}` on {', '.join(rung.name for rung in alike)}, {way.fit}: {way.means}"
+        f"- `{ability}` in {', '.join(rung.name for rung in alike)}, {way.fit}: {way.means}"
         for way, alike in groups
     ]
 
@@ -104,5 +104,5 @@ if __name__ == "__main__":
     parser = argparse.ArgumentParser(
         "python -m planc.vocabulary.backends.reference", description="Write the table of backends."
     )
-    parser.add_argument("folder", type=Path, help="where the page goes, such as docs/reference")
+    parser.add_argument("folder", type=Path, help="output directory, such as docs/reference")
     main(parser.parse_args().folder)

@@ -1,10 +1,10 @@
-"""The deterministic simulator: what it does exactly is exact for the machines that it simulates."""
+"""Capability table of the `sim` backend. "Exact" refers to the simulated hosts."""
 
 from __future__ import annotations
 
 from planc.vocabulary.backends.ability import Backend, Rung, approximate, exact, impossible
 
-_REPEATED = "datagrams literally; a TCP segment costs the time of its retransmission"
+_REPEATED = "datagrams are dropped; a lost TCP segment is delayed by its retransmission"
 
 SIM = Backend(
     "sim",
@@ -12,44 +12,54 @@ SIM = Backend(
     (
         Rung(
             "sim",
-            "simulated machines",
+            "simulated hosts",
             "nothing",
             {
-                "crash": exact("tasks, timers and sockets vanish between two callbacks"),
-                "stop": exact("SIGTERM to its handler, or the cancellation of main"),
-                "restart": exact("fresh modules and memory, the same disk"),
-                "pause": exact("no callback runs; the kernel goes on receiving for it"),
-                "signal": exact("its handler in the node, or what the system does without one"),
-                "probe": approximate("descriptors and tasks; memory is not told apart by node"),
-                "partition": exact("datagrams vanish, segments wait for the retransmission"),
-                "slow": exact("virtual time on the way"),
+                "crash": exact("tasks, timers and sockets are discarded between two callbacks"),
+                "stop": exact("the SIGTERM handler is called, or main is cancelled"),
+                "restart": exact("new modules and memory on the same disk"),
+                "pause": exact("no callback runs, but the simulated kernel keeps receiving data"),
+                "signal": exact(
+                    "the node's handler is called, or the signal's default action is taken"
+                ),
+                "probe": approximate(
+                    "descriptors and tasks are counted; memory cannot be attributed to a node"
+                ),
+                "partition": exact(
+                    "datagrams are dropped, and TCP segments wait for their retransmission"
+                ),
+                "slow": exact("packets are delayed in virtual time"),
                 "drop": exact(_REPEATED),
-                "duplicate": exact("datagrams twice; TCP discards what it has"),
-                "reorder": exact("datagrams overtake each other; TCP puts them in order"),
-                "corrupt": exact("one bit of a datagram; TCP discards and repeats the segment"),
-                "limit": exact("packets queue for their turn on the link"),
-                "refuse": exact("RST to a SYN"),
-                "cut": exact("RST to both ends"),
-                "skew": exact("wall clock of the machine"),
-                "jump": exact("wall clock of the machine"),
-                "drift": exact("wall clock, monotonic clock and timers"),
-                "fill_disk": exact("ENOSPC, for files written by Python code"),
-                "slow_disk": exact("virtual time in fsync"),
+                "duplicate": exact("datagrams arrive twice; TCP discards duplicates"),
+                "reorder": exact("datagrams overtake each other; TCP restores the order"),
+                "corrupt": exact(
+                    "one bit of a datagram is flipped; TCP discards and retransmits the segment"
+                ),
+                "limit": exact("packets are queued on the link"),
+                "refuse": exact("a SYN gets an RST"),
+                "cut": exact("both ends receive an RST"),
+                "skew": exact("the wall clock of the host"),
+                "jump": exact("the wall clock of the host"),
+                "drift": exact("the wall clock, the monotonic clock and timers"),
+                "fill_disk": exact("ENOSPC for files that Python code writes"),
+                "slow_disk": exact("fsync takes virtual time"),
                 "fail_fsync": exact(
-                    "EIO from every sync; the dirty pages are dropped, as on Linux"
+                    "every sync fails with EIO, and the dirty pages are dropped, as on Linux"
                 ),
                 "lose_unsynced": exact(
-                    "content and names that no sync had made durable; files that C code"
-                    " writes or syncs by itself skip the scenario"
+                    "content and directory entries that no sync made durable are lost; the "
+                    "scenario is skipped if C code writes or syncs files directly"
                 ),
-                "flip_bits": exact("bits of the files, drawn with the seed"),
+                "flip_bits": exact(
+                    "bits of the files are flipped at positions derived from the seed"
+                ),
                 "limit_memory": impossible("all nodes share one interpreter"),
-                "throttle_cpu": approximate("a callback is taken to need 50 us at full speed"),
-                "exhaust_files": exact("EMFILE from the next open, socket or accept"),
+                "throttle_cpu": approximate("each callback is assumed to take 50 us at full speed"),
+                "exhaust_files": exact("the next open, socket or accept call fails with EMFILE"),
                 "fail_names": exact("getaddrinfo fails"),
-                "ipv6": impossible("simulated machines have IPv4 addresses only"),
-                "multicast": impossible("simulated datagrams go to one machine"),
-                "retransmit": exact("the longest pause of the simulated TCP"),
+                "ipv6": impossible("simulated hosts have IPv4 addresses only"),
+                "multicast": impossible("a simulated datagram has a single receiver"),
+                "retransmit": exact("the maximum retransmission timeout of the simulated TCP"),
             },
         ),
     ),
