@@ -14,14 +14,14 @@ import sys
 from collections.abc import Mapping
 from typing import Any
 
-from planc_runtime.clusters.docker import finding
-from planc_runtime.clusters.lab import rungs
-from planc_runtime.clusters.lab.remedies import remedies
-from planc_runtime.clusters.lab.rungs import Rung
-from planc_runtime.clusters.lab.station import LOOPBACK, REDIRECT, ROOT, USERNS
-from planc_runtime.clusters.local.world import ON_ANY_NETWORK
-from planc_runtime.clusters.machine import trial
+from planc_runtime.backends.docker import engine_probe
+from planc_runtime.backends.local.world import ON_ANY_NETWORK
 from planc_runtime.errors import PlancError
+from planc_runtime.linux.detection import network_mode
+from planc_runtime.linux.detection.network_mode import NetworkMode
+from planc_runtime.linux.detection.remedies import remedies
+from planc_runtime.linux.host_faults import feature_probe
+from planc_runtime.linux.netns.rpc_server import LOOPBACK, REDIRECT, ROOT, USERNS
 
 MEANINGS = {
     ROOT: "namespaces made by root",
@@ -54,14 +54,14 @@ def _say(text: str) -> None:
 
 def examine() -> dict[str, Any]:
     """Return the rung that a run would take, and what each rung can do."""
-    taken = rungs.find()
-    tried = [rungs.attempt(name) for name in MEANINGS]
-    nodes = trial.find()
-    containers = finding.examine()
+    taken = network_mode.select()
+    tried = [network_mode.probe(name) for name in MEANINGS]
+    nodes = feature_probe.find()
+    containers = engine_probe.examine()
     lifting = [*_unforced(taken), *remedies(_refusals(taken, tried))]
     local = {
         "rung": taken.name,
-        "abilities": sorted({*taken.abilities, *nodes.abilities, *ON_ANY_NETWORK}),
+        "abilities": sorted({*taken.capabilities, *nodes.capabilities, *ON_ANY_NETWORK}),
         "missing": _sorted({**nodes.missing, **taken.missing}),
         "remedies": lifting,
     }
@@ -70,15 +70,15 @@ def examine() -> dict[str, Any]:
         "machine": platform.machine(),
         "backends": {"local": local, **_without_engine(containers, local)},
         "rung": taken.name,
-        "network_abilities": sorted(taken.abilities),
+        "network_abilities": sorted(taken.capabilities),
         "missing": _sorted(taken.missing),
-        "node_abilities": sorted(nodes.abilities),
+        "node_abilities": sorted(nodes.capabilities),
         "node_missing": _sorted(nodes.missing),
         "rungs": {
             rung.name: {
                 "means": MEANINGS[rung.name],
-                "carries": bool(rung.abilities) or rung.name == LOOPBACK,
-                "network_abilities": sorted(rung.abilities),
+                "carries": bool(rung.capabilities) or rung.name == LOOPBACK,
+                "network_abilities": sorted(rung.capabilities),
                 "missing": _sorted(rung.missing),
             }
             for rung in tried
@@ -100,16 +100,16 @@ def _without_engine(found: dict[str, Any], local: dict[str, Any]) -> dict[str, A
                        "remedies": [found["remedy"]]}}  # fmt: skip
 
 
-def _unforced(taken: Rung) -> list[str]:
+def _unforced(taken: NetworkMode) -> list[str]:
     """Say that somebody has asked for a rung on which something is missing."""
-    forced = os.environ.get(rungs.VARIABLE) and taken.missing
-    return [f"leave {rungs.VARIABLE} unset, which asks for this rung"] if forced else []
+    forced = os.environ.get(network_mode.VARIABLE) and taken.missing
+    return [f"leave {network_mode.VARIABLE} unset, which asks for this rung"] if forced else []
 
 
-def _refusals(taken: Rung, tried: list[Rung]) -> list[str]:
+def _refusals(taken: NetworkMode, tried: list[NetworkMode]) -> list[str]:
     """Return why there is not more, as the kernel put it: of rungs above, and on the one taken."""
     above = tried[: [rung.name for rung in tried].index(taken.name)]
-    refused = [rung.missing["partition"] for rung in above if not rung.abilities]
+    refused = [rung.missing["partition"] for rung in above if not rung.capabilities]
     with_namespaces = taken.name in (ROOT, USERNS)
     return [*taken.missing.values()] if with_namespaces else refused
 

@@ -30,8 +30,8 @@ from planc_runtime.history.foreign.workloads import GENERATE, unknown_names, uns
 from planc_runtime.history.judged import judged_form
 from planc_runtime.history.reading import is_of_another_tool, read_histories
 from planc_runtime.history.summary import ScenarioSummary
+from planc_runtime.interfaces.text_conversion import head_lines
 from planc_runtime.power import with_power
-from planc_runtime.protocols.text import beginning
 from planc_vocabulary.formats import TooNew
 from planc_vocabulary.quoting import quoted
 
@@ -318,7 +318,7 @@ def _record(name: str, wanted: str, verdict: Verdict) -> dict[str, Any]:
 def _lines(name: str, wanted: str, verdict: Verdict) -> Iterable[str]:
     title = f"{wanted}: " if wanted else ""
     yield f"{title}{verdict.result}: {quoted(verdict.measured)}" + (f"  [{name}]" if name else "")
-    shown = beginning(verdict.evidence, SHOWN, "are in --format json")
+    shown = head_lines(verdict.evidence, SHOWN, "are in --format json")
     yield from (f"  {line}" for line in quoted("\n".join(shown)).splitlines())
 
 

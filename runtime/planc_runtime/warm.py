@@ -26,8 +26,8 @@ import sys
 from typing import Any
 
 from planc_runtime import bare
-from planc_runtime.clusters.sim.compiled import COMPILED
-from planc_runtime.clusters.sim.patches.patching import install
+from planc_runtime.backends.sim.compiled import COMPILED
+from planc_runtime.backends.sim.patches.patching import install
 from planc_runtime.report.html import compile_templates
 
 NEEDED = (
@@ -36,8 +36,8 @@ NEEDED = (
     "planc_runtime.checkers",
     "planc_runtime.clients.connect",
     "planc_runtime.clients.http",
-    "planc_runtime.clusters.sim",
-    "planc_runtime.clusters.sim.patches.patching",
+    "planc_runtime.backends.sim",
+    "planc_runtime.backends.sim.patches.patching",
     "planc_runtime.engine.options",
     "planc_runtime.engine.run",
     "planc_runtime.lifeline",

@@ -22,8 +22,8 @@ from pathlib import Path
 import async_solipsism
 from exchange import nodes, processes, raft, streams, tasks
 
-from planc_runtime.clusters.sim import SimBackend
-from planc_runtime.protocols.backend import Settings, World
+from planc_runtime.backends.sim import SimBackend
+from planc_runtime.interfaces.backend import Settings, World
 
 Side = Callable[[float], Mapping[str, int]]
 """Runs the exchange for so many simulated seconds; returns its counts."""

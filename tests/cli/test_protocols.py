@@ -37,7 +37,7 @@ async def main(node):
 """
 WIRE = """
 from planc_runtime.clients.outcome import judged
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.operation_outcome import Outcome
 
 
 class Shout:

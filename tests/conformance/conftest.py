@@ -11,10 +11,10 @@ from typing import NamedTuple
 
 import pytest
 
-from planc_runtime.clusters.lab import rungs
-from planc_runtime.clusters.lab.station import LOOPBACK
 from planc_runtime.engine.nodes.backends import BUILT_IN, find_backend
-from planc_runtime.protocols.backend import Backend
+from planc_runtime.interfaces.backend import Backend
+from planc_runtime.linux.detection import network_mode
+from planc_runtime.linux.netns.rpc_server import LOOPBACK
 from support.docker import require_engine
 
 
@@ -27,18 +27,23 @@ class Place(NamedTuple):
 DOCKER = Place("docker")
 PLACES = [
     *map(Place, sorted(BUILT_IN)),
-    *(Place("local", rung) for rung in rungs.RUNGS),
+    *(Place("local", rung) for rung in network_mode.MODES),
 ]
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     if "backend" not in metafunc.fixturenames:
         return
-    exercised = getattr(metafunc.function, "abilities", set())
-    everywhere = bool(exercised & rungs.ABILITIES) or "PLANC_EVERY_RUNG" in os.environ
+    exercised = getattr(metafunc.function, "capabilities", set())
+    everywhere = (
+        bool(exercised & network_mode.NETWORK_CAPABILITIES) or "PLANC_EVERY_RUNG" in os.environ
+    )
     places = [place for place in PLACES if place.rung is None or everywhere]
     ids = [place.backend + (f"-{place.rung}" if place.rung else "") for place in places]
-    seldom = bool(exercised) and exercised <= rungs.ABILITIES - {"partition", "slow"}
+    seldom = bool(exercised) and exercised <= network_mode.NETWORK_CAPABILITIES - {
+        "partition",
+        "slow",
+    }
     tried = [
         pytest.param(place, marks=[pytest.mark.nightly] if seldom and place == DOCKER else [])
         for place in places
@@ -57,9 +62,9 @@ def backend(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> 
 
 
 def _force(rung: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    if "PLANC_EVERY_RUNG" not in os.environ and rungs.find().name == rung:
+    if "PLANC_EVERY_RUNG" not in os.environ and network_mode.select().name == rung:
         pytest.skip("this is the rung of the plain `local`")
-    tried = rungs.attempt(rung)
-    if not tried.abilities and rung != LOOPBACK:
+    tried = network_mode.probe(rung)
+    if not tried.capabilities and rung != LOOPBACK:
         pytest.skip(f"the rung {rung} is refused here: {tried.missing['partition']}")
-    monkeypatch.setenv(rungs.VARIABLE, rung)
+    monkeypatch.setenv(network_mode.VARIABLE, rung)

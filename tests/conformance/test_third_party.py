@@ -7,8 +7,8 @@ from pathlib import Path
 MODULE = """
 import pytest
 
-from planc_runtime.clusters.sim import SimBackend
-from planc_runtime.protocols.evidence import installed
+from planc_runtime.backends.sim import SimBackend
+from planc_runtime.interfaces.fault_evidence import installed
 from planc_runtime.testing.conformance import *  # noqa: F403
 
 

@@ -18,13 +18,13 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from tests.runtime.clusters.local.victim import NODES
+from tests.runtime.backends.local.victim import NODES
 from tests.soak.counting import Counts, counts, marked
 
-from planc_runtime.clusters.local.backend import LocalBackend
-from planc_runtime.protocols.backend import Settings
-from planc_runtime.protocols.node import Launch, NodeInfo
-from planc_runtime.protocols.rules import ClockRule, DiskRule, LinkRule, ResourceRule
+from planc_runtime.backends.local.backend import LocalBackend
+from planc_runtime.interfaces.backend import Settings
+from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, LinkRule, ResourceRule
+from planc_runtime.interfaces.node import Launch, NodeInfo
 
 MARK = "PLANC_SOAK"
 LIMIT = 5.0
@@ -71,7 +71,7 @@ def soak(cycles: int, seed: int, folder: Path, tell: Callable[[str], object]) ->
     return Result(before, after, leftovers, slowest)
 
 
-async def cluster(world: Any, troubles: random.Random) -> list[int]:
+async def cluster(world: Any, faults: random.Random) -> list[int]:
     """Start three nodes, one of them a daemon, and lay troubles on them; return the keepers."""
     keepers = []
     for name, (source, _) in NODES.items():
@@ -89,14 +89,14 @@ async def cluster(world: Any, troubles: random.Random) -> list[int]:
         "fill_disk": lambda: world.set_disk("plain", DiskRule(full=True)),
         "throttle_cpu": lambda: world.set_resources("plain", ResourceRule(cpu=0.2)),
     }
-    for trouble in troubles.sample(sorted(leases), 3):
-        if trouble in world.abilities:
+    for trouble in faults.sample(sorted(leases), 3):
+        if trouble in world.capabilities:
             await leases[trouble]()
     return keepers
 
 
 def _settings(folder: Path) -> Settings:
-    return Settings(1, folder, troubles=frozenset({"fill_disk", "lose_unsynced"}))
+    return Settings(1, folder, faults=frozenset({"fill_disk", "lose_unsynced"}))
 
 
 class _Failed(Exception):

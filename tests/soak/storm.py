@@ -25,8 +25,8 @@ from typing import NamedTuple
 
 from tests.soak.counting import marked
 
-from planc_runtime.clusters.lab import rungs
-from planc_runtime.clusters.lab.station import LOOPBACK
+from planc_runtime.linux.detection import network_mode
+from planc_runtime.linux.netns.rpc_server import LOOPBACK
 
 ROOT = Path(__file__).parents[2]
 MARK = "PLANC_STORM"
@@ -86,15 +86,15 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.soak.storm", description=__doc__)
     parser.add_argument("--times", type=int, default=20)
     parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--rung", choices=rungs.RUNGS)
+    parser.add_argument("--rung", choices=network_mode.MODES)
     options = parser.parse_args()
     who = "root" if os.geteuid() == 0 else "ordinary user"
     print("| who | rung | runs | killed at once, on average | left | last one gone after, s |")
     print("| --- | --- | ---: | ---: | ---: | ---: |")
     failed = False
-    for rung in [options.rung] if options.rung else rungs.RUNGS:
-        if rung != LOOPBACK and not rungs.attempt(rung).abilities:
-            print(f"| {who} | {rung} | refused: {rungs.attempt(rung).missing['partition']} |")
+    for rung in [options.rung] if options.rung else network_mode.MODES:
+        if rung != LOOPBACK and not network_mode.probe(rung).capabilities:
+            print(f"| {who} | {rung} | refused: {network_mode.probe(rung).missing['partition']} |")
             continue
         draw = random.Random(f"{options.seed}/{rung}")
         killed, left, slowest = storms(rung, options.times, draw)
@@ -131,7 +131,7 @@ def storm(rung: str, moment: float, folder: Path, *, early: bool) -> tuple[int, 
     places, files = _places(), _files(folder)
     word = uuid.uuid4().hex
     environment = {
-        **os.environ, MARK: word, rungs.VARIABLE: rung, "TMPDIR": str(temporary),
+        **os.environ, MARK: word, network_mode.VARIABLE: rung, "TMPDIR": str(temporary),
         "PYTHONDONTWRITEBYTECODE": "1",
     }  # fmt: skip
     run = subprocess.Popen(

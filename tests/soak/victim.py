@@ -11,8 +11,8 @@ from typing import Any
 
 from tests.soak.cycles import cluster
 
-from planc_runtime.clusters.local.backend import LocalBackend
-from planc_runtime.protocols.backend import Settings
+from planc_runtime.backends.local.backend import LocalBackend
+from planc_runtime.interfaces.backend import Settings
 
 
 async def main(world: Any) -> None:
@@ -26,5 +26,5 @@ async def main(world: Any) -> None:
 
 if __name__ == "__main__":
     LocalBackend().execute(
-        Settings(1, Path(sys.argv[1]), troubles=frozenset({"fill_disk", "lose_unsynced"})), main
+        Settings(1, Path(sys.argv[1]), faults=frozenset({"fill_disk", "lose_unsynced"})), main
     )

@@ -12,13 +12,13 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.clusters.docker import finding
-from planc_runtime.clusters.docker.node import DockerNode
-from planc_runtime.clusters.docker.world import DockerWorld
+from planc_runtime.backends.docker import engine_probe
+from planc_runtime.backends.docker.node import DockerNode
+from planc_runtime.backends.docker.world import DockerWorld
 from planc_runtime.engine.nodes.needs import REQUIRE_SYSTEMS
-from planc_runtime.protocols.node import Launch, NodeInfo, StopPolicy
+from planc_runtime.interfaces.node import Launch, NodeInfo, StopPolicy
 
-_examined = functools.cache(finding.examine)
+_examined = functools.cache(engine_probe.examine)
 
 
 def require_engine() -> None:

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from planc.vocabulary import BACKENDS, FAULTS
-from planc.vocabulary.backends import ABILITIES, Rung
-from planc.vocabulary.backends.effects import SIGNS
+from planc.vocabulary.backends import CAPABILITIES, Mode
+from planc.vocabulary.backends.effect_counters import EFFECT_COUNTERS
 from planc.vocabulary.backends.reference import BESIDE_FAULTS, FILE, render
 
 REFERENCE = Path(__file__).parents[2] / "docs" / "reference" / FILE
@@ -20,22 +20,22 @@ RUNGS = [
 
 
 @pytest.mark.parametrize("rung", RUNGS)
-def test_every_rung_has_an_entry_for_every_ability(rung: Rung) -> None:
-    assert set(rung.ways) == set(ABILITIES)
+def test_every_rung_has_an_entry_for_every_ability(rung: Mode) -> None:
+    assert set(rung.ways) == set(CAPABILITIES)
     assert all(way.means for way in rung.ways.values())
 
 
 def test_every_ability_that_a_fault_needs_is_in_the_table() -> None:
     needed = {word.ability for word in FAULTS.values()} - {"hooks"}
 
-    assert needed | set(BESIDE_FAULTS) == set(ABILITIES)
+    assert needed | set(BESIDE_FAULTS) == set(CAPABILITIES)
 
 
 def test_of_every_fault_it_is_said_how_a_system_is_seen_to_meet_it() -> None:
     troubles = {word.ability for word in FAULTS.values()} - {"hooks"}
 
-    assert set(SIGNS) == troubles
-    assert all(sign.counted or sign.but for sign in SIGNS.values())
+    assert set(EFFECT_COUNTERS) == troubles
+    assert all(sign.counted or sign.but for sign in EFFECT_COUNTERS.values())
 
 
 def test_the_documentation_shows_the_table() -> None:

@@ -18,7 +18,7 @@ from planc.analysis.symbols import FileSymbols, Symbol
 from planc.analysis.usage import bare_nodes, mentioned
 from planc.syntax import nodes as n
 from planc.vocabulary import BACKENDS, LATER_BACKENDS, SEVERITIES
-from planc.vocabulary.backends.brought import brought_backends
+from planc.vocabulary.backends.plugins import plugin_backends
 from planc_vocabulary.simulator import CURRENT, FIRST, VERSIONS
 
 _COVERED = re.compile(r"[a-z][a-z0-9]*(-[a-z0-9]+)+")
@@ -174,7 +174,7 @@ class _Scenario:
                 continue
             reason = self.of.plain(line.reason, "the reason") if line.reason else ""
             for name in line.ids:
-                if name.id not in known and name.id not in (brought := brought_backends()):
+                if name.id not in known and name.id not in (brought := plugin_backends()):
                     message = f"there is no backend `{name.id}`"
                     there = (*known, *brought)
                     self.problems.unknown("unknown-backend", name.span, message, name.id, there)

@@ -82,9 +82,9 @@ def backend_name(word: str) -> str:
 
     if word in BACKENDS:
         return word
-    from planc.vocabulary.backends.brought import brought_backends
+    from planc.vocabulary.backends.plugins import plugin_backends
 
-    return one_of("backend", (*BACKENDS, *brought_backends()))(word)
+    return one_of("backend", (*BACKENDS, *plugin_backends()))(word)
 
 
 class one_of:

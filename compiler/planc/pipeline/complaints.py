@@ -10,7 +10,7 @@ from planc.diagnostics import Diagnostic, Related, did_you_mean, find_code
 from planc.pipeline.result import PlanResult
 from planc.source import Span
 from planc.vocabulary import BACKENDS
-from planc.vocabulary.backends.brought import brought_backends
+from planc.vocabulary.backends.plugins import plugin_backends
 
 
 def code_of(name: str) -> str:
@@ -103,7 +103,7 @@ def unable(
     found: list[Diagnostic] = []
     for name in on:
         if name not in BACKENDS:
-            if name not in (brought := brought_backends()):
+            if name not in (brought := plugin_backends()):
                 found.append(_not_there(name, [*BACKENDS, *brought]))
             continue
         scenarios = [
@@ -114,7 +114,7 @@ def unable(
         ]
         for scenario in scenarios:
             found += _unable(scenario, name)
-        if machine is not None and BACKENDS[name].asks_machine:
+        if machine is not None and BACKENDS[name].depends_on_host:
             found += _refused(scenarios, name, machine)
     return found
 

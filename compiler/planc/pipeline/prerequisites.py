@@ -19,7 +19,7 @@ from planc.diagnostics import Diagnostic
 from planc.pipeline.complaints import code_of
 from planc.pipeline.python_names import PythonNames
 from planc.source import Span
-from planc.vocabulary.backends.docker import WATCHED
+from planc.vocabulary.backends.docker import NEED_INTERCEPTION
 from planc_vocabulary import installed
 from planc_vocabulary.limits import LOCAL_NODES
 
@@ -118,7 +118,7 @@ class Prerequisites:
         services = [part for part in parts if isinstance(part, m.Service)]
         if services and all(map(self._has_image, services)):
             for part in parts:
-                if isinstance(part, m.Trouble) and part.ability in WATCHED:
+                if isinstance(part, m.Trouble) and part.ability in NEED_INTERCEPTION:
                     message = (
                         f"`docker` cannot inject `{part.ability}` into a service with an image"
                     )

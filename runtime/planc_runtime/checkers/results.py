@@ -8,7 +8,7 @@ from typing import Any
 from planc_runtime.checkers.evidence import IMPOSSIBLE, Dependency, picture
 from planc_runtime.checkers.words import describe_all
 from planc_runtime.history import Operation, Result, Verdict
-from planc_runtime.protocols.text import beginning
+from planc_runtime.interfaces.text_conversion import head_lines
 
 LINES = 1_000
 """More than anybody reads. Whoever shows evidence shows its beginning, and a report all of it."""
@@ -53,4 +53,4 @@ def violated(
 
 def kept(lines: Sequence[str]) -> list[str]:
     """Return evidence as it is stored."""
-    return beginning(lines, LINES, "of the kind: `operations` in summary.json has them all")
+    return head_lines(lines, LINES, "of the kind: `operations` in summary.json has them all")

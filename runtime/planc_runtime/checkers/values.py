@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Hashable
 from typing import Any
 
-from planc_runtime.protocols.text import bytes_text, scalar_text
+from planc_runtime.interfaces.text_conversion import bytes_text, scalar_text
 
 
 def canonical(value: Any) -> Hashable:

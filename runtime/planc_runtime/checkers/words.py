@@ -7,7 +7,7 @@ from typing import Any
 
 from planc_runtime.history.judged import judged_operation
 from planc_runtime.history.operation import Operation, Outcome
-from planc_runtime.protocols.text import printable
+from planc_runtime.interfaces.text_conversion import printable
 from planc_vocabulary import verb_called
 
 _LONGEST_VALUE = 60

@@ -11,8 +11,8 @@ from functools import lru_cache
 from typing import Any
 
 from planc_runtime.clients.answers import Answer
+from planc_runtime.interfaces.http_headers import Headers
 from planc_runtime.plan.responses import Undecodable
-from planc_runtime.protocols.headers import Headers
 
 MAX_DECODED = 64 << 20
 """The largest size in bytes to which a compressed body may expand."""

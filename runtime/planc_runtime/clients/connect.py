@@ -11,7 +11,7 @@ from typing import cast
 from planc_runtime.clients.route import Routed, Wire
 from planc_runtime.clients.spec import ClientSpec, Endpoint
 from planc_runtime.errors import CannotRun
-from planc_runtime.protocols.client import Connection
+from planc_runtime.interfaces.client import Connection
 from planc_vocabulary import PROTOCOLS
 from planc_vocabulary.protocols import GROUP
 

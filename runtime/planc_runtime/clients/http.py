@@ -40,8 +40,8 @@ from planc_runtime.clients.spec import (
 )
 from planc_runtime.clients.urls import is_url, located
 from planc_runtime.history.absent import NOT_THERE, READING_VERBS, can_be_absent
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_vocabulary.operations import VERBS
 
 CONNECT_SHARE = 0.5

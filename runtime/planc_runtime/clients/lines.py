@@ -9,8 +9,8 @@ from planc_runtime.clients.spec import ClientSpec, Endpoint, Line, OperationSpec
 from planc_runtime.clients.tls.reasons import NoHandshake, is_refusal, reason_of
 from planc_runtime.clients.tls.streams import open_streams
 from planc_runtime.clients.unsendable import Unsendable
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 
 Streams = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 

@@ -12,8 +12,8 @@ from typing import Any
 
 from planc_runtime.clients.spec import ClientSpec, OperationSpec, Scope
 from planc_runtime.history.absent import READING_VERBS
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_vocabulary.operations import VERBS
 
 CALLED_UNKNOWN, CALLED_FAILED = "the plan calls it unknown", "the plan calls it failed"

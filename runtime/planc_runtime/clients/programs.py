@@ -14,9 +14,9 @@ from typing import Any
 from planc_runtime.clients.outcome import NotSent, judged
 from planc_runtime.clients.spec import ClientSpec, Command, Endpoint, OperationSpec, Scope
 from planc_runtime.clients.unsendable import Unsendable
-from planc_runtime.protocols.backend import PROGRAM_PREFIX
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.backend import PROGRAM_PREFIX
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 
 LIMIT = 1 << 20
 """Bytes of output that are kept."""

@@ -28,8 +28,8 @@ from planc_runtime.clients.blame import place_of, told
 from planc_runtime.clients.outcome import NotSent
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
 from planc_runtime.errors import CannotRun
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 
 _CLOSING = 1.0
 """Seconds that the objects of a client have to close when its load is over."""

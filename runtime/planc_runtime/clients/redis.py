@@ -23,8 +23,8 @@ from planc_runtime.clients.spec import (
     Words,
 )
 from planc_runtime.clients.unsendable import Unsendable
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 
 _Encoder = Callable[[Arguments], bytes | None]
 _REPLY = frozenset({"reply"})

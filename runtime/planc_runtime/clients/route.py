@@ -17,8 +17,8 @@ from planc_runtime.clients.exchange import Exchange
 from planc_runtime.clients.outcome import NoAnswer, NotSent, of_trouble
 from planc_runtime.clients.sender import Sender
 from planc_runtime.clients.spec import ClientSpec, Compiled, Endpoint, OperationSpec, Scope
-from planc_runtime.protocols.client import Asks, Reply, Sends
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import FastSender, OperationObserver, Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 
 PAUSE = 0.02
 """Seconds between two rounds over nodes that all refused, lest a dead cluster be hammered."""
@@ -136,7 +136,7 @@ class Routed:
         self._chosen = False
         return await self._go(shape, scope, self._clock() + self._spec.timeout)
 
-    def sender(self, operation: str, asker: Asks) -> Sends | None:
+    def sender(self, operation: str, asker: OperationObserver) -> FastSender | None:
         """See `Prompt`."""
         shape, wire = self._spec.operations[operation], self._prompt
         compiled = None if wire is None else wire.compiled(shape)
@@ -160,7 +160,12 @@ class Routed:
         self._chosen = True
 
     def look(
-        self, answer: Any, shape: OperationSpec, args: tuple[Any, ...], deadline: float, asker: Asks
+        self,
+        answer: Any,
+        shape: OperationSpec,
+        args: tuple[Any, ...],
+        deadline: float,
+        asker: OperationObserver,
     ) -> None:
         """Take an answer that is not a usual one, or why there is none."""
         assert self._prompt is not None

@@ -7,7 +7,7 @@ from typing import Any, Protocol
 
 from planc_runtime.clients.exchange import Exchange
 from planc_runtime.clients.spec import Arguments, Compiled, Endpoint, OperationSpec
-from planc_runtime.protocols.client import Asks
+from planc_runtime.interfaces.client import OperationObserver
 
 
 class Route(Protocol):
@@ -20,7 +20,12 @@ class Route(Protocol):
     def ready(self) -> tuple[Endpoint, Exchange] | None: ...
     def stay(self) -> None: ...
     def look(
-        self, answer: Any, shape: OperationSpec, args: Arguments, deadline: float, asker: Asks
+        self,
+        answer: Any,
+        shape: OperationSpec,
+        args: Arguments,
+        deadline: float,
+        asker: OperationObserver,
     ) -> None: ...
 
 
@@ -32,7 +37,9 @@ class Sender:
         "seconds", "steady", "told", "value",
     )  # fmt: skip
 
-    def __init__(self, route: Route, shape: OperationSpec, compiled: Compiled, asker: Asks) -> None:
+    def __init__(
+        self, route: Route, shape: OperationSpec, compiled: Compiled, asker: OperationObserver
+    ) -> None:
         self._route = route
         self._shape = shape
         self._asker = asker

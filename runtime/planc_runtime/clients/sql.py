@@ -24,9 +24,9 @@ from planc_runtime.clients.spec import (
     Steps,
 )
 from planc_runtime.errors import CannotRun
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
-from planc_runtime.protocols.rows import Row
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.sql_row import Row
 from planc_vocabulary import STEPS
 
 DRIVER = f"{Driver.__module__}:{Driver.__name__}"

@@ -13,8 +13,8 @@ from typing import Any
 from planc_runtime.clients.http import HttpWire
 from planc_runtime.clients.outcome import NoAnswer, NotSent
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 
 UNKNOWN_TO_THE_NODE = 401
 _SHOWN = 120

@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.controls.matching import PATH
-from planc_runtime.protocols.client import Connection, Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Connection, Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_vocabulary import Meaning
 
 Arguments = tuple[Any, ...]

@@ -25,12 +25,12 @@ from planc_runtime.controls.run import ControlledNode, Run
 from planc_runtime.faults.ledger import Trouble
 from planc_runtime.files import write_whole
 from planc_runtime.history.windows import Window
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.plan.expectations import Judged
 from planc_runtime.plan.expr import subexpressions
 from planc_runtime.plan.nouns import Client
 from planc_runtime.plan.spot import Spot
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.evidence import Hold
 from planc_vocabulary.controls.declarations import PROPERTY_CONTROLS
 from planc_vocabulary.controls.settings import RECORD, parse_control
 
@@ -70,7 +70,7 @@ class Controller:
             await self._defect.nodes_ready(nodes)
 
     async def fault_injected(self, fault: Trouble) -> None:
-        is_fault = fault.kind != "start" and fault.record.hold is not Hold.SKIPPED
+        is_fault = fault.kind != "start" and fault.record.hold is not InjectionStatus.SKIPPED
         if self._defect is not None and is_fault and not self._setting_up:
             await self._defect.fault_injected(fault)
 

@@ -12,14 +12,14 @@ from planc_runtime.faults.site import Patient
 from planc_runtime.history.history import History
 from planc_runtime.history.summary import ScenarioSummary
 from planc_runtime.history.windows import Timeline
+from planc_runtime.interfaces.backend import World
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.interfaces.node import Launch, Placement
 from planc_runtime.plan.nouns import Workload
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.plan.spot import Spot
-from planc_runtime.protocols.backend import World
-from planc_runtime.protocols.evidence import Hold
-from planc_runtime.protocols.node import Launch, Placement
 
 _NOT_FAULTS = frozenset({"start", "resume"})
 STOPPING_FAULTS = frozenset({"crash", "stop", "restart", "lose_unsynced"})
@@ -71,5 +71,5 @@ def injected_faults(run: Run) -> list[Trouble]:
     return [
         fault
         for fault in run.ledger.troubles
-        if fault.kind not in _NOT_FAULTS and fault.record.hold is not Hold.SKIPPED
+        if fault.kind not in _NOT_FAULTS and fault.record.hold is not InjectionStatus.SKIPPED
     ]

@@ -13,9 +13,9 @@ from planc_runtime.checkers.order import changed_nothing
 from planc_runtime.checkers.values import canonical
 from planc_runtime.history.absent import NOT_THERE
 from planc_runtime.history.judged import judged_operation
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.nouns import Client
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage

@@ -23,7 +23,7 @@ from planc_vocabulary.operations import VERBS
 if TYPE_CHECKING:
     from planc_runtime.engine.nodes.node import ClusterNode
     from planc_runtime.engine.stage import Stage
-    from planc_runtime.protocols.client import Reply
+    from planc_runtime.interfaces.client import Reply
 
 _CHANGES = frozenset(VERBS) - {"read", "contains"}
 """What judges know: another word would say nothing to them about a key that is a load's."""

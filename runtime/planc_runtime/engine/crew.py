@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from planc_runtime.clients.connect import connect
 from planc_runtime.clients.spec import ClientSpec, Endpoint
 from planc_runtime.history.history import History
-from planc_runtime.protocols.client import Connection
+from planc_runtime.interfaces.client import Connection
 from planc_runtime.workloads.client import Load
 from planc_runtime.workloads.drive import drive
 from planc_runtime.workloads.numbers import Numbers

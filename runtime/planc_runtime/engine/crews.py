@@ -13,13 +13,13 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
-from planc_runtime.clusters.forks import Channel, forked
 from planc_runtime.engine.crew import Crew
 from planc_runtime.engine.nodes.bringup import first_of
 from planc_runtime.engine.watching.strain import Strain
 from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.history.columns import Columns
 from planc_runtime.history.history import History
+from planc_runtime.linux.forked_worker import Channel, forked
 from planc_runtime.workloads.client import Load
 from planc_runtime.workloads.numbers import Numbers
 

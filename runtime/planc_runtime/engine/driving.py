@@ -14,10 +14,10 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.texts import number
 from planc_runtime.engine.reserving import disown_rejected, with_evidence
 from planc_runtime.errors import StepFailed
+from planc_runtime.interfaces.backend import CanExec
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.limits import limited
 from planc_runtime.plan.nouns import Client, Workload
-from planc_runtime.protocols.backend import RunsErrands
 from planc_runtime.workloads.client import Load
 from planc_runtime.workloads.spec import LoadSpec
 from planc_vocabulary import limits
@@ -89,7 +89,7 @@ def _processes(workload: Workload, clients: int, stage: Stage) -> int:
 def _works_elsewhere(client: Client, stage: Stage) -> bool:
     """Say whether a client's Python has processes of its own: then those share the work."""
     in_python = client.python or (client.token and client.token.client.python)
-    return bool(in_python) and isinstance(stage.world, RunsErrands)
+    return bool(in_python) and isinstance(stage.world, CanExec)
 
 
 async def asked(workload: Workload, stage: Stage) -> Sequence[ClusterNode]:

@@ -12,11 +12,11 @@ from planc_runtime.engine.absences import found_nothing
 from planc_runtime.engine.steps import Steps, Unanswered
 from planc_runtime.engine.unsent import NOT_FOUND, why_unsent
 from planc_runtime.errors import StepFailed
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.endings import Ending
 from planc_runtime.plan.requests import NOTHING
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage

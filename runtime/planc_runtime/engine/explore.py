@@ -11,11 +11,11 @@ from planc_runtime.engine.conditions import becomes_true
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.errors import CannotRun
 from planc_runtime.history.verdict import Result, Verdict
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.expr import Expr, Known
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.nouns import Machine, Transition
 from planc_runtime.plan.scope import Missing
-from planc_runtime.protocols.outcome import Outcome
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage

@@ -21,7 +21,7 @@ async def host_of(origin: Any, stage: Stage) -> str:
     Raises CannotRun and NotSupported, never StepFailed: `fails` would take that for a refusal.
     """
     world, said = stage.world, f"no call can come from {describe(origin)}"
-    if "partition" not in world.abilities:
+    if "partition" not in world.capabilities:
         # Who cannot tell links apart has one address for all callers.
         raise NotSupported(world.name, "give a caller an address of its own on this machine")
     try:

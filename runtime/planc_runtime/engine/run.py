@@ -38,14 +38,14 @@ from planc_runtime.engine.watching.one_log import write_one_log
 from planc_runtime.errors import CannotRun, Inconclusive, NotSupported
 from planc_runtime.faults.abilities import require, troubles_spoken_of
 from planc_runtime.history.summary import ScenarioSummary, ScenarioVerdict
-from planc_runtime.plan.scenario import ScenarioDeclaration, bound
-from planc_runtime.protocols.backend import (
-    KeepsMessages,
+from planc_runtime.interfaces.backend import (
+    CanExec,
     MeasuresCpuWait,
-    RunsErrands,
+    RecordsMessages,
     Settings,
     World,
 )
+from planc_runtime.plan.scenario import ScenarioDeclaration, bound
 from planc_vocabulary.simulator import CURRENT
 
 TIMEOUT = 600.0
@@ -137,7 +137,7 @@ async def set_up(stage: Stage) -> None:
         await stage.mocks[mock.name].open()
     await stage.bring_up_all(stage.declaration.clusters)
     stage.gauges.begin()
-    if isinstance(stage.world, RunsErrands | MeasuresCpuWait):
+    if isinstance(stage.world, CanExec | MeasuresCpuWait):
         # Where time is real; in a simulation it stands still while planc is at work.
         stage.strain.begin(stage.world)
 
@@ -192,7 +192,7 @@ def store(stage: Stage) -> None:
     with writing(path):
         stage.history.write_jsonl(path)
     stage.scraper.store()
-    if isinstance(stage.world, KeepsMessages):
+    if isinstance(stage.world, RecordsMessages):
         write_messages(stage.folder, stage.world.messages())
     if stage.lines is not None:
         stage.lines.close()

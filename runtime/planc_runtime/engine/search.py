@@ -19,11 +19,11 @@ from planc_runtime.engine.verdicts.doubts import slow_generators
 from planc_runtime.errors import StepFailed
 from planc_runtime.history.summary import ExpectationSummary
 from planc_runtime.history.verdict import Concern, Result, Verdict
+from planc_runtime.interfaces.text_conversion import scalar_text
+from planc_runtime.interfaces.unit_formatting import show_literal
 from planc_runtime.plan.expr import Expr, Known, describe, value_of
 from planc_runtime.plan.forms import Range
 from planc_runtime.plan.spot import Spot
-from planc_runtime.protocols.amounts import written
-from planc_runtime.protocols.text import scalar_text
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -155,7 +155,7 @@ class Search(AsyncIterator[Expr]):
         said.text = said.text.removesuffix("{").rstrip()
 
     def _shown(self, value: float) -> str:
-        return written(value, self._unit) if self._unit else scalar_text(value)
+        return show_literal(value, self._unit) if self._unit else scalar_text(value)
 
 
 def _ordered(found: Any, words: str) -> Sequence[float]:

@@ -47,6 +47,8 @@ from planc_runtime.history.history import History
 from planc_runtime.history.summary import ExpectationSummary, ScenarioSummary
 from planc_runtime.history.verdict import Concern, FaultWindow, Result, Verdict
 from planc_runtime.history.windows import Timeline
+from planc_runtime.interfaces.backend import TimestampsOutput, World
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.endings import Ending
 from planc_runtime.plan.library import folders_of
@@ -56,8 +58,6 @@ from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.scope import LateDraws, Scope
 from planc_runtime.plan.sourcemap import PlanLine, locate, project_root
 from planc_runtime.plan.spot import Spot
-from planc_runtime.protocols.backend import TimesOutput, World
-from planc_runtime.protocols.evidence import Hold
 from planc_runtime.workloads import Load
 from planc_runtime.workloads.numbers import Numbers
 from planc_runtime.workloads.spec import Grants
@@ -152,7 +152,7 @@ class Stage:
         self.strain = Strain(self.world.now)
         self.scraper = Scraper(self)
         self.arrivals = Arrivals(self.folder / "arrivals.jsonl", self.world.now)
-        if isinstance(self.world, TimesOutput) and not self.options.verdict_only:
+        if isinstance(self.world, TimestampsOutput) and not self.options.verdict_only:
             self.lines = Arrivals(self.folder / NOTES, self.world.now)
             self.world.on_output = self.lines.grew
 
@@ -369,5 +369,6 @@ class Stage:
                 trouble.record.line,
             )
             for trouble in self.ledger.troubles
-            if trouble.record.hold is not Hold.SKIPPED and trouble.kind not in NOT_TROUBLES
+            if trouble.record.hold is not InjectionStatus.SKIPPED
+            and trouble.kind not in NOT_TROUBLES
         ]

@@ -27,11 +27,11 @@ from planc_runtime.engine.origins import host_of
 from planc_runtime.engine.schedules import play
 from planc_runtime.errors import CannotRun, NotSupported, StepFailed
 from planc_runtime.history.verdict import Verdict
+from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.plan.addresses import address
 from planc_runtime.plan.expr import evaluate
 from planc_runtime.plan.nouns import Client, Schedule
 from planc_runtime.plan.requests import NOTHING, Http
-from planc_runtime.protocols.client import Connection, Reply
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage

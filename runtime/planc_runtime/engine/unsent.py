@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.nouns import Client
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage

@@ -6,8 +6,8 @@ from collections.abc import Callable
 from typing import Any
 
 from planc_runtime.errors import NotSupported
+from planc_runtime.interfaces.backend import ReportsMissing, World
 from planc_runtime.plan.needs import needs_of
-from planc_runtime.protocols.backend import ExplainsLacks, World
 from planc_vocabulary.faults import FAULTS, HOOKS
 
 ABILITIES = {kind: word.ability for kind, word in FAULTS.items() if word.ability != HOOKS}
@@ -17,10 +17,10 @@ ABILITIES = {kind: word.ability for kind, word in FAULTS.items() if word.ability
 def require(kind: str, world: World) -> None:
     """Raise NotSupported unless a world can lay this trouble, with the machine's reason if any."""
     ability = ABILITIES.get(kind)
-    if ability is None or ability in world.abilities:
+    if ability is None or ability in world.capabilities:
         return
     words = kind.replace("_", " ")
-    reason = world.missing.get(ability) if isinstance(world, ExplainsLacks) else None
+    reason = world.missing.get(ability) if isinstance(world, ReportsMissing) else None
     raise NotSupported(
         world.name,
         f"{words} here: {reason}" if reason else words,

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from random import Random
 
-from planc_runtime.protocols.backend import Damage
+from planc_runtime.interfaces.backend import Damage
 
 
 def truncate(size: int, draw: Random) -> int:

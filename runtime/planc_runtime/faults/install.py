@@ -11,9 +11,9 @@ from planc_runtime.faults.abilities import require
 from planc_runtime.faults.lease import Mendable
 from planc_runtime.faults.site import Patient, Site
 from planc_runtime.faults.targets import Victims
+from planc_runtime.interfaces.backend import FaultHandle
+from planc_runtime.interfaces.fault_evidence import Evidence, skipped
 from planc_runtime.plan.actions import Fault
-from planc_runtime.protocols.backend import Lease
-from planc_runtime.protocols.evidence import Evidence, skipped
 
 LINK_TROUBLES = frozenset(
     {
@@ -26,7 +26,7 @@ ON_LINKS_WITHOUT_HOOK = {"silence": "partition", "corrupt_messages": "corrupt"}
 """Misbehaviour that can be laid on a node's links when its service offers no hook for it."""
 
 
-async def install(fault: Fault, victims: Victims, site: Site, rng: Random) -> list[Lease]:
+async def install(fault: Fault, victims: Victims, site: Site, rng: Random) -> list[FaultHandle]:
     """Lay a trouble on its victims; each lease carries its proof."""
     require(fault.kind, site.world)
     patients = victims.sides[0]
@@ -52,12 +52,12 @@ async def install(fault: Fault, victims: Victims, site: Site, rng: Random) -> li
     ]
 
 
-async def _misbehave(fault: Fault, victims: Victims, site: Site, rng: Random) -> list[Lease]:
+async def _misbehave(fault: Fault, victims: Victims, site: Site, rng: Random) -> list[FaultHandle]:
     kind = fault.kind
     if all(kind in patient.hooks for patient in victims.all):
         return [await _hooked(patient, kind) for patient in victims.all]
     ability = ON_LINKS_WITHOUT_HOOK.get(kind)
-    if ability is None or ability not in site.world.abilities:
+    if ability is None or ability not in site.world.capabilities:
         lacking = next(p for p in victims.all if kind not in p.hooks)
         raise NotSupported(
             site.world.name,
@@ -67,7 +67,7 @@ async def _misbehave(fault: Fault, victims: Victims, site: Site, rng: Random) ->
     return await links.impair(fault, victims, site, rng)
 
 
-async def _hooked(patient: Patient, kind: str) -> Lease:
+async def _hooked(patient: Patient, kind: str) -> FaultHandle:
     evidence = await patient.call_hook(kind, True)
 
     async def mend() -> Evidence:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
 
-from planc_runtime.protocols.evidence import Evidence, skipped
+from planc_runtime.interfaces.fault_evidence import Evidence, skipped
 
 
 class Mendable:

@@ -11,10 +11,10 @@ from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.faults.reaching import Reaching
 from planc_runtime.faults.site import Patient, Site
 from planc_runtime.history.summary import FaultSummary
+from planc_runtime.interfaces.backend import FaultHandle
+from planc_runtime.interfaces.fault_evidence import InjectionStatus, sum_effects
+from planc_runtime.interfaces.timed_fault_handle import TimedFaultHandle
 from planc_runtime.plan.actions import Fault
-from planc_runtime.protocols.backend import Lease
-from planc_runtime.protocols.evidence import Hold, sum_of
-from planc_runtime.protocols.punctual import Punctual
 
 T = TypeVar("T")
 
@@ -30,7 +30,7 @@ class Trouble:
     kind: str
     record: FaultSummary
     patients: Sequence[Patient] = ()
-    leases: Sequence[Lease] = ()
+    leases: Sequence[FaultHandle] = ()
     statement: object = None
     """The statement of the plan that it came from: several troubles may share one."""
     since: float = 0.0
@@ -45,7 +45,7 @@ class Ledger:
     """Awaited after each fault has been applied."""
 
     def enter(
-        self, fault: Fault, patients: Sequence[Patient], leases: Sequence[Lease], since: float
+        self, fault: Fault, patients: Sequence[Patient], leases: Sequence[FaultHandle], since: float
     ) -> Trouble:
         """Record a trouble that has been laid on some nodes, with its proof.
 
@@ -54,7 +54,7 @@ class Ledger:
         held = [
             self._moment(lease.since)
             for lease in leases
-            if isinstance(lease, Punctual) and lease.since is not None
+            if isinstance(lease, TimedFaultHandle) and lease.since is not None
         ]
         record = FaultSummary(
             name=fault.describe(),
@@ -62,7 +62,7 @@ class Ledger:
             line=str(self.site.line(fault.spot)),
             targets=[patient.name for patient in patients],
             start=min(held, default=since),
-            hold=Hold.SKIPPED,
+            hold=InjectionStatus.SKIPPED,
         )
         trouble = Trouble(self._next(), fault.kind, record, patients, leases, fault)
         trouble.since = min(held, default=self.site.world.now())
@@ -78,7 +78,7 @@ class Ledger:
             line=str(self.site.line(fault.spot)),
             start=now,
             end=now,
-            hold=Hold.SKIPPED,
+            hold=InjectionStatus.SKIPPED,
             proof=why,
         )
         return self._entered(Trouble(self._next(), fault.kind, record, statement=fault))
@@ -110,11 +110,13 @@ class Ledger:
         trouble.record.end = max(ends, default=self.site.world.now())
         trouble.record.healed = "; ".join(dict.fromkeys(proofs))
         _look_at_proof(trouble)
-        if (effect := sum_of(effects)) is not None:
+        if (effect := sum_effects(effects)) is not None:
             trouble.record.met, trouble.record.effect = effect.count, effect.told
-        if trouble.record.hold is Hold.INSTALLED and set(holds) == {Hold.INDETERMINATE}:
+        if trouble.record.hold is InjectionStatus.INSTALLED and set(holds) == {
+            InjectionStatus.INDETERMINATE
+        }:
             # Some troubles are only seen to have been there when they are over.
-            trouble.record.hold = Hold.INDETERMINATE
+            trouble.record.hold = InjectionStatus.INDETERMINATE
             trouble.record.proof = trouble.record.healed
         self._tell(trouble, "end", trouble.record.healed)
         if failure is not None:
@@ -178,9 +180,9 @@ class Ledger:
     def _next(self) -> int:
         return len(self.troubles) + 1
 
-    def _end_of(self, lease: Lease) -> float:
+    def _end_of(self, lease: FaultHandle) -> float:
         """Return when a lease that is healed was lifted: not when that was seen, where it says."""
-        if isinstance(lease, Punctual) and lease.until is not None:
+        if isinstance(lease, TimedFaultHandle) and lease.until is not None:
             return self._moment(lease.until)
         return self.site.world.now()
 
@@ -196,11 +198,15 @@ def _look_at_proof(trouble: Trouble) -> None:
     trouble.record.proof = "; ".join(dict.fromkeys(evidence.proof for evidence in found))
 
 
-def weakest(holds: Collection[Hold]) -> Hold:
+def weakest(holds: Collection[InjectionStatus]) -> InjectionStatus:
     """Return what can be said of a trouble as a whole: installed if it is so for anybody."""
-    if Hold.INSTALLED in holds:
-        return Hold.INSTALLED
-    return Hold.INDETERMINATE if Hold.INDETERMINATE in holds else Hold.SKIPPED
+    if InjectionStatus.INSTALLED in holds:
+        return InjectionStatus.INSTALLED
+    return (
+        InjectionStatus.INDETERMINATE
+        if InjectionStatus.INDETERMINATE in holds
+        else InjectionStatus.SKIPPED
+    )
 
 
 async def finished(work: Coroutine[Any, Any, T]) -> T:

@@ -15,10 +15,15 @@ from planc_runtime.faults.lease import Mendable
 from planc_runtime.faults.reaching import Reaching
 from planc_runtime.faults.site import Patient, Site
 from planc_runtime.faults.targets import Victims
+from planc_runtime.interfaces.backend import FaultHandle, HasLinks
+from planc_runtime.interfaces.fault_evidence import (
+    Evidence,
+    InjectionStatus,
+    installed,
+    sum_effects,
+)
+from planc_runtime.interfaces.fault_rules import LinkRule, Pairs
 from planc_runtime.plan.actions import Fault
-from planc_runtime.protocols.backend import HasLinks, Lease
-from planc_runtime.protocols.evidence import Evidence, Hold, installed, sum_of
-from planc_runtime.protocols.rules import LinkRule, Pairs
 
 CUT = LinkRule(cut=True)
 
@@ -116,7 +121,7 @@ def rule_for(kind: str, amounts: dict[str, float]) -> LinkRule:
             return CUT
 
 
-async def impair(fault: Fault, victims: Victims, site: Site, rng: Random) -> list[Lease]:
+async def impair(fault: Fault, victims: Victims, site: Site, rng: Random) -> list[FaultHandle]:
     """Lay a rule on links."""
     world = site.world
     if not isinstance(world, HasLinks):
@@ -124,7 +129,7 @@ async def impair(fault: Fault, victims: Victims, site: Site, rng: Random) -> lis
     known = site.load_hosts()
     pairs = pairs_for(fault, victims, site, rng)
 
-    async def lay(pairs: Pairs) -> Lease:
+    async def lay(pairs: Pairs) -> FaultHandle:
         if fault.kind == "flap":
             return await flap(world, pairs, float(victims.amounts["period"]))
         return await world.impair(pairs, rule_for(fault.kind, victims.amounts))
@@ -137,7 +142,7 @@ async def impair(fault: Fault, victims: Victims, site: Site, rng: Random) -> lis
     return [Reaching(lease, known, partial(pairs_to, fault, victims), lay, linkless=not pairs)]
 
 
-async def flap(world: HasLinks, pairs: Pairs, period: float) -> Lease:
+async def flap(world: HasLinks, pairs: Pairs, period: float) -> FaultHandle:
     """Cut links and mend them, each for half of a period, until it is healed."""
     clock = asyncio.get_running_loop().time
     began, first = clock(), await world.impair(pairs, CUT)
@@ -165,8 +170,8 @@ async def flap(world: HasLinks, pairs: Pairs, period: float) -> Lease:
         task.cancel()
         with contextlib.suppress(asyncio.CancelledError):
             await task
-        effect = sum_of([evidence.effect for evidence in healed])
-        if first.evidence.hold is not Hold.INSTALLED:
+        effect = sum_effects([evidence.effect for evidence in healed])
+        if first.evidence.hold is not InjectionStatus.INSTALLED:
             return replace(first.evidence, effect=effect)
         times = f"{cuts} time{'s' if cuts > 1 else ''}"
         whole = installed(f"{len(pairs)} links were cut {times}, and are whole")

@@ -9,15 +9,15 @@ from planc_runtime.errors import NotSupported
 from planc_runtime.faults.files import DAMAGES
 from planc_runtime.faults.lease import Mendable
 from planc_runtime.faults.site import Patient, Site
-from planc_runtime.protocols.backend import (
+from planc_runtime.interfaces.backend import (
     DamagesFiles,
+    FaultHandle,
     HasClocks,
     HasDisks,
     HasNames,
     HasResources,
-    Lease,
 )
-from planc_runtime.protocols.rules import ClockRule, DiskRule, ResourceRule
+from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, ResourceRule
 
 CLOCKS = frozenset({"skew", "jump", "drift"})
 DISKS = frozenset({"fill_disk", "slow_disk", "fail_fsync"})
@@ -26,7 +26,7 @@ RESOURCES = frozenset({"limit_memory", "throttle_cpu", "exhaust_files"})
 
 async def trouble_machine(
     kind: str, victim: Patient, amounts: dict[str, Any], site: Site, rng: Random
-) -> Lease:
+) -> FaultHandle:
     """Lay a trouble on the machine of one node; raises NotSupported where the world cannot.
 
     A spread (`by 50ms +/- 10ms`) is drawn for each machine.

@@ -8,38 +8,38 @@ from collections.abc import Awaitable, Callable
 from planc_runtime.errors import NotSupported
 from planc_runtime.faults.lease import Mendable
 from planc_runtime.faults.site import Patient, Site
-from planc_runtime.protocols.backend import CanPause, HasDisks, Lease, SendsSignals
-from planc_runtime.protocols.evidence import Evidence, Hold, skipped
-from planc_runtime.protocols.node import NodeState
+from planc_runtime.interfaces.backend import CanPause, FaultHandle, HasDisks, SendsSignals
+from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus, skipped
+from planc_runtime.interfaces.node import NodeState
 
 UP = frozenset({NodeState.RUNNING, NodeState.PAUSED})
 
 
 async def on_each(
-    victims: tuple[Patient, ...], trouble: Callable[[Patient], Awaitable[Lease]]
-) -> list[Lease]:
+    victims: tuple[Patient, ...], trouble: Callable[[Patient], Awaitable[FaultHandle]]
+) -> list[FaultHandle]:
     """Lay a trouble on several nodes at the same time."""
     return list(await asyncio.gather(*(trouble(victim) for victim in victims)))
 
 
-async def crash(victim: Patient) -> Lease:
+async def crash(victim: Patient) -> FaultHandle:
     """End a node with SIGKILL; mending starts it again."""
     return _down(victim, await _end(victim, victim.kill))
 
 
-async def stop(victim: Patient) -> Lease:
+async def stop(victim: Patient) -> FaultHandle:
     """End a node as its service says; mending starts it again."""
     return _down(victim, await _end(victim, victim.stop))
 
 
-async def start(victim: Patient) -> Lease:
+async def start(victim: Patient) -> FaultHandle:
     """Start a node that is down; nothing is left to mend."""
     if victim.state in UP:
         return Mendable(skipped(f"{victim.name} runs already"))
     return Mendable(await victim.start())
 
 
-async def lose_unsynced(victim: Patient, site: Site) -> Lease:
+async def lose_unsynced(victim: Patient, site: Site) -> FaultHandle:
     """Cut the power of a node: what it had not synced is gone.
 
     Of a node that is down already only the disk is concerned; whoever ended it starts it again.
@@ -50,12 +50,12 @@ async def lose_unsynced(victim: Patient, site: Site) -> Lease:
     if victim.state not in UP:
         return Mendable(await world.lose_unsynced(victim.machine))
     ended = await _end(victim, victim.kill)
-    if ended.hold is not Hold.INSTALLED:
+    if ended.hold is not InjectionStatus.INSTALLED:
         return Mendable(ended)
     return _down(victim, await world.lose_unsynced(victim.machine))
 
 
-async def pause(victim: Patient, site: Site) -> Lease:
+async def pause(victim: Patient, site: Site) -> FaultHandle:
     """Freeze a node; mending lets it go on."""
     world = site.world
     if not isinstance(world, CanPause):
@@ -67,7 +67,7 @@ async def pause(victim: Patient, site: Site) -> Lease:
     return lease
 
 
-async def signal(victim: Patient, site: Site, name: str) -> Lease:
+async def signal(victim: Patient, site: Site, name: str) -> FaultHandle:
     """Send a signal to a node; nothing is left to mend."""
     world = site.world
     if not isinstance(world, SendsSignals):
@@ -85,10 +85,10 @@ async def _end(victim: Patient, end: Callable[[], Awaitable[Evidence]]) -> Evide
     return evidence
 
 
-def _down(victim: Patient, evidence: Evidence) -> Lease:
+def _down(victim: Patient, evidence: Evidence) -> FaultHandle:
     async def mend() -> Evidence:
         if victim.state in UP:
             return skipped(f"{victim.name} runs already")
         return await victim.start()
 
-    return Mendable(evidence, mend if evidence.hold is not Hold.SKIPPED else None)
+    return Mendable(evidence, mend if evidence.hold is not InjectionStatus.SKIPPED else None)

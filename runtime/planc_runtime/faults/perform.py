@@ -27,6 +27,8 @@ from planc_runtime.faults.targets import (
     seconds_of,
     targets_of,
 )
+from planc_runtime.interfaces.backend import FaultHandle
+from planc_runtime.interfaces.fault_evidence import installed
 from planc_runtime.plan.actions import (
     Action,
     Fault,
@@ -46,8 +48,6 @@ from planc_runtime.plan.limits import limited
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.targets import Several
-from planc_runtime.protocols.backend import Lease
-from planc_runtime.protocols.evidence import installed
 from planc_vocabulary import limits
 from planc_vocabulary.faults import FAULTS
 
@@ -314,7 +314,7 @@ class Performer:
             await self._ledger.heal(trouble)
         return trouble
 
-    async def _start(self, victims: Victims) -> list[Lease]:
+    async def _start(self, victims: Victims) -> list[FaultHandle]:
         """Start nodes; those that a crash of ours holds down are what it mends."""
         down = [patient for patient in victims.all if patient.state not in UP]
         await self._ledger.heal_of(victims.all, BY_START)

@@ -10,14 +10,14 @@ import asyncio
 from collections.abc import Awaitable, Callable, Collection
 from dataclasses import replace
 
-from planc_runtime.protocols.backend import Lease
-from planc_runtime.protocols.evidence import Evidence, Hold, together
-from planc_runtime.protocols.punctual import Punctual
-from planc_runtime.protocols.rules import Pairs
+from planc_runtime.interfaces.backend import FaultHandle
+from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus, combine_evidence
+from planc_runtime.interfaces.fault_rules import Pairs
+from planc_runtime.interfaces.timed_fault_handle import TimedFaultHandle
 
 LinksTo = Callable[[Collection[str]], Pairs]
 """The links of a trouble that end at some of the machines which are no nodes."""
-Lay = Callable[[Pairs], Awaitable[Lease]]
+Lay = Callable[[Pairs], Awaitable[FaultHandle]]
 
 
 class Reaching:
@@ -25,7 +25,7 @@ class Reaching:
 
     def __init__(
         self,
-        first: Lease,
+        first: FaultHandle,
         known: Collection[str],
         links: LinksTo,
         lay: Lay,
@@ -46,23 +46,23 @@ class Reaching:
         first, *later = [lease.evidence for lease in self._leases]
         if not later:
             return first
-        missed = [found.hold for found in later if found.hold is not Hold.INSTALLED]
+        missed = [found.hold for found in later if found.hold is not InjectionStatus.INSTALLED]
         proof = "; later: ".join(found.proof for found in (first, *later))
         return replace(first, hold=missed[-1] if missed else first.hold, proof=proof)
 
     @property
     def since(self) -> float | None:
         first = self._leases[0]
-        return first.since if isinstance(first, Punctual) else None
+        return first.since if isinstance(first, TimedFaultHandle) else None
 
     @property
     def until(self) -> float | None:
-        ends = [each.until for each in self._leases if isinstance(each, Punctual)]
+        ends = [each.until for each in self._leases if isinstance(each, TimedFaultHandle)]
         return max((end for end in ends if end is not None), default=None)
 
     async def proven(self) -> Evidence:
         for lease in self._leases:
-            if isinstance(lease, Punctual):
+            if isinstance(lease, TimedFaultHandle):
                 await lease.proven()
         return self.evidence
 
@@ -96,4 +96,4 @@ class Reaching:
         self._over = True
         if len(self._leases) == 1:
             return await self._leases[0].heal()
-        return together(await asyncio.gather(*(lease.heal() for lease in self._leases)))
+        return combine_evidence(await asyncio.gather(*(lease.heal() for lease in self._leases)))

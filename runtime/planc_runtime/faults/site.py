@@ -7,14 +7,14 @@ from random import Random
 from typing import Any, Protocol
 
 from planc_runtime.faults.agenda import Agenda
+from planc_runtime.interfaces.backend import World
+from planc_runtime.interfaces.fault_evidence import Evidence
+from planc_runtime.interfaces.node import NodeState
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.nodeset import NodeView
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.plan.spot import Spot
-from planc_runtime.protocols.backend import World
-from planc_runtime.protocols.evidence import Evidence
-from planc_runtime.protocols.node import NodeState
 
 
 class Patient(NodeView, Protocol):

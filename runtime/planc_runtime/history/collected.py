@@ -13,7 +13,7 @@ from dataclasses import replace
 from typing import Any
 
 from planc_runtime.history.operation import READS, Operation, Outcome
-from planc_runtime.protocols.text import scalar_text
+from planc_runtime.interfaces.text_conversion import scalar_text
 
 ADDS = frozenset({"add", "append"})
 _BETWEEN = re.compile(r"[\s,;\[\]{}()\"']+")

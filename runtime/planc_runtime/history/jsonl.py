@@ -12,7 +12,7 @@ from typing import Any
 
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.padding import LARGE, restored, shortened
-from planc_runtime.protocols.text import bytes_text
+from planc_runtime.interfaces.text_conversion import bytes_text
 from planc_vocabulary import read_meaning
 from planc_vocabulary.formats import HISTORY, PADDED
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Any
 
-from planc_runtime.protocols.outcome import UNCONFIRMED
-from planc_runtime.protocols.outcome import Outcome as Outcome
+from planc_runtime.interfaces.operation_outcome import UNCONFIRMED
+from planc_runtime.interfaces.operation_outcome import Outcome as Outcome
 from planc_vocabulary import Meaning
 
 REFUSALS = frozenset({None, "the plan calls it failed", "absent", "409", "412"})

@@ -16,8 +16,8 @@ from pydantic import BaseModel, ConfigDict, Field, field_validator
 
 from planc_runtime.files import write_whole
 from planc_runtime.history.verdict import Concern, Result
-from planc_runtime.protocols.evidence import Hold
-from planc_runtime.protocols.text import printable
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.interfaces.text_conversion import printable
 from planc_vocabulary.formats import SUMMARY, require_known
 
 FILE_NAME = "summary.json"
@@ -87,7 +87,7 @@ class FaultSummary(Record):
     start: float
     """Seconds on the controller's clock."""
     end: float | None = None
-    hold: Hold
+    hold: InjectionStatus
     proof: str = ""
     """What was read back: "pid 4711 gone after 3 ms"."""
     healed: str = ""

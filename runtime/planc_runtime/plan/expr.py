@@ -17,13 +17,13 @@ from dataclasses import dataclass, field
 from typing import Any, NoReturn
 
 from planc_runtime.errors import PlancError
+from planc_runtime.interfaces.http_headers import Headers
 from planc_runtime.plan.likeness import unlike
 from planc_runtime.plan.nodeset import NodeSet, field_of
 from planc_runtime.plan.scope import Missing, Scope, Unlike, Unseen
 from planc_runtime.plan.show import as_text, show
 from planc_runtime.plan.sourcemap import assigned_name
 from planc_runtime.plan.spot import Spot
-from planc_runtime.protocols.headers import Headers
 
 
 class Expr:

@@ -8,13 +8,13 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any
 
+from planc_runtime.interfaces.unit_formatting import show_literal
 from planc_runtime.plan.expr import Expr, Field, Probe, Var, only_expressions, value_of
 from planc_runtime.plan.forms import Call, Text
 from planc_runtime.plan.nodeset import Each, NodeSet, NodeView
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.show import as_text, show
 from planc_runtime.plan.targets import with_port
-from planc_runtime.protocols.amounts import written
 
 
 def _per_node(of_one: Callable[[NodeView], Any], target: Any) -> Any:
@@ -252,7 +252,7 @@ def text_of(x: Any) -> Expr:
 
 def amount(x: Any, unit: str) -> Expr:
     """Return a number of a plan as people write it: 80 ms, 10 %, 1 KiB."""
-    return Call("text", lambda value: written(value, unit), (x,))
+    return Call("text", lambda value: show_literal(value, unit), (x,))
 
 
 def lower(x: Any) -> Expr:

@@ -6,9 +6,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, Protocol
 
+from planc_runtime.interfaces.node import Placement
+from planc_runtime.interfaces.sql_row import NO_COLUMN, Row
 from planc_runtime.plan.scope import Missing, NoColumn
-from planc_runtime.protocols.node import Placement
-from planc_runtime.protocols.rows import NO_COLUMN, Row
 
 
 class NodeView(Protocol):

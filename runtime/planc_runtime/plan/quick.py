@@ -14,11 +14,11 @@ from dataclasses import dataclass, field
 from json.encoder import encode_basestring_ascii as quoted
 from typing import Any
 
+from planc_runtime.interfaces.http_headers import Headers
 from planc_runtime.plan.expr import BINARY, Binary, Expr, Field, Known, Var, value_of
 from planc_runtime.plan.forms import Both, Call, Either, IfElse, Items, Negate, Record, Text
 from planc_runtime.plan.scope import Scope, View
 from planc_runtime.plan.show import as_text
-from planc_runtime.protocols.headers import Headers
 
 Names = Any
 """What maps names to values; or a tuple of values, see `places`."""

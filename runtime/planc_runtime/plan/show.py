@@ -5,8 +5,8 @@ from __future__ import annotations
 import json
 from typing import Any
 
+from planc_runtime.interfaces.text_conversion import bytes_text, scalar_text
 from planc_runtime.plan.nodeset import Each, NodeSet
-from planc_runtime.protocols.text import bytes_text, scalar_text
 
 _LONGEST = 200
 

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
 from planc_runtime.history.summary import ScenarioSummary, ScenarioVerdict
-from planc_runtime.protocols.evidence import Hold
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.lanes import UNKNOWN, Scene, class_of
 from planc_runtime.report.model import GRAVEST_FIRST
 
@@ -73,7 +73,7 @@ def hits(summary: ScenarioSummary, scene: Scene) -> list[Hit]:
     """Return every meeting of a fault that took hold with a node, and what the node was then."""
     found = []
     for fault in summary.faults:
-        if fault.hold is not Hold.INSTALLED:
+        if fault.hold is not InjectionStatus.INSTALLED:
             continue
         kind = fault.kind or fault.name.split(" ", 1)[0]
         loaded = _loaded(scene, fault.start)

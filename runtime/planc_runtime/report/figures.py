@@ -13,9 +13,9 @@ from typing import Any, NamedTuple
 
 from planc_runtime.engine.folder import file_name
 from planc_runtime.history.summary import ScenarioSummary
+from planc_runtime.interfaces.text_conversion import scalar_text
+from planc_runtime.interfaces.unit_formatting import show_literal
 from planc_runtime.power import power_of
-from planc_runtime.protocols.amounts import written
-from planc_runtime.protocols.text import scalar_text
 from planc_runtime.report.model import PlanReport
 
 MOST_TIMES = 12
@@ -114,6 +114,6 @@ def _judged(summary: ScenarioSummary) -> Iterator[tuple[str, Mapping[str, Any]]]
         if isinstance(tried := data.get("tried"), list):
             unit = data.get("unit")
             for each in tried:
-                value = written(each["value"], unit) if unit else scalar_text(each["value"])
+                value = show_literal(each["value"], unit) if unit else scalar_text(each["value"])
                 for said in each["expectations"]:
                     yield f"{said['text']} at {data['name']} {value}", said["data"]

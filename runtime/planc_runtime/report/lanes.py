@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from planc_runtime.history.summary import FaultSummary, ScenarioSummary
-from planc_runtime.protocols.evidence import Hold
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.records import read_records
 from planc_vocabulary.faults import FAULTS
 
@@ -103,7 +103,10 @@ def read_scene(folder: Path, summary: ScenarioSummary) -> Scene:
 
 
 def _is_pause(fault: FaultSummary) -> bool:
-    return fault.hold is Hold.INSTALLED and (fault.kind or fault.name.split(" ")[0]) == "pause"
+    return (
+        fault.hold is InjectionStatus.INSTALLED
+        and (fault.kind or fault.name.split(" ")[0]) == "pause"
+    )
 
 
 def _segments(

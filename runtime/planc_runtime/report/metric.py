@@ -13,7 +13,7 @@ from typing import Any
 
 from planc_runtime.history.summary import ExpectationSummary, FaultSummary
 from planc_runtime.history.verdict import Result
-from planc_runtime.protocols.evidence import Hold
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.lanes import class_of
 from planc_runtime.report.text import figure
 
@@ -91,7 +91,9 @@ def _chart(
         measured=expectation.measured,
         failed=failed,
         curves=_labelled(curves),
-        shades=[_shade(fault, length) for fault in faults if fault.hold is Hold.INSTALLED],
+        shades=[
+            _shade(fault, length) for fault in faults if fault.hold is InjectionStatus.INSTALLED
+        ],
         levels=[(_y(level, low, high), figure(level, unit)) for level in (low, high)],
         times=list(_times(length)),
     )

@@ -15,7 +15,7 @@ from itertools import pairwise
 from typing import Any
 
 from planc_runtime.history.summary import FaultSummary
-from planc_runtime.protocols.evidence import Hold
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.lanes import class_of
 
 LETTER = 7.0
@@ -236,7 +236,7 @@ def _shaded(
     found = []
     for fault in faults:
         end = last if fault.end is None else fault.end
-        if fault.hold is Hold.SKIPPED or end < first or fault.start > last:
+        if fault.hold is InjectionStatus.SKIPPED or end < first or fault.start > last:
             continue
         x, right = _at(places, fault.start), _at(places, end)
         found.append((x, max(right - x, 3.0), fault))

@@ -13,7 +13,7 @@ from planc_runtime.history.summary import (
     ScenarioVerdict,
 )
 from planc_runtime.history.verdict import Result
-from planc_runtime.protocols.evidence import Hold
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.cycle import named
 from planc_runtime.report.lanes import UNKNOWN, Scene
 from planc_runtime.report.properties import meaning
@@ -86,7 +86,7 @@ def _passed(summary: ScenarioSummary) -> Sentences:
 
 
 def _faults_in_short(summary: ScenarioSummary) -> str:
-    held = sum(fault.hold is Hold.INSTALLED for fault in summary.faults)
+    held = sum(fault.hold is InjectionStatus.INSTALLED for fault in summary.faults)
     if not summary.faults:
         return "no fault was asked for"
     if held == len(summary.faults):
@@ -133,7 +133,7 @@ def _loss(write: dict[str, Any], summary: ScenarioSummary) -> str:
     at = float(write.get("start") or 0.0)
     node = f" on {write['node']}" if write.get("node") else ""
     said = f"client {write.get('process')} {write.get('text')}{node} at {at:.3f} s"
-    faults = [fault for fault in summary.faults if fault.hold is not Hold.SKIPPED]
+    faults = [fault for fault in summary.faults if fault.hold is not InjectionStatus.SKIPPED]
     during = [f"`{f.name}` was active" for f in faults if _in_force(f, at) and f.end is not None]
     later = [f"`{f.name}` followed at {f.start:.3f} s" for f in faults if f.start > at]
     named = [*during, *later] or [
@@ -190,7 +190,7 @@ def _around(summary: ScenarioSummary, node: str, at: float) -> Iterator[str]:
 
 def _in_force(fault: FaultSummary, at: float) -> bool:
     ends = fault.end is None or at <= fault.end
-    return fault.hold is not Hold.SKIPPED and fault.start <= at and ends
+    return fault.hold is not InjectionStatus.SKIPPED and fault.start <= at and ends
 
 
 def _count(number: int, noun: str) -> str:

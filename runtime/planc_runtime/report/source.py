@@ -9,7 +9,7 @@ from pathlib import Path
 
 from planc_runtime.history.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.history.verdict import Result
-from planc_runtime.protocols.evidence import Hold
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
 
 KEPT = "source.plan"
 NOT_REACHED = "not reached"
@@ -56,7 +56,7 @@ def states(summary: ScenarioSummary, reached: Iterable[str]) -> dict[str, str]:
     for omitted in summary.not_executed:
         found[omitted.line] = "inconclusive"
     for fault in summary.faults:
-        if fault.hold is not Hold.INSTALLED and fault.line:
+        if fault.hold is not InjectionStatus.INSTALLED and fault.line:
             found[fault.line] = "inconclusive"
     for expectation in summary.expectations:
         here = found.get(expectation.line, "passed")

@@ -24,8 +24,8 @@ from planc_runtime.history.summary import (
     ScenarioVerdict,
 )
 from planc_runtime.history.verdict import Result
-from planc_runtime.protocols.amounts import show, written
-from planc_runtime.protocols.text import scalar_text
+from planc_runtime.interfaces.text_conversion import scalar_text
+from planc_runtime.interfaces.unit_formatting import show, show_literal
 from planc_runtime.report.model import GRAVEST_FIRST, PlanReport, ScenarioReport
 
 ROWS = 100
@@ -281,7 +281,7 @@ def _value(value: Any, unit: str) -> str:
             return _cut(value)
         case bool() | int() | float():
             amount = unit and not isinstance(value, bool)
-            return written(value, unit) if amount else scalar_text(value)
+            return show_literal(value, unit) if amount else scalar_text(value)
         case _:
             return _cut(json.dumps(value, ensure_ascii=False, default=str))
 

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 
 from planc_runtime.history.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_runtime.history.verdict import Result
-from planc_runtime.protocols.evidence import Hold
-from planc_runtime.protocols.text import beginning
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.interfaces.text_conversion import head_lines
 from planc_runtime.report.extent import DID_NOT_RUN
 from planc_runtime.report.model import GRAVEST_FIRST, RunReport
 from planc_vocabulary.quoting import quoted
@@ -28,7 +28,7 @@ def describe(summary: ScenarioSummary) -> str:
     for expectation in summary.expectations:
         if expectation.result is not Result.PASSED:
             lines += ["", *_expectation(expectation)]
-    missed = [fault for fault in summary.faults if fault.hold is not Hold.INSTALLED]
+    missed = [fault for fault in summary.faults if fault.hold is not InjectionStatus.INSTALLED]
     lines += [f"{each.line}  {each.name}: {each.hold}: {each.proof}" for each in missed]
     lines += [f"{each.line}  {each.text}  (not reached)" for each in summary.not_reached]
     lines += [f"network of {condition}" for condition in summary.conditions]
@@ -62,7 +62,7 @@ def _expectation(expectation: ExpectationSummary) -> Iterator[str]:
     yield f"    measured: {expectation.measured}"
     if expectation.wanted:
         yield f"    wanted:   {expectation.wanted}"
-    evidence = beginning(expectation.evidence, EVIDENCE_LINES, "are on the plan's page")
+    evidence = head_lines(expectation.evidence, EVIDENCE_LINES, "are on the plan's page")
     yield from (f"    {line}" for line in evidence)
 
 

@@ -15,8 +15,8 @@ from typing import Any
 
 from planc_runtime.history.columns import Said
 from planc_runtime.history.padding import FILL
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.workloads.backlog import Backlog
 from planc_runtime.workloads.earlier import Earlier
 from planc_runtime.workloads.kinds import Drawn, Kind, Rule, with_key

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.workloads.kinds import Drawn, Rule, Substitute, key_of
 from planc_runtime.workloads.spec import LoadSpec
 

@@ -9,8 +9,8 @@ from dataclasses import dataclass, field
 from typing import Any, Protocol
 
 from planc_runtime.history.columns import Columns, Ending
-from planc_runtime.protocols.client import Connection, Prompt, Reply, Sends
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Connection, FastSender, HasFastPath, Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.workloads.arguments import Arguments, Drawn
 from planc_runtime.workloads.spec import LoadSpec
 
@@ -104,10 +104,10 @@ class Client:
         """How its last operations ended, ok and otherwise: most end like the one before."""
         self.served_ok = 0
         """Operations that ended ok."""
-        self._sender: Sends
+        self._sender: FastSender
         """Of the operation under way, where it has one."""
-        self._senders: dict[str, Sends] = {}
-        if isinstance(connection, Prompt):
+        self._senders: dict[str, FastSender] = {}
+        if isinstance(connection, HasFastPath):
             for name in run.spec.mix:
                 if (sends := connection.sender(name, self)) is not None:
                     self._senders[name] = sends

@@ -21,8 +21,8 @@ from contextvars import Context
 from typing import Any
 
 from planc_runtime.history.history import History
-from planc_runtime.protocols.client import Connection
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Connection
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.workloads.alarm import Alarm
 from planc_runtime.workloads.arguments import Arguments
 from planc_runtime.workloads.client import Client, Load, Run

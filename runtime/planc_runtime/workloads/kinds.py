@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.history.columns import Said
-from planc_runtime.protocols.client import Reply
+from planc_runtime.interfaces.client import Reply
 from planc_vocabulary import Meaning
 
 

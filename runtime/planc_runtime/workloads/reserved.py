@@ -18,8 +18,8 @@ from typing import Any, NamedTuple
 
 from planc_runtime.checkers.values import canonical
 from planc_runtime.history.absent import NOT_THERE
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.workloads.kinds import Drawn, Rule, key_of, with_key
 from planc_runtime.workloads.spec import LoadSpec, Reservation
 from planc_vocabulary import VALUES, Meaning

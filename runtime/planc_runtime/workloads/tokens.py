@@ -12,8 +12,8 @@ from itertools import count
 from typing import Any
 
 from planc_runtime.checkers.fencing import GUARDED, token_in
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.workloads.kinds import Drawn, Rule, Substitute, key_of, with_key
 from planc_runtime.workloads.spec import Grants, LoadSpec
 

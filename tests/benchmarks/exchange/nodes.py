@@ -7,8 +7,8 @@ from pathlib import Path
 from typing import Any
 
 from exchange import FOLLOWERS, streams
-from planc_runtime.protocols.backend import World
-from planc_runtime.protocols.node import Launch, NodeInfo
+from planc_runtime.interfaces.backend import World
+from planc_runtime.interfaces.node import Launch, NodeInfo
 
 
 async def follower_main(node: NodeInfo) -> None:

@@ -8,8 +8,8 @@ from pathlib import Path
 from typing import Any
 
 from exchange import OPERATION
-from planc_runtime.clusters.sim.world import SimWorld
-from planc_runtime.protocols.node import Launch, NodeInfo, Peer
+from planc_runtime.backends.sim.world import SimWorld
+from planc_runtime.interfaces.node import Launch, NodeInfo, Peer
 
 SYSTEMS = Path(__file__).parents[3] / "plans" / "consensus" / "systems"
 SIZE = 5

@@ -11,7 +11,7 @@ import traceback
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from planc_runtime.clusters.lab import kernel
+from planc_runtime.linux.netns import namespaces
 
 
 def apart(work: Callable[[], Any]) -> Any:
@@ -57,7 +57,7 @@ def _fork(network: int | None, work: Callable[[], Any]) -> tuple[int, int]:
     try:
         os.close(reading)
         if network is not None:
-            kernel.enter(network, kernel.NEWNET)
+            namespaces.enter(network, namespaces.NEWNET)
         os.write(writing, json.dumps(work()).encode())
         status = 0
     except BaseException:

@@ -18,9 +18,9 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 from network.processes import in_network, started
-from planc_runtime.clusters.lab.hub import Hub
-from planc_runtime.clusters.lab.station import ROOT, enter_lab
-from planc_runtime.clusters.lab.steering import Steering
+from planc_runtime.linux.netns.bridge import Hub
+from planc_runtime.linux.netns.rpc_server import ROOT, enter_lab
+from planc_runtime.linux.netns.traffic_steering import Steering
 
 PORT, PROXY_PORT, TOXIPROXY_PORT = 8000, 9000, 8474
 DELAY = 0.002

@@ -12,11 +12,11 @@ from collections.abc import Callable
 from pathlib import Path
 
 from network.sides import ip, ip_script, private_names
-from planc_runtime.clusters.lab.hub import Hub
-from planc_runtime.clusters.lab.station import ROOT, enter_lab
-from planc_runtime.clusters.local.backend import LocalBackend
-from planc_runtime.protocols.backend import Settings, World
-from planc_runtime.protocols.rules import LinkRule
+from planc_runtime.backends.local.backend import LocalBackend
+from planc_runtime.interfaces.backend import Settings, World
+from planc_runtime.interfaces.fault_rules import LinkRule
+from planc_runtime.linux.netns.bridge import Hub
+from planc_runtime.linux.netns.rpc_server import ROOT, enter_lab
 
 Seconds = tuple[float, float]
 """Of coming and of going."""

@@ -17,7 +17,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.clusters.local.binaries import find_binary
+from planc_runtime.backend_support.launch.binary_lookup import find_binary
 
 NUMBERS = (1, 2, 3)
 PATIENCE = 30.0

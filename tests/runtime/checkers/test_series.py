@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from planc_runtime.checkers.measures import Scraped, of_metric
 from planc_runtime.checkers.measures.series import unit_of
 from planc_runtime.history import Intervals
-from planc_runtime.protocols.amounts import show
+from planc_runtime.interfaces.unit_formatting import show
 
 WHOLE = Intervals(((0.0, 100.0),))
 

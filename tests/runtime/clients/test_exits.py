@@ -8,10 +8,10 @@ import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec
 from planc_runtime.clients.programs import ProgramWire
 from planc_runtime.clients.spec import Command
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.quick import bound
 from planc_runtime.plan.statuses import statuses_in
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
 
 RETURNS = planc.if_else(planc.var("exit") == 27, "empty", planc.var("output"))
 

@@ -14,10 +14,10 @@ import pytest
 
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, HttpRequest, OperationSpec, connect
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.scope import Scope
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
 
 Answer = Callable[[bytes], bytes | None]
 

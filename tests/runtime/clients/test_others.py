@@ -13,8 +13,8 @@ import pytest
 from planc_runtime.clients import ClientSpec, Command, Endpoint, Line, OperationSpec, connect
 from planc_runtime.clients.python import Refused
 from planc_runtime.errors import CannotRun
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 
 
 async def ask(spec: ClientSpec, *args: Any, port: int = 1) -> Reply:

@@ -10,9 +10,9 @@ import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec
 from planc_runtime.clients.outcome import judged, of_status
 from planc_runtime.engine import load
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.nouns import Operation
 from planc_runtime.plan.scope import Scope
-from planc_runtime.protocols.outcome import Outcome
 
 OK, FAIL, UNKNOWN = Outcome.OK, Outcome.FAIL, Outcome.UNKNOWN
 OUTPUT = planc.var("output")

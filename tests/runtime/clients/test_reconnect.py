@@ -7,8 +7,8 @@ import random
 import time
 
 from planc_runtime.clients import ClientSpec, Endpoint, HttpRequest, OperationSpec, connect
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 
 
 def test_an_idle_connection_closed_by_the_server_is_opened_anew() -> None:

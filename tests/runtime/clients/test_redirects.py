@@ -13,8 +13,8 @@ import pytest
 
 from planc_runtime.clients import ClientSpec, Endpoint, HttpRequest, OperationSpec, Words, connect
 from planc_runtime.clients.tokens import Login, TokenWire
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 
 Answer = Callable[[str, list[int]], tuple[int, str, str]]
 """From "METHOD path" and the ports of all nodes to a status, a Location and a body."""

@@ -17,8 +17,8 @@ from typing import Any
 import pytest
 
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, Words, connect
-from planc_runtime.protocols.client import Connection
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Connection
+from planc_runtime.interfaces.operation_outcome import Outcome
 
 SPEC = ClientSpec(
     "kv",

@@ -24,10 +24,10 @@ from planc_runtime.clients.redis import RedisWire
 from planc_runtime.clients.redis_slots import SLOTS, slot_of
 from planc_runtime.engine import load
 from planc_runtime.history.history import History
+from planc_runtime.interfaces.client import Connection
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.nouns import Operation
 from planc_runtime.plan.scope import Scope
-from planc_runtime.protocols.client import Connection
-from planc_runtime.protocols.outcome import Outcome
 from planc_runtime.workloads import KeySpace, LoadSpec, OperationShape, drive
 
 ANY = OperationSpec("any", ("words",), lambda s: Words(tuple(s["words"])), lambda s: s["reply"])

@@ -16,8 +16,8 @@ from tests.support.stores import HOST, redis_servers
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, Words, connect
 from planc_runtime.clients.redis_slots import key_of
 from planc_runtime.clients.replies import command
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 
 ANY = OperationSpec("any", ("words",), lambda s: Words(tuple(s["words"])), lambda s: s["reply"])
 KEYS = ["text", "number", "list", "set", "hash", "sorted", "missing"]

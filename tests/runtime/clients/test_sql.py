@@ -18,9 +18,9 @@ from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, connect
 from planc_runtime.clients.drivers import written
 from planc_runtime.clients.spec import Queries, Scope, Statement, Steps
 from planc_runtime.errors import CannotRun
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.quick import bound
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
 from planc_vocabulary import read_meaning
 
 

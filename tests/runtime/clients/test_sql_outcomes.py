@@ -18,8 +18,8 @@ from tests.support import stores
 
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, connect
 from planc_runtime.clients.spec import Queries, Scope, Statement
-from planc_runtime.protocols.client import Connection, Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Connection, Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 
 
 @dataclass(frozen=True)

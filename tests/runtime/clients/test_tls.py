@@ -24,8 +24,8 @@ from planc_runtime.clients import (
 )
 from planc_runtime.clients.tls.authority import Authority, key_text
 from planc_runtime.clients.tls.terms import Terms
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 
 LONG = "x" * 100_000
 HTTP = f"HTTP/1.1 200 OK\r\ncontent-length: {len(LONG)}\r\n\r\n{LONG}".encode()

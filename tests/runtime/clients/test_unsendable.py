@@ -13,7 +13,7 @@ import pytest
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, connect
 from planc_runtime.clients.spec import Command, Line
 from planc_runtime.engine.unsent import why_unsent
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.operation_outcome import Outcome
 
 ECHO = {
     "tcp": OperationSpec("echo", ("v",), lambda s: Line(s["v"]), lambda s: s["reply"]),

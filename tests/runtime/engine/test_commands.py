@@ -7,9 +7,9 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.clusters.lab import rungs
-from planc_runtime.clusters.lab.station import ROOT, USERNS
 from planc_runtime.history.summary import ScenarioVerdict
+from planc_runtime.linux.detection import network_mode
+from planc_runtime.linux.netns.rpc_server import ROOT, USERNS
 
 HEAD = f"""
 import planc_runtime.api as planc
@@ -76,7 +76,7 @@ def test_folder_environment_and_files_are_the_nodes(project: Any) -> None:
     assert failed == [("tiny.plan:24", said)], summary.because
 
 
-@pytest.mark.skipif(rungs.find().name not in (ROOT, USERNS), reason="there is no lab here")
+@pytest.mark.skipif(network_mode.select().name not in (ROOT, USERNS), reason="there is no lab here")
 def test_network_and_names_are_the_nodes(project: Any) -> None:
     reaching = (
         "import socket; s = socket.create_connection((socket.gethostbyname('n2'), 8000), 1);"

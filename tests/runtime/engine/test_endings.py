@@ -9,9 +9,9 @@ import pytest
 
 import planc_runtime.api as planc
 from planc_runtime.engine.endings import ending_of
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.scope import Scope
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
 
 CALL = 'planc.do_call(kv, "read", "k", on=planc.node(store, "n1"))'
 GONE = 'planc.do_http("GET", planc.text(planc.url(planc.node(store, "n1"), "http"), "/nowhere"))'

@@ -16,7 +16,7 @@ from planc_runtime.history.summary import (
     StatementSummary,
 )
 from planc_runtime.history.verdict import Result
-from planc_runtime.protocols.evidence import Hold
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
 
 
 def summary(verdict: str, because: str, **fields: object) -> ScenarioSummary:
@@ -48,7 +48,9 @@ def test_a_failed_expectation_with_all_that_belongs_to_it() -> None:
             "failed",
             "tiny.plan:12: expect a: b (and 1 more)\nnode n1 ended by itself",
             expectations=[unknown, expectation(Result.FAILED), expectation(Result.PASSED)],
-            faults=[FaultSummary(name="f", line="tiny.plan:13", start=0, hold=Hold.SKIPPED)],
+            faults=[
+                FaultSummary(name="f", line="tiny.plan:13", start=0, hold=InjectionStatus.SKIPPED)
+            ],
             not_reached=[StatementSummary(line="tiny.plan:20", text="mark")],
         )
     )

@@ -6,10 +6,10 @@ import os
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.clusters.local.backend import LocalBackend
+from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.engine.folder import alias_of, make_fresh, remove_data, scenario_folder
 from planc_runtime.engine.options import Options, Test
-from planc_runtime.protocols.backend import Settings
+from planc_runtime.interfaces.backend import Settings
 
 
 def test_a_long_title_leaves_room_for_a_socket(tmp_path: Path) -> None:

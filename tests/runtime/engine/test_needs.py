@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 import planc_runtime.api as planc
-from planc_runtime.clusters.local import binaries
+from planc_runtime.backend_support.launch import binary_lookup
 from planc_runtime.engine.nodes.needs import check_needs, program_of
 from planc_runtime.errors import NotInstalled
 
@@ -57,7 +57,7 @@ def test_nor_for_that_of_a_path(root: Path) -> None:
 
 def test_a_wheel_that_is_installed_wins(root: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     carried = program(root / "site/server")
-    monkeypatch.setattr(binaries, "in_wheel", lambda name, wheel: carried)
+    monkeypatch.setattr(binary_lookup, "in_wheel", lambda name, wheel: carried)
     both = service(wheel="server-dist", package="server")
     assert program_of(both, "server", root) == str(carried)
 

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.clusters.placing import write_files
+from planc_runtime.backend_support.launch.config_files import write_files
 from planc_runtime.engine.nodes.users import as_user
 from planc_runtime.errors import CannotRun
 

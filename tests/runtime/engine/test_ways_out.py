@@ -15,14 +15,14 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.clusters.lab import rungs
-from planc_runtime.clusters.sim.leases import SimLease
-from planc_runtime.clusters.sim.world import SimWorld
+from planc_runtime.backends.sim.leases import SimLease
+from planc_runtime.backends.sim.world import SimWorld
 from planc_runtime.engine.events import EventLog
 from planc_runtime.errors import CannotRun
 from planc_runtime.history import History
 from planc_runtime.history.summary import ScenarioSummary, ScenarioVerdict
-from planc_runtime.protocols.evidence import Evidence
+from planc_runtime.interfaces.fault_evidence import Evidence
+from planc_runtime.linux.detection import network_mode
 
 FOREVER = """
 async with s.run(load, seconds=3600.0) as run:
@@ -354,9 +354,9 @@ def test_a_warden_that_is_killed_is_no_failure_of_the_system(
 ) -> None:
     """All nodes are gone with it, and the scenario goes on to ask for them."""
     if rung == "redirect":
-        monkeypatch.setenv(rungs.VARIABLE, rung)
+        monkeypatch.setenv(network_mode.VARIABLE, rung)
         try:
-            rungs.find()
+            network_mode.select()
         except CannotRun as refused:
             pytest.skip(refused.message)
     # The scenario's own process ends it: Python that a plan names runs in the lab and cannot.

@@ -18,7 +18,7 @@ from planc_runtime.engine.workshop.seen import Kept
 from planc_runtime.engine.workshop.shelf import Shelf
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation, Outcome
-from planc_runtime.protocols.node import NodeState
+from planc_runtime.interfaces.node import NodeState
 from planc_vocabulary import by_names
 
 Row = collections.namedtuple("Row", "name size")

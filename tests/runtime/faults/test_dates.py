@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.clusters.sim.troubles import Troubles
-from planc_runtime.protocols.evidence import Evidence, installed
+from planc_runtime.backends.sim.troubles import Troubles
+from planc_runtime.interfaces.fault_evidence import Evidence, installed
 
 N2 = 'planc.node(store, "n2")'
 PROOF, HEALED = 3.0, 0.2

@@ -8,7 +8,13 @@ import pytest
 
 from planc_runtime.faults.lease import Mendable
 from planc_runtime.faults.ledger import Ledger
-from planc_runtime.protocols.evidence import Evidence, Hold, indeterminate, installed, skipped
+from planc_runtime.interfaces.fault_evidence import (
+    Evidence,
+    InjectionStatus,
+    indeterminate,
+    installed,
+    skipped,
+)
 
 MET, UNMET, GONE = installed("3 met it"), indeterminate("none met it"), skipped("it was gone")
 
@@ -23,16 +29,16 @@ def lease(end: Evidence) -> Mendable:
 @pytest.mark.parametrize(
     ("ends", "hold"),
     [
-        ([MET], Hold.INSTALLED),
-        ([UNMET], Hold.INDETERMINATE),
-        ([UNMET, UNMET], Hold.INDETERMINATE),
-        ([UNMET, MET], Hold.INSTALLED),
-        ([GONE], Hold.INSTALLED),
-        ([GONE, UNMET], Hold.INSTALLED),
+        ([MET], InjectionStatus.INSTALLED),
+        ([UNMET], InjectionStatus.INDETERMINATE),
+        ([UNMET, UNMET], InjectionStatus.INDETERMINATE),
+        ([UNMET, MET], InjectionStatus.INSTALLED),
+        ([GONE], InjectionStatus.INSTALLED),
+        ([GONE, UNMET], InjectionStatus.INSTALLED),
     ],
 )
 def test_a_trouble_that_nobody_met_is_not_known_to_have_been(
-    ends: list[Evidence], hold: Hold
+    ends: list[Evidence], hold: InjectionStatus
 ) -> None:
     fault: Any = SimpleNamespace(kind="slow_disk", spot=None, describe=lambda: "slow disk")
     site: Any = SimpleNamespace(
@@ -45,4 +51,4 @@ def test_a_trouble_that_nobody_met_is_not_known_to_have_been(
     asyncio.run(ledger.heal(trouble))
 
     assert trouble.record.hold is hold
-    assert (trouble.record.proof == "none met it") is (hold is Hold.INDETERMINATE)
+    assert (trouble.record.proof == "none met it") is (hold is InjectionStatus.INDETERMINATE)

@@ -10,13 +10,13 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc_runtime.clusters.sim.link import RTO_MAX, next_attempt
-from planc_runtime.clusters.sim.network import Network
+from planc_runtime.backends.sim.link import RTO_MAX, next_attempt
+from planc_runtime.backends.sim.network import Network
 from planc_runtime.faults.lease import Mendable
 from planc_runtime.faults.links import both_ways, one_way
 from planc_runtime.faults.reaching import Reaching
-from planc_runtime.protocols.evidence import Evidence, installed
-from planc_runtime.protocols.rules import LinkRule
+from planc_runtime.interfaces.fault_evidence import Evidence, installed
+from planc_runtime.interfaces.fault_rules import LinkRule
 
 names = st.lists(st.sampled_from("abcdef"), unique=True)
 

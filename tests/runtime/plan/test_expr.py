@@ -12,10 +12,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 import planc_runtime.api as planc
+from planc_runtime.interfaces.node import Placement
 from planc_runtime.plan.expr import evaluate
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing, Scope
-from planc_runtime.protocols.node import Placement
 
 
 @dataclass(frozen=True)

@@ -19,7 +19,7 @@ from planc_runtime.history.summary import (
     WorkloadSummary,
 )
 from planc_runtime.history.verdict import Result
-from planc_runtime.protocols.evidence import Hold
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
 
 Leave = Callable[..., Path]
 
@@ -102,7 +102,7 @@ def failed(**fields: Any) -> dict[str, Any]:
                 targets=["n2"],
                 start=5.0,
                 end=10.0,
-                hold=Hold.INSTALLED,
+                hold=InjectionStatus.INSTALLED,
                 proof="n2 gone after 3 ms",
                 healed="n2 ready after 210 ms",
             ),
@@ -110,7 +110,7 @@ def failed(**fields: Any) -> dict[str, Any]:
                 name="slow links of any 2 of store by 80ms",
                 line="first.plan:29",
                 start=22.0,
-                hold=Hold.INDETERMINATE,
+                hold=InjectionStatus.INDETERMINATE,
                 proof="no packet passed",
             ),
         ],

@@ -9,7 +9,7 @@ import pytest
 from tests.runtime.report.conftest import summary
 
 from planc_runtime.history.summary import FaultSummary, NodeSummary
-from planc_runtime.protocols.evidence import Hold
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.exposure import hits
 from planc_runtime.report.lanes import Scene, read_scene
 
@@ -32,10 +32,20 @@ def scene(tmp_path: Path) -> Scene:
 
 
 PAUSED = FaultSummary(
-    name="pause n1", kind="pause", targets=["n1"], start=2.0, end=3.0, hold=Hold.INSTALLED
+    name="pause n1",
+    kind="pause",
+    targets=["n1"],
+    start=2.0,
+    end=3.0,
+    hold=InjectionStatus.INSTALLED,
 )
 CRASHED = FaultSummary(
-    name="crash n1", kind="crash", targets=["n1"], start=DIED, end=9.0, hold=Hold.INSTALLED
+    name="crash n1",
+    kind="crash",
+    targets=["n1"],
+    start=DIED,
+    end=9.0,
+    hold=InjectionStatus.INSTALLED,
 )
 SUMMARY = summary(nodes=[NodeSummary(name="n1")], faults=[PAUSED, CRASHED], duration=10.0)
 

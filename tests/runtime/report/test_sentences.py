@@ -1,12 +1,12 @@
 """The sentence that explains a lost write."""
 
 from planc_runtime.history.summary import FaultSummary, ScenarioSummary
-from planc_runtime.protocols.evidence import Hold
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.sentences import _loss
 
 
 def test_a_lost_write_is_explained_by_the_fault_that_followed_it() -> None:
-    crash = FaultSummary(name="crash n1 for 1s", start=3.0, end=4.0, hold=Hold.INSTALLED)
+    crash = FaultSummary(name="crash n1 for 1s", start=3.0, end=4.0, hold=InjectionStatus.INSTALLED)
     write = {"process": 0, "text": "wrote x = 1", "node": "n1", "start": 0.002}
 
     assert _loss(write, ScenarioSummary.model_construct(faults=[crash])) == (

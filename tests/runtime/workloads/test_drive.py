@@ -11,11 +11,11 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.clusters.sim import SimBackend
+from planc_runtime.backends.sim import SimBackend
 from planc_runtime.history.history import History
-from planc_runtime.protocols.backend import Settings, World
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.backend import Settings, World
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.workloads import KeySpace, Load, LoadSpec, OperationShape, Ramp, drive
 
 Answer = Callable[[float], tuple[float, Outcome]]

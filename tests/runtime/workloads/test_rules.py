@@ -7,8 +7,8 @@ import random
 from collections.abc import Callable
 from typing import Any
 
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.workloads.arguments import Arguments
 from planc_runtime.workloads.spec import KeySpace, LoadSpec, OperationShape, Reservation
 

@@ -2,20 +2,20 @@
 
 from __future__ import annotations
 
-from planc.vocabulary.backends.ability import Backend, Rung, Way, exact
 from planc.vocabulary.backends.local import LOCAL
+from planc.vocabulary.backends.support import Backend, Mode, Support, exact
 
 _ALIKE = LOCAL.rungs[0].ways
-WATCHED = ("slow_disk", "fail_fsync", "fill_disk", "lose_unsynced")
+NEED_INTERCEPTION = ("slow_disk", "fail_fsync", "fill_disk", "lose_unsynced")
 """Capabilities that require the program to start with its system calls intercepted."""
 
-_WAYS: dict[str, Way] = {
+_WAYS: dict[str, Support] = {
     **_ALIKE,
     **{
         name: _ALIKE[name]._replace(
             means=f"{_ALIKE[name].means}; not possible for services that have an image"
         )
-        for name in WATCHED
+        for name in NEED_INTERCEPTION
     },
     "crash": exact("SIGKILL to the container's init process, which terminates all other processes"),
     "stop": exact("the service's stop signal to the container, then SIGKILL if it is ignored"),
@@ -34,7 +34,7 @@ DOCKER = Backend(
     "docker",
     "one container per node, on a container engine on this host",
     (
-        Rung(
+        Mode(
             "docker",
             "containers attached to the test network",
             "a container engine and permission to use its socket",

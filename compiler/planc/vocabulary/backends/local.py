@@ -5,7 +5,7 @@ Faults of processes, clocks and disks need no network isolation and are the same
 
 from __future__ import annotations
 
-from planc.vocabulary.backends.ability import Backend, Rung, Way, approximate, exact, impossible
+from planc.vocabulary.backends.support import Backend, Mode, Support, approximate, exact, impossible
 
 _PROCESSES = {
     "crash": exact("SIGKILL to all processes of the node"),
@@ -49,7 +49,7 @@ _RESOURCES = {
     ),
     "exhaust_files": exact("RLIMIT_NOFILE is lowered to the lowest free descriptor"),
 }
-_MACHINE: dict[str, Way] = {
+_MACHINE: dict[str, Support] = {
     **_PROCESSES,
     **_CLOCKS,
     **_SYNCS,
@@ -57,7 +57,7 @@ _MACHINE: dict[str, Way] = {
     **_RESOURCES,
 }
 
-_LAB: dict[str, Way] = {
+_LAB: dict[str, Support] = {
     **_MACHINE,
     "partition": exact("frames are dropped in the bridge (nftables)"),
     "slow": exact(
@@ -81,7 +81,7 @@ _LAB: dict[str, Way] = {
 }
 
 _NO_PACKETS = impossible("the proxy forwards TCP streams and does not see packets")
-_REDIRECT: dict[str, Way] = {
+_REDIRECT: dict[str, Support] = {
     **_MACHINE,
     "partition": approximate(
         "SYNs get no response, and streams are buffered and resume as soon as the fault is "
@@ -102,7 +102,7 @@ _REDIRECT: dict[str, Way] = {
 }
 
 _NO_NETWORK = impossible("all nodes share the network of this host")
-_LOOPBACK: dict[str, Way] = {
+_LOOPBACK: dict[str, Support] = {
     **_MACHINE,
     **{name: _NO_NETWORK for name in _LAB if name not in _MACHINE},
 }
@@ -111,15 +111,15 @@ LOCAL = Backend(
     "local",
     "real processes on this host, each in its own network namespace",
     (
-        Rung("root", "network namespaces created by root", "CAP_SYS_ADMIN", _LAB),
-        Rung(
+        Mode("root", "network namespaces created by root", "CAP_SYS_ADMIN", _LAB),
+        Mode(
             "userns",
             "network namespaces owned by an unprivileged user",
             "unprivileged user namespaces",
             _LAB,
         ),
-        Rung("redirect", "connections pass through a proxy process", "seccomp filters", _REDIRECT),
-        Rung(
+        Mode("redirect", "connections pass through a proxy process", "seccomp filters", _REDIRECT),
+        Mode(
             "loopback", "addresses in 127.0.0.0/8 on the network of this host", "nothing", _LOOPBACK
         ),
     ),

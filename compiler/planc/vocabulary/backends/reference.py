@@ -9,8 +9,8 @@ import argparse
 from itertools import groupby
 from pathlib import Path
 
-from planc.vocabulary.backends import ABILITIES, BACKENDS, Rung
-from planc.vocabulary.backends.effects import SIGNS
+from planc.vocabulary.backends import BACKENDS, CAPABILITIES, Mode
+from planc.vocabulary.backends.effect_counters import EFFECT_COUNTERS
 from planc.vocabulary.faults import FAULTS
 
 FILE = "backends.md"
@@ -51,26 +51,28 @@ def render() -> str:
     columns = [(_title(name, rung), rung) for name, rung in _rungs()]
     lines = [_HEAD, _row(["ability", "statements", *(title for title, _ in columns)])]
     lines.append(_row(["---"] * (len(columns) + 2)))
-    for ability in ABILITIES:
+    for ability in CAPABILITIES:
         fits = [_MARKS[rung.ways[ability].fit] for _, rung in columns]
         lines.append(_row([f"`{ability}`", _statements(ability), *fits]))
     lines.append(_SIGNS)
-    lines += [_row([f"`{a}`", sign.counted or "-", sign.but]) for a, sign in SIGNS.items()]
+    lines += [
+        _row([f"`{a}`", sign.counted or "-", sign.but]) for a, sign in EFFECT_COUNTERS.items()
+    ]
     for name, backend in BACKENDS.items():
         lines += ["", f"## {name}: {backend.title}", ""]
         if len(backend.rungs) > 1:
             lines += ["| mode | mechanism | requirement |", "| --- | --- | --- |"]
             lines += [_row([f"`{r.name}`", r.title, r.needs]) for r in backend.rungs]
             lines.append("")
-        lines += [line for ability in ABILITIES for line in _means(ability, backend.rungs)]
+        lines += [line for ability in CAPABILITIES for line in _means(ability, backend.rungs)]
     return "\n".join(lines) + "\n"
 
 
-def _rungs() -> list[tuple[str, Rung]]:
+def _rungs() -> list[tuple[str, Mode]]:
     return [(name, rung) for name, backend in BACKENDS.items() for rung in backend.rungs]
 
 
-def _title(backend: str, rung: Rung) -> str:
+def _title(backend: str, rung: Mode) -> str:
     return backend if rung.name == backend else f"{backend}: {rung.name}"
 
 
@@ -79,7 +81,7 @@ def _statements(ability: str) -> str:
     return "; ".join(f"`{form}`" for form in forms) or BESIDE_FAULTS[ability]
 
 
-def _means(ability: str, rungs: tuple[Rung, ...]) -> list[str]:
+def _means(ability: str, rungs: tuple[Mode, ...]) -> list[str]:
     """Return one line for each group of adjacent modes that have the same support."""
     groups = [(way, [*alike]) for way, alike in groupby(rungs, lambda rung: rung.ways[ability])]
     if len(groups) == 1:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from planc.vocabulary.backends.ability import Backend, Rung, approximate, exact, impossible
+from planc.vocabulary.backends.support import Backend, Mode, approximate, exact, impossible
 
 _REPEATED = "datagrams are dropped; a lost TCP segment is delayed by its retransmission"
 
@@ -10,7 +10,7 @@ SIM = Backend(
     "sim",
     "the deterministic simulator: virtual time, one process",
     (
-        Rung(
+        Mode(
             "sim",
             "simulated hosts",
             "nothing",

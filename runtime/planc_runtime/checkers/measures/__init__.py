@@ -28,7 +28,7 @@ from planc_runtime.history import History, Operation, Timeline, Window, WindowKi
 from planc_runtime.history.absent import with_absences
 from planc_runtime.history.judged import judged_form
 from planc_runtime.history.windows import NO_RESPONSE
-from planc_runtime.protocols.amounts import show
+from planc_runtime.interfaces.unit_formatting import show
 
 __all__ = [
     "MEASURES",

@@ -21,7 +21,7 @@ from planc_runtime.checkers.measures.bounds import Bounds
 from planc_runtime.checkers.measures.measurement import Measurement, nothing
 from planc_runtime.checkers.words import describe, plural
 from planc_runtime.history import Operation, Outcome
-from planc_runtime.protocols.amounts import show
+from planc_runtime.interfaces.unit_formatting import show
 
 _WORST = 5
 _SHED = frozenset({"429, the plan calls it failed", "503, the plan calls it failed"})

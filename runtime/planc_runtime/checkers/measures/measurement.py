@@ -8,7 +8,7 @@ from math import isinf
 from typing import Any
 
 from planc_runtime.checkers.measures.bounds import Bounds
-from planc_runtime.protocols.amounts import show
+from planc_runtime.interfaces.unit_formatting import show
 
 
 @dataclass(frozen=True, slots=True)

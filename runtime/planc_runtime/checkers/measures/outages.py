@@ -24,7 +24,7 @@ from planc_runtime.checkers.measures.measurement import Measurement, nothing
 from planc_runtime.checkers.measures.samples import GRACE
 from planc_runtime.checkers.words import plural, seconds
 from planc_runtime.history import FaultWindow, Intervals, Operation, Timeline
-from planc_runtime.protocols.amounts import show
+from planc_runtime.interfaces.unit_formatting import show
 
 _RUN_LONGER = "let the load run longer after the last fault"
 _TOO_SPARSE = "too few requests were sent to tell when the outage began and ended; raise the rate"

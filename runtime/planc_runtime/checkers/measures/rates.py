@@ -17,7 +17,7 @@ from planc_runtime.checkers.measures.measurement import Measurement, nothing
 from planc_runtime.checkers.measures.payload import payload
 from planc_runtime.checkers.words import describe, plural
 from planc_runtime.history import Intervals, Operation
-from planc_runtime.protocols.amounts import show
+from planc_runtime.interfaces.unit_formatting import show
 
 _NO_OPERATIONS = "no operation was attempted"
 _EXAMPLES = 5

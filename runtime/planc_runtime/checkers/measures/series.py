@@ -25,7 +25,7 @@ from itertools import pairwise
 from planc_runtime.checkers.measures.measurement import Measurement, nothing
 from planc_runtime.checkers.words import plural, seconds
 from planc_runtime.history import Intervals
-from planc_runtime.protocols.amounts import show
+from planc_runtime.interfaces.unit_formatting import show
 
 STATS = ("increase", "rate", "max", "min", "mean")
 _POINTS = 500

@@ -26,7 +26,7 @@ from planc_runtime.checkers.order import changed_nothing
 from planc_runtime.checkers.values import canonical
 from planc_runtime.checkers.words import describe, plural
 from planc_runtime.history import Operation, Outcome
-from planc_runtime.protocols.amounts import show
+from planc_runtime.interfaces.unit_formatting import show
 
 _WRITES = ("write", "cas", "delete")
 _OBSERVERS = ("read", "final_read", "contains", "read_all", "watch")

@@ -7,8 +7,8 @@ from dataclasses import replace
 from planc_runtime.controls.boundary import Request
 from planc_runtime.controls.defects.base import Defect, elements, succeeded
 from planc_runtime.controls.run import Run
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_vocabulary.controls.settings import ControlSettings
 
 _WITHOUT_IDS = frozenset(

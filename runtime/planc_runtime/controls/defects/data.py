@@ -12,8 +12,8 @@ from planc_runtime.controls.defects.base import Defect, elements, succeeded
 from planc_runtime.controls.defects.transactions import drop_write_steps, has_write_steps
 from planc_runtime.controls.run import Run
 from planc_runtime.history.absent import NOT_THERE
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_vocabulary.controls.settings import ControlSettings
 
 _REAL_WRITES = 3

@@ -18,10 +18,10 @@ from planc_runtime.faults.abilities import troubles_spoken_of
 from planc_runtime.faults.ledger import Trouble
 from planc_runtime.faults.links import CUT
 from planc_runtime.faults.nodes import UP
-from planc_runtime.protocols.backend import HasLinks, Lease
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.evidence import Hold
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.backend import FaultHandle, HasLinks
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_vocabulary.controls.catalog import DELIVERIES, READS
 from planc_vocabulary.controls.settings import ControlSettings
 
@@ -133,7 +133,7 @@ class IsolatedReplicas(Defect):
 
     def __init__(self, settings: ControlSettings, run: Run) -> None:
         super().__init__(settings, run)
-        self._cuts: list[Lease] = []
+        self._cuts: list[FaultHandle] = []
         self._writers: dict[tuple[str, Hashable], set[str | None]] = {}
         self._neutralized = ""
 
@@ -142,7 +142,7 @@ class IsolatedReplicas(Defect):
         pairs = frozenset(
             (a.machine, b.machine) for a, b in permutations(nodes, 2) if a.cluster == b.cluster
         )
-        if not isinstance(world, HasLinks) or "partition" not in world.abilities:
+        if not isinstance(world, HasLinks) or "partition" not in world.capabilities:
             self.idle = f"the backend {world.name} cannot partition nodes on this host"
         elif pairs:
             self._cuts.append(await world.impair(pairs, CUT))
@@ -164,7 +164,7 @@ class IsolatedReplicas(Defect):
 
     async def finish(self) -> None:
         effects = [(await cut.heal()).effect for cut in self._cuts]
-        if any(cut.evidence.hold is Hold.SKIPPED for cut in self._cuts):
+        if any(cut.evidence.hold is InjectionStatus.SKIPPED for cut in self._cuts):
             self._neutralized = "the links between the nodes could not be cut"
         elif effects and all(effect is not None and not effect.count for effect in effects):
             self._neutralized = "the nodes sent nothing to each other"

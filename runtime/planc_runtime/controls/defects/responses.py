@@ -8,8 +8,8 @@ from collections import Counter
 from planc_runtime.controls.boundary import Request
 from planc_runtime.controls.defects.base import Defect, response_fields
 from planc_runtime.controls.run import Run, injected_faults
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_vocabulary.controls.settings import ControlSettings
 
 _BROWNOUT_SHARE = 0.95

@@ -12,12 +12,12 @@ from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from planc_runtime.clusters.damage import matching
-from planc_runtime.clusters.placing import write_files
+from planc_runtime.backend_support.file_damage import matching
+from planc_runtime.backend_support.launch.config_files import write_files
 from planc_runtime.controls.run import ControlledNode, Run
 from planc_runtime.errors import NotSupported
 from planc_runtime.faults.files import delete
-from planc_runtime.protocols.backend import DamagesFiles
+from planc_runtime.interfaces.backend import DamagesFiles
 
 
 class Snapshots:

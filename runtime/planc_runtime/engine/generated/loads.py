@@ -14,9 +14,9 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.engine.generated.asking import Source, order
 from planc_runtime.engine.load import load_spec
 from planc_runtime.history.operation import Operation
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.nouns import Workload
 from planc_runtime.plan.show import as_text, show
-from planc_runtime.protocols.outcome import Outcome
 from planc_vocabulary.meanings import GENERATED_ROLES
 
 if TYPE_CHECKING:

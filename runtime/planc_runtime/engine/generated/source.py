@@ -21,7 +21,7 @@ from hypothesis.errors import Unsatisfiable
 
 from planc_runtime.engine.generated.described import like, unlike
 from planc_runtime.errors import CannotRun, PlancError
-from planc_runtime.protocols.text import bytes_text
+from planc_runtime.interfaces.text_conversion import bytes_text
 
 
 class Failed(Exception):

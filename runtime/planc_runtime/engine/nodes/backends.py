@@ -6,14 +6,14 @@ from importlib import import_module
 from importlib.metadata import EntryPoint, entry_points
 
 from planc_runtime.errors import CannotRun
-from planc_runtime.protocols.backend import Backend
+from planc_runtime.interfaces.backend import Backend
 from planc_vocabulary.platforms import WAY_OUT, lacking
 
 GROUP = "planc.backends"
 BUILT_IN = {
-    "sim": "planc_runtime.clusters.sim.backend:SimBackend",
-    "local": "planc_runtime.clusters.local.backend:LocalBackend",
-    "docker": "planc_runtime.clusters.docker.backend:DockerBackend",
+    "sim": "planc_runtime.backends.sim.backend:SimBackend",
+    "local": "planc_runtime.backends.local.backend:LocalBackend",
+    "docker": "planc_runtime.backends.docker.backend:DockerBackend",
 }
 """Known without a look at the installed packages, which costs more than loading one of these."""
 

@@ -25,6 +25,9 @@ from planc_runtime.engine.nodes.users import as_user
 from planc_runtime.engine.workshop.authors import OBSERVER, TESTER
 from planc_runtime.errors import CannotRun, NotSupported, PlancError, StepFailed
 from planc_runtime.faults.links import both_ways
+from planc_runtime.interfaces.backend import HasImages, HasLinks, ReportsMissing, World
+from planc_runtime.interfaces.fault_rules import LinkRule
+from planc_runtime.interfaces.node import Launch, NodeInfo, Peer, Placement, StopPolicy
 from planc_runtime.plan.expr import Refusal
 from planc_runtime.plan.limits import limited
 from planc_runtime.plan.nouns import (
@@ -35,9 +38,6 @@ from planc_runtime.plan.nouns import (
     Service,
 )
 from planc_runtime.plan.scope import Scope
-from planc_runtime.protocols.backend import BringsPrograms, ExplainsLacks, HasLinks, World
-from planc_runtime.protocols.node import Launch, NodeInfo, Peer, Placement, StopPolicy
-from planc_runtime.protocols.rules import LinkRule
 from planc_vocabulary import limits
 
 if TYPE_CHECKING:
@@ -76,7 +76,7 @@ def _ip6(placement: Placement, world: World) -> Any:
     """Return a node's IPv6 address, or what says why there is none once it is asked for."""
     if placement.address6 is not None:
         return placement.address6
-    reason = world.missing.get("ipv6") if isinstance(world, ExplainsLacks) else None
+    reason = world.missing.get("ipv6") if isinstance(world, ReportsMissing) else None
     lack = "give nodes an IPv6 address"
     return Refusal("ip6", NotSupported(world.name, f"{lack} here: {reason}" if reason else lack))
 
@@ -223,7 +223,7 @@ def _argv(
         return None
     argv = words(service.command, scope)
     argv += words(plant.args, scope) if plant is not None and plant.args is not None else ()
-    if isinstance(stage.world, BringsPrograms) and stage.world.brings_programs(service.name):
+    if isinstance(stage.world, HasImages) and stage.world.uses_image(service.name):
         return argv
     return (program_of(service, argv[0], stage.root), *argv[1:])
 
@@ -306,12 +306,12 @@ async def lay_normal_links(cluster: Cluster, nodes: Sequence[ClusterNode], stage
     A limit of TCP's back-off is worth something only where links can be cut.
     """
     world, links, scope = stage.world, cluster.links or NormalLinks(), stage.scope()
-    if cluster.links is not None and "slow" not in world.abilities:
+    if cluster.links is not None and "slow" not in world.capabilities:
         raise NotSupported(world.name, f"give cluster {cluster.name!r} links of its own")
-    if not isinstance(world, HasLinks) or "partition" not in world.abilities:
+    if not isinstance(world, HasLinks) or "partition" not in world.capabilities:
         return
-    if cluster.retransmit is not None and "retransmit" not in world.abilities:
-        reason = world.missing.get("retransmit") if isinstance(world, ExplainsLacks) else None
+    if cluster.retransmit is not None and "retransmit" not in world.capabilities:
+        reason = world.missing.get("retransmit") if isinstance(world, ReportsMissing) else None
         lack = "limit the pauses of TCP's retransmission"
         raise NotSupported(
             world.name,

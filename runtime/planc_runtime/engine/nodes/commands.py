@@ -18,8 +18,8 @@ from planc_runtime.engine.nodes.needs import program_of
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.texts import words
 from planc_runtime.errors import CannotRun, StepFailed
+from planc_runtime.interfaces.backend import CanExec, HostCommand
 from planc_runtime.plan.requests import Command
-from planc_runtime.protocols.backend import Errand, RunsErrands
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -44,13 +44,13 @@ async def run_beside(node: ClusterNode, argv: tuple[str, ...], stage: Stage) -> 
     program = (_program(node, argv[0], stage), *argv[1:])
     if node.launch is None:
         return await run_here(program)
-    if not isinstance(world, RunsErrands):
+    if not isinstance(world, CanExec):
         # The program cannot enter the node's host, but it must act on that node's files.
         return await run_here(program, node.launch.cwd or node.placement.data)
     with _files(stage.folder) as (output, errors):
         try:
-            errand = Errand(program, output, errors, launch=node.launch)
-            running = await world.run_errand(node.machine, errand)
+            errand = HostCommand(program, output, errors, launch=node.launch)
+            running = await world.exec_command(node.machine, errand)
         except CannotRun as trouble:
             raise StepFailed(f"{argv[0]} on {node.name}: {trouble.message}") from None
         try:

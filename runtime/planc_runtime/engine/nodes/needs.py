@@ -14,8 +14,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.errors import CannotRun, NotInstalled
+from planc_runtime.interfaces.backend import HasImages
 from planc_runtime.plan.nouns import BinaryNeed, ModuleNeed, Service
-from planc_runtime.protocols.backend import BringsPrograms
 from planc_vocabulary import installed
 
 if TYPE_CHECKING:
@@ -30,7 +30,7 @@ def check_needs(services: Iterable[Service], stage: Stage) -> None:
     missing: dict[str, tuple[list[BinaryNeed | ModuleNeed], Path]] = {}
     wanting: dict[str, None] = {}
     for service in services:
-        if isinstance(stage.world, BringsPrograms) and stage.world.brings_programs(service.name):
+        if isinstance(stage.world, HasImages) and stage.world.uses_image(service.name):
             continue
         folder = stage.root / service.folder
         for need in service.needs:
@@ -108,7 +108,7 @@ def _is_there(need: BinaryNeed | ModuleNeed, folder: Path, root: Path) -> bool:
 
 
 def _find(need: BinaryNeed, folder: Path, root: Path) -> Path | None:
-    from planc_runtime.clusters.local.binaries import find_binary, in_wheel
+    from planc_runtime.backend_support.launch.binary_lookup import find_binary, in_wheel
 
     if need.wheel is not None and (carried := in_wheel(need.name, need.wheel)):
         return carried
@@ -122,7 +122,7 @@ def _find(need: BinaryNeed, folder: Path, root: Path) -> Path | None:
 
 
 def _hint(need: BinaryNeed | ModuleNeed, folder: Path, root: Path) -> str:
-    from planc_runtime.clusters.local.binaries import hint
+    from planc_runtime.backend_support.launch.binary_lookup import hint
 
     if isinstance(need, ModuleNeed):
         return f"{need.name} comes with `pip install {need.wheel or need.name}`"

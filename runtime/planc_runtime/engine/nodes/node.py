@@ -14,13 +14,19 @@ from planc_runtime.engine.nodes.ask import Answer, Asker, NoAnswer
 from planc_runtime.engine.nodes.questions import question_of
 from planc_runtime.engine.workshop.seen import NodeSeen, ServiceSeen, field_of_node
 from planc_runtime.errors import CannotRun
+from planc_runtime.interfaces.fault_evidence import (
+    Evidence,
+    InjectionStatus,
+    indeterminate,
+    installed,
+    skipped,
+)
+from planc_runtime.interfaces.node import Launch, Node, NodeState, Placement
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.functions import host_and_port, speaks_tls
 from planc_runtime.plan.nouns import Service
 from planc_runtime.plan.requests import Http
 from planc_runtime.plan.scope import Missing, Scope, Silent
-from planc_runtime.protocols.evidence import Evidence, Hold, indeterminate, installed, skipped
-from planc_runtime.protocols.node import Launch, Node, NodeState, Placement
 
 UNKNOWN: Any = object()
 """The status of a node that has not answered since it was last started."""
@@ -245,7 +251,7 @@ class ClusterNode:
         evidence = await self.node.start(launch)
         # Until now whoever looks sees the life that was ended, which did not end by itself.
         self.killed = False
-        if evidence.hold is not Hold.SKIPPED:
+        if evidence.hold is not InjectionStatus.SKIPPED:
             self.starts += 1
             self.started(self)
         self._tell(evidence)

@@ -17,12 +17,12 @@ from planc_runtime.engine.nodes.questions import quoted, words_of
 from planc_runtime.engine.nodes.texts import filled, number
 from planc_runtime.engine.workshop.authors import OBSERVER
 from planc_runtime.errors import CannotRun, StepFailed
+from planc_runtime.interfaces.backend import ReportsListeners
 from planc_runtime.plan.expr import describe, value_of
 from planc_runtime.plan.functions import endpoint_of, host_and_port
 from planc_runtime.plan.nouns import Ready
 from planc_runtime.plan.requests import Command, Http, LogLine, Python, TcpOpen
 from planc_runtime.plan.scope import Missing, Scope
-from planc_runtime.protocols.backend import TellsListeners
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -118,7 +118,7 @@ def _ended_by(node: ClusterNode, stage: Stage) -> Raised | None:
 def _deaf(node: ClusterNode, request: object, stage: Stage) -> str:
     """Tell where a node listens that is asked elsewhere: the commonest reason for silence."""
     world = stage.world
-    if not isinstance(request, Http | TcpOpen) or not isinstance(world, TellsListeners):
+    if not isinstance(request, Http | TcpOpen) or not isinstance(world, ReportsListeners):
         return ""
     wanted = endpoint_of(node, request.port)
     port = wanted.rpartition(":")[2]

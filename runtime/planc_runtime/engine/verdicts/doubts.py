@@ -12,10 +12,10 @@ from planc_runtime.faults.ledger import Trouble
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern
 from planc_runtime.history.windows import SETTLE
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.sql_row import NO_COLUMN
 from planc_runtime.plan.needs import names_in
-from planc_runtime.protocols.evidence import Hold
-from planc_runtime.protocols.outcome import Outcome
-from planc_runtime.protocols.rows import NO_COLUMN
 from planc_runtime.workloads import Load
 
 if TYPE_CHECKING:
@@ -71,7 +71,7 @@ def _nothing_evaluated(stage: Stage) -> Iterator[str]:
 def _missed_faults(stage: Stage) -> Iterator[str]:
     """A statement counts as missed when none of its troubles is known to have taken hold."""
     for troubles in _by_statement(stage):
-        if all(trouble.record.hold is not Hold.INSTALLED for trouble in troubles):
+        if all(trouble.record.hold is not InjectionStatus.INSTALLED for trouble in troubles):
             record = troubles[0].record
             yield f"{record.line}: `{record.name}` was {record.hold.value}: {record.proof}"
 
@@ -82,7 +82,7 @@ def _unmet_faults(stage: Stage) -> Iterator[str]:
     One of the troubles of a statement that was met is enough, or one of which that is not known.
     """
     for troubles in _by_statement(stage):
-        held = [each.record for each in troubles if each.record.hold is Hold.INSTALLED]
+        held = [each.record for each in troubles if each.record.hold is InjectionStatus.INSTALLED]
         if troubles[0].kind in CLOCKS:
             continue
         if held and all(record.met == 0 for record in held):

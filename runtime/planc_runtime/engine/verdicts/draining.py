@@ -16,9 +16,9 @@ from planc_runtime.engine.verdicts.convergence import CONVERGENCE, retries
 from planc_runtime.engine.verdicts.finals import endpoints_of
 from planc_runtime.history.judged import judged_form
 from planc_runtime.history.operation import Operation as Recorded
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.library import declared
 from planc_runtime.plan.nouns import Client, Operation, Workload
-from planc_runtime.protocols.outcome import Outcome
 from planc_runtime.workloads.arguments import told
 
 if TYPE_CHECKING:

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 
 from planc_runtime.history.summary import ExpectationSummary, ScenarioSummary
 from planc_runtime.history.verdict import Result
-from planc_runtime.protocols.evidence import Hold
-from planc_runtime.protocols.text import beginning
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.interfaces.text_conversion import head_lines
 from planc_vocabulary.quoting import quoted
 
 SHOWN = 30
@@ -47,7 +47,7 @@ def _lines(summary: ScenarioSummary) -> Iterator[str]:
         yield from deaths
     for statement in summary.not_reached:
         yield f"not reached: {statement.line}: {statement.text}"
-    missed = [fault for fault in summary.faults if fault.hold is not Hold.INSTALLED]
+    missed = [fault for fault in summary.faults if fault.hold is not InjectionStatus.INSTALLED]
     for fault in missed:
         yield f"fault {fault.hold.value}: {fault.line}: {fault.name}: {fault.proof}"
     yield ""
@@ -79,5 +79,5 @@ def _expectation(expectation: ExpectationSummary) -> Iterator[str]:
         yield f"    wanted:   {expectation.wanted}"
     if expectation.evidence:
         yield "    evidence:"
-        for piece in beginning(expectation.evidence, SHOWN, "are in the report"):
+        for piece in head_lines(expectation.evidence, SHOWN, "are in the report"):
             yield from (f"        {line}" for line in piece.splitlines())

@@ -32,9 +32,9 @@ from planc_runtime.history.absent import NOT_THERE
 from planc_runtime.history.history import History
 from planc_runtime.history.judged import judged_operation
 from planc_runtime.history.operation import Operation as Recorded
+from planc_runtime.interfaces.client import Connection
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.nouns import Client, Operation, Workload
-from planc_runtime.protocols.client import Connection
-from planc_runtime.protocols.outcome import Outcome
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage

@@ -33,12 +33,12 @@ from planc_runtime.history.summary import (
     WorkloadSummary,
 )
 from planc_runtime.history.verdict import Concern, Result
+from planc_runtime.interfaces.backend import HasRemarks, ReportsBreakage, ReportsUnsupported
+from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.sourcemap import PlanLine, locate, statements_after, statements_of
 from planc_runtime.plan.spot import Spot
-from planc_runtime.protocols.backend import MayBreak, MayRefuse, Remarks
-from planc_runtime.protocols.outcome import Outcome
 from planc_runtime.workloads import Load
 
 if TYPE_CHECKING:
@@ -187,11 +187,11 @@ def conclude(stage: Stage) -> None:
     summary = stage.summary
     interrupted = summary.verdict is ScenarioVerdict.INTERRUPTED and summary.because
     world = stage.world
-    if isinstance(world, MayBreak) and (lost := world.broken) and not interrupted:
+    if isinstance(world, ReportsBreakage) and (lost := world.broken) and not interrupted:
         # Nodes that went with it have not failed, whatever was expected of them.
         summary.verdict, summary.because = ScenarioVerdict.ERROR, lost
         return
-    if isinstance(world, MayRefuse) and world.refused and not interrupted:
+    if isinstance(world, ReportsUnsupported) and world.refused and not interrupted:
         # What nodes make of a refusal says nothing about them: elsewhere there is none.
         _skip(summary, world.refused[0], _refusal(world.refused[0]))
         return
@@ -270,7 +270,7 @@ def fill_in(stage: Stage) -> None:
     summary.faults = [trouble.record for trouble in stage.ledger.troubles]
     for workload in dict.fromkeys(stage.workloads):
         summary.remarks += status_remarks(workload, stage.history.operations)
-    if isinstance(stage.world, Remarks):
+    if isinstance(stage.world, HasRemarks):
         summary.remarks = list(dict.fromkeys((*summary.remarks, *stage.world.remarks)))
     summary.not_executed = [
         OmissionSummary(line=str(stage.line(entry.spot)), text=entry.text, reason=entry.reason)

@@ -12,7 +12,7 @@ from planc_runtime.history.judged import judged_form
 from planc_runtime.history.operation import READS
 from planc_runtime.history.summary import FaultSummary
 from planc_runtime.history.verdict import Result, Verdict
-from planc_runtime.protocols.evidence import Hold
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
 
 OF_MESSAGES = frozenset({"at-least-once", "exactly-once", "queue-total"})
 _OF_DATA = OF_MESSAGES | {"linearizable", "set-total", "counter-total"}
@@ -34,7 +34,7 @@ def faults_of(records: Sequence[FaultSummary], nodes: int) -> list[Fault]:
             line=each.line,
         )
         for each in records
-        if each.hold is not Hold.SKIPPED and each.kind != "start"
+        if each.hold is not InjectionStatus.SKIPPED and each.kind != "start"
     ]
 
 

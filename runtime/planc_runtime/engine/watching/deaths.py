@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING
 from planc_runtime.engine.nodes.logs import last_lines
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.faults.ledger import Trouble
-from planc_runtime.protocols.evidence import Hold
-from planc_runtime.protocols.node import NodeState
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.interfaces.node import NodeState
 from planc_vocabulary.faults import FAULTS
 
 if TYPE_CHECKING:
@@ -77,7 +77,7 @@ class Deaths:
 def _can_end(trouble: Trouble, now: float) -> bool:
     record = trouble.record
     word = FAULTS[trouble.kind]
-    if not word.deadly or record.hold is Hold.SKIPPED:
+    if not word.deadly or record.hold is InjectionStatus.SKIPPED:
         return False
     # What is over at once is still there when the node reads its files again.
     return not word.lasts or record.end is None or now <= record.end + AFTERMATH

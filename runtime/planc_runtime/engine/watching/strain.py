@@ -16,7 +16,7 @@ from pathlib import Path
 
 from planc_runtime.engine.watching.cpu_waits import CpuWaits
 from planc_runtime.history.windows import Intervals
-from planc_runtime.protocols.backend import MeasuresCpuWait
+from planc_runtime.interfaces.backend import MeasuresCpuWait
 
 PERIOD = 0.05
 """Seconds between two looks at the loop."""

@@ -9,9 +9,9 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.readiness import is_ready
 from planc_runtime.engine.watching.prometheus import Unreadable, figure
 from planc_runtime.errors import NotSupported
+from planc_runtime.interfaces.backend import HasProbes
 from planc_runtime.plan.nodeset import Each, NodeSet, field_of
 from planc_runtime.plan.scope import Missing
-from planc_runtime.protocols.backend import HasProbes
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage

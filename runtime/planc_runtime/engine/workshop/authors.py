@@ -22,8 +22,8 @@ from planc_runtime.engine.workshop.named import asked_of, named_by
 from planc_runtime.errors import CannotRun, NotSupported, StepFailed
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Verdict
+from planc_runtime.interfaces.backend import HOST, CanExec, HostCommand, RunsUserCodeInProcess
 from planc_runtime.plan.nouns import Service
-from planc_runtime.protocols.backend import HOST, Errand, HostsAuthors, RunsErrands
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -42,7 +42,7 @@ _START = (
 class Authors:
     def __init__(self, stage: Stage) -> None:
         self._stage = stage
-        self._away = isinstance(stage.world, RunsErrands)
+        self._away = isinstance(stage.world, CanExec)
         """Whether the author's Python runs in processes of its own."""
         self._expected = False
         """Whether the world knows that it runs in this process."""
@@ -51,8 +51,8 @@ class Authors:
 
     def _here(self) -> None:
         """Tell the world that the author's Python runs in this process."""
-        if not self._expected and isinstance(self._stage.world, HostsAuthors):
-            self._stage.world.expect_authors()
+        if not self._expected and isinstance(self._stage.world, RunsUserCodeInProcess):
+            self._stage.world.prepare_user_code()
         self._expected = True
 
     async def look_over(self, services: Iterable[Service]) -> None:
@@ -81,7 +81,7 @@ class Authors:
         self, reference: str, folders: Sequence[Path], host: str, operations: Any = None
     ) -> None:
         """Import one thing, where it is to run."""
-        if isinstance(self._stage.world, RunsErrands):
+        if isinstance(self._stage.world, CanExec):
             door = await self._door(host)
             await door.ask("find", reference, _texts(folders), operations, doing=reference)
             return
@@ -109,7 +109,7 @@ class Authors:
         self, prop: str, history: History, reference: str, folders: Sequence[Path]
     ) -> Verdict | None:
         """Judge a history by a model of the author's own; None where that is to be done here."""
-        if not isinstance(self._stage.world, RunsErrands):
+        if not isinstance(self._stage.world, CanExec):
             self._here()
             return None
         door = await self._door(TESTER)
@@ -130,7 +130,7 @@ class Authors:
 
         Each `part` of a load has another process, and so has each `host` that calls come from.
         """
-        if not isinstance(self._stage.world, RunsErrands):
+        if not isinstance(self._stage.world, CanExec):
             if spec.over == "sql":
                 lacking = "its clients are simulated, and a driver of SQL connects by itself"
                 raise NotSupported(self._stage.world.name, "run SQL", help=lacking)
@@ -172,7 +172,7 @@ class Authors:
 
     async def _open(self, host: str, part: int) -> Door:
         stage, world = self._stage, self._stage.world
-        assert isinstance(world, RunsErrands)
+        assert isinstance(world, CanExec)
         name = f"{host}-{part + 1}" if part else host
         log = stage.folder.absolute() / "logs" / f"python-of-{name}.log"
         door = Door(name, log, stage.history, stage.machine)
@@ -183,7 +183,7 @@ class Authors:
             argv = (sys.executable, "-P", "-c", _START, json.dumps(sys.path), path)
             place = str((stage.folder / FILES).absolute())
             env = {**_TALKATIVE, PLACE_FOR_FILES: place}
-            return await world.run_errand(host, Errand(argv, log, env=env))
+            return await world.exec_command(host, HostCommand(argv, log, env=env))
 
         await door.open(stage.folder, begin, world.seats())
         return door

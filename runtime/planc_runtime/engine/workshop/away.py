@@ -8,9 +8,9 @@ from typing import Any
 
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
 from planc_runtime.engine.workshop.door import Door
-from planc_runtime.protocols.backend import HOST
-from planc_runtime.protocols.client import Reply
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.backend import HOST
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
 
 _numbers = itertools.count(1)
 _OUTCOMES = {outcome.value: outcome for outcome in Outcome}

@@ -7,8 +7,8 @@ import socket
 from collections.abc import Callable
 from concurrent.futures import Executor, ThreadPoolExecutor
 
-from planc_runtime.clusters.lab import sockets
-from planc_runtime.clusters.lab.line import Line
+from planc_runtime.linux.netns import socket_factory
+from planc_runtime.linux.netns.rpc_client import NetnsClient
 
 
 class Place:
@@ -35,14 +35,14 @@ class Places:
 
     def __init__(self, own: str, line: int | None) -> None:
         self._own = own
-        self._line = None if line is None else Line(socket.socket(fileno=line))
+        self._line = None if line is None else NetnsClient(socket.socket(fileno=line))
         if self._line is not None:
-            sockets.Led().__enter__()
+            socket_factory.SocketPatch().__enter__()
 
     def of(self, host: str) -> Place:
         if self._line is None or host in ("", self._own):
             return Place(host)
-        seat = sockets.Seat(self._line, host)
+        seat = socket_factory.NetnsSocketFactory(self._line, host)
         place = Place(host, seat.lead_thread)
-        place.context.run(sockets.take, seat)
+        place.context.run(socket_factory.use_factory, seat)
         return place

@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from planc_runtime.interfaces.node import Launch, NodeState, Placement
 from planc_runtime.plan.scope import Missing
-from planc_runtime.protocols.node import Launch, NodeState, Placement
 
 
 def field_of_node(node: Any, name: str) -> Any:

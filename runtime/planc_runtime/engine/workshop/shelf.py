@@ -15,7 +15,7 @@ from planc_runtime.engine.workshop.references import (
 from planc_runtime.engine.workshop.seen import Kept, NodeSeen
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
-from planc_runtime.protocols.outcome import Outcome
+from planc_runtime.interfaces.operation_outcome import Outcome
 
 _LONGEST = 300
 

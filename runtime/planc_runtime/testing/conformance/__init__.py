@@ -14,7 +14,7 @@ names, must leave everything else alone, and must be gone when its lease is heal
 from planc_runtime.testing.conformance.clocks import TestClocks
 from planc_runtime.testing.conformance.disks import TestDisks
 from planc_runtime.testing.conformance.effects import TestEffects
-from planc_runtime.testing.conformance.life import TestLife
+from planc_runtime.testing.conformance.lifecycle import TestLife
 from planc_runtime.testing.conformance.links import (
     TestDatagrams,
     TestIPv6,
@@ -23,7 +23,7 @@ from planc_runtime.testing.conformance.links import (
     TestRetransmission,
 )
 from planc_runtime.testing.conformance.pauses import TestPauses
-from planc_runtime.testing.conformance.probes import TestNames, TestProbes, TestResources
+from planc_runtime.testing.conformance.resources import TestNames, TestProbes, TestResources
 from planc_runtime.testing.conformance.signals import TestSignals
 
 __all__ = [

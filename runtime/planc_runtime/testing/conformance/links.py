@@ -8,11 +8,11 @@ from __future__ import annotations
 import asyncio
 from typing import cast
 
-from planc_runtime.protocols.backend import HasLinks, Lease
-from planc_runtime.protocols.evidence import Hold
-from planc_runtime.protocols.rules import LinkRule, Pairs
+from planc_runtime.interfaces.backend import FaultHandle, HasLinks
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.interfaces.fault_rules import LinkRule, Pairs
+from planc_runtime.testing.cluster_fixture import ClusterFixture
 from planc_runtime.testing.conformance.scenario import scenario
-from planc_runtime.testing.scene import Scene
 
 Pair = tuple[str, str]
 THERE: Pair = ("n1", "n2")
@@ -24,14 +24,14 @@ _ARRIVING = 10.0
 """Seconds after which a datagram will not come any more, however busy the machine."""
 
 
-async def _impair(scene: Scene, pairs: Pairs, rule: LinkRule) -> Lease:
+async def _impair(scene: ClusterFixture, pairs: Pairs, rule: LinkRule) -> FaultHandle:
     assert isinstance(scene.world, HasLinks)
     lease = await cast(HasLinks, scene.world).impair(pairs, rule)
-    assert lease.evidence.hold is not Hold.SKIPPED
+    assert lease.evidence.hold is not InjectionStatus.SKIPPED
     return lease
 
 
-async def _only_the_pair_is_hit(scene: Scene) -> None:
+async def _only_the_pair_is_hit(scene: ClusterFixture) -> None:
     assert await scene.ask("n1", "relay n3 a") == "a"
     assert await scene.ask("n2", "relay n3 b") == "b"
     assert await scene.ask("n3", "relay n2 c") == "c"
@@ -39,7 +39,7 @@ async def _only_the_pair_is_hit(scene: Scene) -> None:
 
 class TestLinks:
     @scenario("partition")
-    async def test_a_cut_link_lets_nothing_through_and_heals(self, scene: Scene) -> None:
+    async def test_a_cut_link_lets_nothing_through_and_heals(self, scene: ClusterFixture) -> None:
         await scene.start("n1", "n2", "n3")
         lease = await _impair(scene, BOTH, LinkRule(cut=True))
         assert await scene.silent("n1", "relay n2 x", within=1.0)
@@ -49,7 +49,7 @@ class TestLinks:
         assert await scene.ask("n1", "relay n2 x") == "x"
 
     @scenario("partition")
-    async def test_an_open_connection_survives_a_short_cut(self, scene: Scene) -> None:
+    async def test_an_open_connection_survives_a_short_cut(self, scene: ClusterFixture) -> None:
         await scene.start("n1", "n2")
         await scene.ask("n1", "hold n2")
         lease = await _impair(scene, BOTH, LinkRule(cut=True))
@@ -60,7 +60,7 @@ class TestLinks:
         assert await waiting == "late"
 
     @scenario("partition")
-    async def test_two_cuts_of_a_pair_heal_one_by_one(self, scene: Scene) -> None:
+    async def test_two_cuts_of_a_pair_heal_one_by_one(self, scene: ClusterFixture) -> None:
         await scene.start("n1", "n2")
         first = await _impair(scene, BOTH, LinkRule(cut=True))
         second = await _impair(scene, BOTH, LinkRule(cut=True))
@@ -71,7 +71,7 @@ class TestLinks:
         assert await scene.ask("n1", "relay n2 x") == "x"
 
     @scenario("partition")
-    async def test_the_client_can_be_cut_off_like_a_node(self, scene: Scene) -> None:
+    async def test_the_client_can_be_cut_off_like_a_node(self, scene: ClusterFixture) -> None:
         await scene.start("n1", "n2")
         pairs = frozenset({("client", "n1"), ("n1", "client")})
         lease = await _impair(scene, pairs, LinkRule(cut=True))
@@ -81,7 +81,9 @@ class TestLinks:
         assert await scene.ask("n1", "echo x") == "x"
 
     @scenario("slow")
-    async def test_a_slow_link_delays_each_way_and_only_its_own(self, scene: Scene) -> None:
+    async def test_a_slow_link_delays_each_way_and_only_its_own(
+        self, scene: ClusterFixture
+    ) -> None:
         await scene.start("n1", "n2", "n3")
         await scene.ask("n1", "hold n2")
         lease = await _impair(scene, BOTH, LinkRule(delay=0.2))
@@ -91,7 +93,9 @@ class TestLinks:
         assert await scene.fastest("n1", "held x", 0.39) < 0.39
 
     @scenario("slow")
-    async def test_delays_of_one_link_add_up_and_heal_one_by_one(self, scene: Scene) -> None:
+    async def test_delays_of_one_link_add_up_and_heal_one_by_one(
+        self, scene: ClusterFixture
+    ) -> None:
         await scene.start("n1", "n2")
         await scene.ask("n1", "hold n2")
         first = await _impair(scene, FORTH, LinkRule(delay=0.2))
@@ -103,7 +107,9 @@ class TestLinks:
         assert await scene.fastest("n1", "held x", 0.19) < 0.19
 
     @scenario("refuse")
-    async def test_refused_connections_say_so_and_open_ones_go_on(self, scene: Scene) -> None:
+    async def test_refused_connections_say_so_and_open_ones_go_on(
+        self, scene: ClusterFixture
+    ) -> None:
         await scene.start("n1", "n2", "n3")
         await scene.ask("n1", "hold n2")
         lease = await _impair(scene, FORTH, LinkRule(refuse=True))
@@ -114,7 +120,7 @@ class TestLinks:
         assert await scene.ask("n1", "relay n2 x") == "x"
 
     @scenario("cut")
-    async def test_cut_connections_break_and_new_ones_work(self, scene: Scene) -> None:
+    async def test_cut_connections_break_and_new_ones_work(self, scene: ClusterFixture) -> None:
         await scene.start("n1", "n2")
         await scene.ask("n1", "hold n2")
         lease = await _impair(scene, BOTH, LinkRule(reset=True))
@@ -123,7 +129,7 @@ class TestLinks:
         await lease.heal()
 
     @scenario("limit")
-    async def test_a_limited_link_takes_its_time(self, scene: Scene) -> None:
+    async def test_a_limited_link_takes_its_time(self, scene: ClusterFixture) -> None:
         await scene.start("n1", "n2")
         await scene.ask("n1", "hold n2")
         lease = await _impair(scene, FORTH, LinkRule(rate=80_000.0))
@@ -134,7 +140,7 @@ class TestLinks:
 
 class TestDatagrams:
     @scenario("partition")
-    async def test_a_one_way_cut_is_one_way(self, scene: Scene) -> None:
+    async def test_a_one_way_cut_is_one_way(self, scene: ClusterFixture) -> None:
         await scene.start("n1", "n2")
         lease = await _impair(scene, FORTH, LinkRule(cut=True))
         assert await _arrivals(scene, THERE, 5, 0) == []
@@ -143,7 +149,7 @@ class TestDatagrams:
         assert len(await _arrivals(scene, THERE, 5, 5)) == 5
 
     @scenario("drop")
-    async def test_some_are_dropped(self, scene: Scene) -> None:
+    async def test_some_are_dropped(self, scene: ClusterFixture) -> None:
         await scene.start("n1", "n2")
         lease = await _impair(scene, FORTH, LinkRule(loss=0.5))
         assert 50 < len(await _arrivals(scene, THERE, 200, 51)) < 150
@@ -151,14 +157,14 @@ class TestDatagrams:
         assert len(await _arrivals(scene, BACK, 20, 20)) == 20
 
     @scenario("duplicate")
-    async def test_all_are_duplicated(self, scene: Scene) -> None:
+    async def test_all_are_duplicated(self, scene: ClusterFixture) -> None:
         await scene.start("n1", "n2")
         await _impair(scene, FORTH, LinkRule(duplicate=1.0))
         arrived = await _arrivals(scene, THERE, 10, 20)
         assert sorted(arrived) == sorted([f"n1:{number}" for number in range(10)] * 2)
 
     @scenario("reorder", "slow")
-    async def test_some_overtake_others(self, scene: Scene) -> None:
+    async def test_some_overtake_others(self, scene: ClusterFixture) -> None:
         await scene.start("n1", "n2")
         await _impair(scene, FORTH, LinkRule(reorder=0.3, delay=0.02))
         arrived = await _arrivals(scene, THERE, 50, 50)
@@ -167,7 +173,9 @@ class TestDatagrams:
         assert arrived != sent
 
     @scenario("corrupt")
-    async def test_a_corrupted_one_does_not_arrive_as_it_was_sent(self, scene: Scene) -> None:
+    async def test_a_corrupted_one_does_not_arrive_as_it_was_sent(
+        self, scene: ClusterFixture
+    ) -> None:
         await scene.start("n1", "n2")
         lease = await _impair(scene, FORTH, LinkRule(corrupt=1.0))
         arrived = await _arrivals(scene, THERE, 20, 0)
@@ -177,14 +185,14 @@ class TestDatagrams:
 
 class TestIPv6:
     @scenario("ipv6")
-    async def test_nodes_reach_each_other_by_both_protocols(self, scene: Scene) -> None:
+    async def test_nodes_reach_each_other_by_both_protocols(self, scene: ClusterFixture) -> None:
         await scene.start("n1", "n2")
         assert await scene.ask("n1", "relay6 n2 x") == "x"
         assert await scene.ask("n1", "relay n2 x") == "x"
         assert len(await _arrivals(scene, THERE, 5, 5, "send6")) == 5
 
     @scenario("ipv6", "partition")
-    async def test_a_cut_holds_for_both_protocols(self, scene: Scene) -> None:
+    async def test_a_cut_holds_for_both_protocols(self, scene: ClusterFixture) -> None:
         await scene.start("n1", "n2", "n3")
         lease = await _impair(scene, BOTH, LinkRule(cut=True))
         assert await scene.silent("n1", "relay6 n2 x", within=1.0)
@@ -194,7 +202,7 @@ class TestIPv6:
         assert await scene.ask("n1", "relay6 n2 x") == "x"
 
     @scenario("ipv6", "slow")
-    async def test_a_slow_link_is_slow_for_both_protocols(self, scene: Scene) -> None:
+    async def test_a_slow_link_is_slow_for_both_protocols(self, scene: ClusterFixture) -> None:
         await scene.start("n1", "n2", "n3")
         await scene.ask("n1", "hold6 n2")
         lease = await _impair(scene, BOTH, LinkRule(delay=0.2))
@@ -204,7 +212,7 @@ class TestIPv6:
         assert await scene.fastest("n1", "held x", 0.39) < 0.39
 
     @scenario("ipv6", "drop", "corrupt")
-    async def test_datagrams_are_lost_and_damaged_as_well(self, scene: Scene) -> None:
+    async def test_datagrams_are_lost_and_damaged_as_well(self, scene: ClusterFixture) -> None:
         await scene.start("n1", "n2")
         loss = await _impair(scene, FORTH, LinkRule(loss=0.5))
         assert 50 < len(await _arrivals(scene, THERE, 200, 51, "send6")) < 150
@@ -214,7 +222,7 @@ class TestIPv6:
         await damage.heal()
 
     @scenario("ipv6", "refuse")
-    async def test_connections_are_refused_by_both_protocols(self, scene: Scene) -> None:
+    async def test_connections_are_refused_by_both_protocols(self, scene: ClusterFixture) -> None:
         await scene.start("n1", "n2", "n3")
         lease = await _impair(scene, FORTH, LinkRule(refuse=True))
         assert "ConnectionRefusedError" in await scene.ask("n1", "relay6 n2 x")
@@ -223,7 +231,7 @@ class TestIPv6:
         assert await scene.ask("n1", "relay6 n2 x") == "x"
 
     @scenario("ipv6", "cut")
-    async def test_connections_of_both_protocols_break(self, scene: Scene) -> None:
+    async def test_connections_of_both_protocols_break(self, scene: ClusterFixture) -> None:
         await scene.start("n1", "n2")
         await scene.ask("n1", "hold6 n2")
         lease = await _impair(scene, BOTH, LinkRule(reset=True))
@@ -236,7 +244,9 @@ class TestMulticast:
     """What n1 says to all of a group: n2 is in trouble, n3 is not."""
 
     @scenario("multicast")
-    async def test_a_group_and_a_broadcast_reach_all_who_listen(self, scene: Scene) -> None:
+    async def test_a_group_and_a_broadcast_reach_all_who_listen(
+        self, scene: ClusterFixture
+    ) -> None:
         await scene.start("n1", "n2", "n3")
         await scene.ask("n2", f"listen {GROUP}")
         assert await _heard(scene, GROUP, (5, 0)) == (5, 0)
@@ -245,7 +255,9 @@ class TestMulticast:
         assert await _heard(scene, EVERYBODY, (5, 5)) == (5, 5)
 
     @scenario("multicast", "partition")
-    async def test_who_is_cut_off_hears_nothing_and_the_others_do(self, scene: Scene) -> None:
+    async def test_who_is_cut_off_hears_nothing_and_the_others_do(
+        self, scene: ClusterFixture
+    ) -> None:
         await _listening(scene, GROUP)
         lease = await _impair(scene, FORTH, LinkRule(cut=True))
         assert await _heard(scene, GROUP, (0, 5)) == (0, 5)
@@ -253,7 +265,9 @@ class TestMulticast:
         assert await _heard(scene, GROUP, (5, 5)) == (5, 5)
 
     @scenario("multicast", "slow")
-    async def test_it_comes_late_over_a_slow_link_and_only_there(self, scene: Scene) -> None:
+    async def test_it_comes_late_over_a_slow_link_and_only_there(
+        self, scene: ClusterFixture
+    ) -> None:
         await _listening(scene, EVERYBODY)
         lease = await _impair(scene, FORTH, LinkRule(delay=1.5))
         began = scene.world.now()
@@ -267,7 +281,9 @@ class TestMulticast:
         assert await _heard(scene, EVERYBODY, (5, 5)) == (5, 5)
 
     @scenario("multicast", "drop", "duplicate")
-    async def test_it_is_lost_and_doubled_for_one_receiver_alone(self, scene: Scene) -> None:
+    async def test_it_is_lost_and_doubled_for_one_receiver_alone(
+        self, scene: ClusterFixture
+    ) -> None:
         await _listening(scene, GROUP)
         loss = await _impair(scene, FORTH, LinkRule(loss=0.5))
         some, all_of_them = await _heard(scene, GROUP, (51, 200), 200)
@@ -279,7 +295,7 @@ class TestMulticast:
         await twice.heal()
 
     @scenario("multicast", "partition", "slow")
-    async def test_a_slow_link_that_is_cut_is_cut_until_healed(self, scene: Scene) -> None:
+    async def test_a_slow_link_that_is_cut_is_cut_until_healed(self, scene: ClusterFixture) -> None:
         await _listening(scene, GROUP)
         await _impair(scene, FORTH, LinkRule(delay=0.1))
         cut = await _impair(scene, FORTH, LinkRule(cut=True))
@@ -288,7 +304,7 @@ class TestMulticast:
         assert await _heard(scene, GROUP, (5, 5)) == (5, 5)
 
     @scenario("multicast", "ipv6", "partition", "slow")
-    async def test_groups_of_ipv6_are_no_different(self, scene: Scene) -> None:
+    async def test_groups_of_ipv6_are_no_different(self, scene: ClusterFixture) -> None:
         await _listening(scene, GROUP6)
         slow = await _impair(scene, FORTH, LinkRule(delay=0.1))
         assert await _heard(scene, GROUP6, (5, 5)) == (5, 5)
@@ -298,14 +314,14 @@ class TestMulticast:
         await cut.heal()
 
 
-async def _listening(scene: Scene, group: str) -> None:
+async def _listening(scene: ClusterFixture, group: str) -> None:
     await scene.start("n1", "n2", "n3")
     for name in ("n2", "n3"):
         await scene.ask(name, f"listen {group}")
 
 
 async def _heard(
-    scene: Scene, group: str, wanted: tuple[int, int], sent: int = 5
+    scene: ClusterFixture, group: str, wanted: tuple[int, int], sent: int = 5
 ) -> tuple[int, int]:
     """Let n1 send to all of a group; return how many n2 and n3 have got when all had to be.
 
@@ -321,7 +337,7 @@ async def _heard(
     return after[0] - before[0], after[1] - before[1]
 
 
-async def _received(scene: Scene, name: str, count: int) -> list[str]:
+async def _received(scene: ClusterFixture, name: str, count: int) -> list[str]:
     """Return what a node has received, once that is so much or nothing more will come."""
     deadline = scene.world.now() + _ARRIVING
     while True:
@@ -334,11 +350,11 @@ async def _received(scene: Scene, name: str, count: int) -> list[str]:
 
 class TestRetransmission:
     @scenario("retransmit", "partition")
-    async def test_a_limited_back_off_ends_soon_after_the_cut(self, scene: Scene) -> None:
+    async def test_a_limited_back_off_ends_soon_after_the_cut(self, scene: ClusterFixture) -> None:
         """By itself TCP tries again 0.2, 0.6, 1.4, 3.0 and 6.2 seconds after the first time."""
         await scene.start("n1", "n2")
         limit = await _impair(scene, BOTH, LinkRule(retransmit=1.0))
-        assert limit.evidence.hold is Hold.INSTALLED
+        assert limit.evidence.hold is InjectionStatus.INSTALLED
         await scene.ask("n1", "hold n2")
         cut = await _impair(scene, BOTH, LinkRule(cut=True))
         waiting = asyncio.ensure_future(scene.ask("n1", "held late", within=30.0))
@@ -352,7 +368,7 @@ class TestRetransmission:
 
 
 async def _arrivals(
-    scene: Scene, pair: Pair, sent: int, wanted: int, verb: str = "send"
+    scene: ClusterFixture, pair: Pair, sent: int, wanted: int, verb: str = "send"
 ) -> list[str]:
     """Send datagrams; return those that arrived by the time all had to; see `_heard`."""
     sender, receiver = pair

@@ -10,17 +10,17 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.protocols.backend import Backend, Settings, World
-from planc_runtime.testing.scene import Scene
+from planc_runtime.interfaces.backend import Backend, Settings, World
+from planc_runtime.testing.cluster_fixture import ClusterFixture
 
-Method = Callable[[Any, Scene], Awaitable[None]]
+Method = Callable[[Any, ClusterFixture], Awaitable[None]]
 
 _LIMIT = 120.0
 """Seconds of the world's clock after which a scenario is stuck."""
 
 
 def scenario(
-    *abilities: str, required: str | None = None
+    *capabilities: str, required: str | None = None
 ) -> Callable[[Method], Callable[[Any, Backend, Path], None]]:
     """Run the method in a fresh world of the fixture `backend`; skip without the abilities.
 
@@ -32,20 +32,20 @@ def scenario(
         @wraps(method)
         def test(self: Any, backend: Backend, tmp_path: Path) -> None:
             async def main(world: World) -> frozenset[str]:
-                missing = frozenset(abilities) - world.abilities
+                missing = frozenset(capabilities) - world.capabilities
                 if not missing:
                     async with asyncio.timeout(_LIMIT):
-                        await method(self, Scene(world))
+                        await method(self, ClusterFixture(world))
                 return missing
 
-            settings = Settings(seed=7, directory=tmp_path, troubles=frozenset(abilities))
+            settings = Settings(seed=7, directory=tmp_path, faults=frozenset(capabilities))
             missing = backend.execute(settings, main)
             if missing:
                 pytest.skip(f"backend {backend.name!r} cannot {', '.join(sorted(missing))}")
 
         # pytest reads the fixtures off the signature, and must not look behind the wrapper.
         del test.__wrapped__
-        test.abilities = {*abilities, *([required] if required else [])}  # type: ignore[attr-defined]
+        test.capabilities = {*capabilities, *([required] if required else [])}  # type: ignore[attr-defined]
         return test
 
     return decorate

@@ -5,33 +5,35 @@ from __future__ import annotations
 import asyncio
 from typing import cast
 
-from planc_runtime.protocols.backend import SendsSignals
-from planc_runtime.protocols.evidence import Hold
-from planc_runtime.protocols.node import NodeState
+from planc_runtime.interfaces.backend import SendsSignals
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.interfaces.node import NodeState
+from planc_runtime.testing.cluster_fixture import READY_WITHIN, ClusterFixture
 from planc_runtime.testing.conformance.scenario import scenario
-from planc_runtime.testing.scene import READY_WITHIN, Scene
 
 
-def _sending(scene: Scene) -> SendsSignals:
+def _sending(scene: ClusterFixture) -> SendsSignals:
     assert isinstance(scene.world, SendsSignals)
     return cast(SendsSignals, scene.world)
 
 
 class TestSignals:
     @scenario("signal")
-    async def test_a_node_hears_its_signal_and_the_others_do_not(self, scene: Scene) -> None:
+    async def test_a_node_hears_its_signal_and_the_others_do_not(
+        self, scene: ClusterFixture
+    ) -> None:
         await scene.start("n1", "n2")
         for name in ("n1", "n2"):
             await scene.ask(name, "listen_for SIGHUP")
         evidence = await _sending(scene).send_signal("n1", "HUP")
-        assert evidence.hold is Hold.INSTALLED
+        assert evidence.hold is InjectionStatus.INSTALLED
         async with asyncio.timeout(READY_WITHIN):
             while await scene.ask("n1", "heard") != "SIGHUP":  # noqa: ASYNC110
                 await asyncio.sleep(0.02)
         assert await scene.ask("n2", "heard") == ""
 
     @scenario("signal")
-    async def test_a_node_without_a_handler_ends_of_it(self, scene: Scene) -> None:
+    async def test_a_node_without_a_handler_ends_of_it(self, scene: ClusterFixture) -> None:
         await scene.start("n1")
         await _sending(scene).send_signal("n1", "USR1")
         async with asyncio.timeout(READY_WITHIN):
@@ -39,13 +41,13 @@ class TestSignals:
         assert scene.node("n1").state is NodeState.CRASHED
 
     @scenario("signal")
-    async def test_a_signal_that_means_nothing_does_nothing(self, scene: Scene) -> None:
+    async def test_a_signal_that_means_nothing_does_nothing(self, scene: ClusterFixture) -> None:
         await scene.start("n1")
         await _sending(scene).send_signal("n1", "WINCH")
         assert await scene.ask("n1", "echo here") == "here"
 
     @scenario("signal")
-    async def test_a_node_that_is_down_hears_nothing(self, scene: Scene) -> None:
+    async def test_a_node_that_is_down_hears_nothing(self, scene: ClusterFixture) -> None:
         await scene.start("n1")
         await scene.node("n1").kill()
-        assert (await _sending(scene).send_signal("n1", "HUP")).hold is Hold.SKIPPED
+        assert (await _sending(scene).send_signal("n1", "HUP")).hold is InjectionStatus.SKIPPED

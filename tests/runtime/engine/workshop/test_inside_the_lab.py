@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.clusters.lab import rungs
-from planc_runtime.clusters.lab.station import ROOT, USERNS
 from planc_runtime.history.summary import ScenarioVerdict
+from planc_runtime.linux.detection import network_mode
+from planc_runtime.linux.netns.rpc_server import ROOT, USERNS
 
 KNOCKING = """
 import ctypes, os, socket, struct
@@ -69,7 +69,7 @@ def outside() -> Iterator[int]:
         yield port
 
 
-@pytest.mark.skipif(rungs.find().name not in (ROOT, USERNS), reason="there is no lab here")
+@pytest.mark.skipif(network_mode.select().name not in (ROOT, USERNS), reason="there is no lab here")
 def test_nothing_that_a_plan_calls_leaves_the_lab(author: Any, outside: int) -> None:
     summary = author(KNOCKING.replace("OUTSIDE", str(outside)), BODY, status=True)
     failed = [(e.line, e.measured) for e in summary.expectations if e.result.value != "passed"]
@@ -102,7 +102,7 @@ class Client:
 """
 
 
-@pytest.mark.skipif(rungs.find().name not in (ROOT, USERNS), reason="there is no lab here")
+@pytest.mark.skipif(network_mode.select().name not in (ROOT, USERNS), reason="there is no lab here")
 def test_clients_have_addresses_of_their_own_and_steps_are_cut_off_like_them(author: Any) -> None:
     summary = author(
         CUT,

@@ -1,0 +1,68 @@
+"""Table of the counters that show that a fault had an effect on the system.
+
+The runtime does the counting. This table documents what it counts for each capability, or why
+nothing can be counted.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import NamedTuple
+
+
+class EffectCounter(NamedTuple):
+    """The events that are counted while a fault is active. `counted` is empty if there are none."""
+
+    counted: str
+    but: str = ""
+    """The backends or modes on which the counter is missing or differs."""
+
+
+def self_evident(what: str) -> EffectCounter:
+    return EffectCounter("", f"{what}, so applying the fault is its effect")
+
+
+_PACKETS = "packets that were {}"
+_ENDED = self_evident("the node has exited")
+_CLOCK = EffectCounter(
+    "reads of the wall clock",
+    "only on sim; elsewhere, programs read the clock without a system call. A program that never "
+    "reads its clock is not affected, and the scenario can pass",
+)
+
+EFFECT_COUNTERS: Mapping[str, EffectCounter] = {
+    "crash": _ENDED,
+    "stop": _ENDED,
+    "restart": self_evident("the node runs again"),
+    "pause": self_evident("the node is frozen"),
+    "signal": EffectCounter("", "the reaction to a signal is up to the node"),
+    "partition": EffectCounter(
+        _PACKETS.format("cut off"), "in the mode redirect, chunks of TCP streams"
+    ),
+    "slow": EffectCounter(_PACKETS.format("late"), "in the mode redirect, chunks of TCP streams"),
+    "drop": EffectCounter(_PACKETS.format("dropped")),
+    "duplicate": EffectCounter(_PACKETS.format("doubled")),
+    "reorder": EffectCounter(_PACKETS.format("overtaken")),
+    "corrupt": EffectCounter(_PACKETS.format("damaged")),
+    "limit": EffectCounter("packets that were queued for a millisecond or longer"),
+    "refuse": EffectCounter("connections that were refused"),
+    "cut": EffectCounter("connection endpoints that were reset"),
+    "skew": _CLOCK,
+    "jump": _CLOCK,
+    "drift": EffectCounter(
+        "reads of the clock, and timers that depend on it", "only on sim; see `skew`"
+    ),
+    "fill_disk": EffectCounter("writes that were refused, and queries for free space"),
+    "slow_disk": EffectCounter("syncs that were delayed"),
+    "fail_fsync": EffectCounter("syncs that failed"),
+    "lose_unsynced": EffectCounter("file changes and syncs before the power cut"),
+    "flip_bits": EffectCounter("", "planc cannot observe whether the files are read again"),
+    "limit_memory": EffectCounter("memory allocations that were refused", "not on docker"),
+    "throttle_cpu": EffectCounter("times that the node was throttled after it used its share"),
+    "exhaust_files": EffectCounter("calls that could not get a file descriptor", "not on docker"),
+    "fail_names": EffectCounter(
+        "name lookups that failed",
+        "only on sim; elsewhere, a node reads a hosts file, and those reads are not counted",
+    ),
+}
+"""One entry for each capability that is a fault."""

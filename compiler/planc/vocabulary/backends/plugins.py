@@ -1,0 +1,13 @@
+"""Discovery of the backends that plug-in packages provide."""
+
+from __future__ import annotations
+
+from planc.vocabulary.backends import BACKENDS
+from planc.vocabulary.brought import brought
+
+GROUP = "planc.backends"
+"""The entry point group under which the runtime finds backends."""
+
+
+def plugin_backends() -> tuple[str, ...]:
+    return tuple(name for name in brought(GROUP) if name not in BACKENDS)

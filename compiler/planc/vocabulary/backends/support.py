@@ -1,0 +1,83 @@
+"""Types of the capability tables: how faithfully a backend supports a capability, and by what
+means.
+
+A backend can have several modes, of which a given host permits some. The table of a mode lists what
+its worlds report in `capabilities`. The conformance tests compare the two, so the table in the
+manual reflects observed behaviour.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Literal, NamedTuple
+
+from planc_vocabulary.faults import FAULTS, HOOKS
+
+Fidelity = Literal["exact", "approximate", "not possible"]
+
+CAPABILITIES = (
+    "crash", "stop", "restart", "pause", "signal", "probe",
+    *dict.fromkeys(
+        word.ability
+        for word in FAULTS.values()
+        if word.category != "node" and word.ability != HOOKS
+    ),
+    "ipv6", "multicast", "retransmit",
+)  # fmt: skip
+"""All capabilities in the order of the manual: nodes, links, clocks, disks, resources, and network
+features that are not faults.
+"""
+
+
+class Support(NamedTuple):
+    fit: Fidelity
+    means: str
+    """The mechanism and how it differs from a real fault, or the reason why it is not possible."""
+
+
+def exact(means: str) -> Support:
+    return Support("exact", means)
+
+
+def approximate(means: str) -> Support:
+    return Support("approximate", means)
+
+
+def impossible(reason: str) -> Support:
+    return Support("not possible", reason)
+
+
+@dataclass(frozen=True, slots=True)
+class Mode:
+    name: str
+    """The name that `planc doctor` and PLANC_NETWORK_MODE use. A backend with a single mode uses
+    its own name.
+    """
+    title: str
+    needs: str
+    """The requirement on the host."""
+    ways: Mapping[str, Support]
+    """The support for each capability."""
+
+    @property
+    def capabilities(self) -> frozenset[str]:
+        return frozenset(name for name, way in self.ways.items() if way.fit != "not possible")
+
+
+@dataclass(frozen=True, slots=True)
+class Backend:
+    name: str
+    title: str
+    rungs: tuple[Mode, ...]
+    """The modes, with the most capable one first."""
+
+    @property
+    def depends_on_host(self) -> bool:
+        """Return whether the capabilities depend on the host."""
+        return any(rung.needs != "nothing" for rung in self.rungs)
+
+    @property
+    def capabilities(self) -> frozenset[str]:
+        """The capabilities of all modes together."""
+        return frozenset().union(*(rung.capabilities for rung in self.rungs))

@@ -1,0 +1,72 @@
+"""From a Launch, which no backend owns, to the program, arguments and environment of a process."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Mapping
+from pathlib import Path
+
+from planc_runtime.backend_support.launch import binary_lookup, node_coverage
+from planc_runtime.errors import CannotRun
+from planc_runtime.interfaces.node import Launch, Placement
+
+_ROOT = Path(__file__).resolve().parents[3]
+
+
+def command(launch: Launch, placement: Placement) -> list[str]:
+    """Return the arguments, the first of them the path of an executable file.
+
+    Raises CannotRun with the program's name when there is no such program.
+    """
+    if launch.argv:
+        env = {**os.environ, **launch.env}
+        whose = f" of node {placement.name!r}"
+        return [find_program(launch.argv[0], placement.data, env, whose), *launch.argv[1:]]
+    if launch.entry:
+        # -P: the working directory is the node's data; nothing in it may pass for a module.
+        return [
+            sys.executable,
+            "-P",
+            "-m",
+            "planc_runtime.backend_support.launch.python_node_main",
+            launch.entry,
+        ]
+    raise CannotRun(f"node {placement.name!r} has neither a command nor a Python entry")
+
+
+def environment(launch: Launch, directory: Path) -> dict[str, str]:
+    """Return the node's whole environment: ours, the launch's own words, and what we must add.
+
+    What pytest says in the environment is left out: many a program behaves differently when it
+    believes itself to be under test.
+    """
+    ours = {name: text for name, text in os.environ.items() if not name.startswith("PYTEST_")}
+    env = {**ours, **launch.env}
+    env.setdefault("PYTHONUNBUFFERED", "1")
+    if launch.programs and "PATH" not in launch.env:
+        env["PATH"] = os.pathsep.join([*map(str, launch.programs), env.get("PATH", os.defpath)])
+    path = [str(folder) for folder in launch.path]
+    if launch.entry:
+        env["PLANC_NODE"] = launch.info.to_json()
+        path.append(str(_ROOT))
+    if launch.coverage:
+        node_coverage.measure(env, directory, launch.info.name)
+        path.insert(0, str(node_coverage.STARTUP))
+    if path:
+        inherited = [env["PYTHONPATH"]] if env.get("PYTHONPATH") else []
+        env["PYTHONPATH"] = os.pathsep.join(path + inherited)
+    return env
+
+
+def find_program(name: str, folder: Path, env: Mapping[str, str], whose: str = "") -> str:
+    """Return the path of a program that is called in a folder; raises CannotRun saying `whose`."""
+    if os.sep in name:
+        found = folder / name
+        if found.is_file() and os.access(found, os.X_OK):
+            return str(found)
+        problem = "cannot be executed" if found.exists() else "does not exist"
+        raise CannotRun(f"program {name!r}{whose} {problem}")
+    if (program := binary_lookup.find_binary(name, path=env.get("PATH", os.defpath))) is None:
+        raise CannotRun(f"program {name!r}{whose} is not on the PATH")
+    return str(program)

@@ -1,0 +1,46 @@
+"""The files that a node finds in its folder when it starts."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+from planc_runtime.errors import CannotRun
+from planc_runtime.interfaces.node import Launch, Placement
+
+
+def write_files(launch: Launch, placement: Placement) -> None:
+    """Write the launch's files below the data directory; raises CannotRun when that fails."""
+    data = placement.data.resolve()
+    for name, text in launch.files.items():
+        target = (data / name).resolve()
+        if not target.is_relative_to(data):
+            raise CannotRun(f"file {name!r} of node {placement.name!r} lies outside its folder")
+        try:
+            target.parent.mkdir(parents=True, exist_ok=True)
+            _write(str(target), text, launch.modes.get(name))
+            _hand_over(target, data)
+        except OSError as trouble:
+            raise CannotRun(
+                f"cannot write file {name!r} of node {placement.name!r}: {trouble.strerror}"
+            ) from None
+
+
+def _hand_over(file: Path, data: Path) -> None:
+    """Give a file, and the folders to it, to the user whom root has given the data directory."""
+    if os.geteuid() != 0 or (owner := data.stat()).st_uid == 0:
+        return
+    while file != data:
+        os.chown(file, owner.st_uid, owner.st_gid, follow_symlinks=False)
+        file = file.parent
+
+
+def _write(path: str, text: str, mode: int | None) -> None:
+    """Write a file; one with a mode of its own has it before anything is in it."""
+    first = 0o666 if mode is None else mode
+    descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, first)
+    # What is no text comes as halves of pairs (PEP 383), and goes back as it was.
+    with open(descriptor, "w", encoding="utf-8", errors="surrogateescape") as file:
+        if mode is not None:
+            os.fchmod(descriptor, mode)
+        file.write(text)

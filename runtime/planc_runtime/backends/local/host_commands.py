@@ -1,0 +1,76 @@
+"""Programs that run where a host of the world is, without being its node.
+
+A command on a node, a set-up, a probe: each has a keeper of its own, as a node has, so that all it
+starts ends with it, and with the world at the latest.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+import os
+from dataclasses import replace
+from pathlib import Path
+
+from planc_runtime.backend_support.launch import command_line
+from planc_runtime.interfaces.backend import HostCommand
+from planc_runtime.linux.host_faults.active_rules import State
+from planc_runtime.linux.supervisor.client import Control, Incarnation
+
+
+class RunningErrand:
+    """See `protocols.backend.Running`."""
+
+    def __init__(self, control: Control, life: Incarnation) -> None:
+        self._control = control
+        self._life = life
+
+    @property
+    def pid(self) -> int:
+        return self._life.started.result().pid
+
+    async def wait(self) -> int:
+        return await asyncio.shield(self._life.done)
+
+    async def kill(self) -> None:
+        await self._control.tell(self._life, "kill", save=0)
+        await asyncio.shield(self._life.ended)
+
+
+class Errands:
+    """Begins them; `directory` is the scenario's folder."""
+
+    def __init__(self, control: Control, directory: Path) -> None:
+        self._control = control
+        self._directory = directory
+        self._numbers = itertools.count(1)
+
+    async def run(
+        self, host: str, errand: HostCommand, clock: list[State], led: dict[str, str] | None
+    ) -> RunningErrand:
+        """Start a program on a host; raises CannotRun when its exec does not succeed.
+
+        `clock` is that of the host, if it is wrong; `led` says how connections of the host are led.
+        """
+        launch, (name, *arguments) = errand.launch, errand.argv
+        if launch is None:
+            env, folder = {**os.environ, **errand.env}, Path.cwd()
+        else:
+            # What it does is not the node's own doing: it is not measured.
+            launch = replace(launch, coverage=False)
+            env = {**command_line.environment(launch, self._directory), **errand.env}
+            folder = launch.cwd or launch.info.data
+        program = command_line.find_program(name, folder, env)
+        life = await self._control.start(
+            f"{host}#errand-{next(self._numbers)}",
+            [program, *arguments],
+            env,
+            folder,
+            errand.output,
+            False,
+            clock,
+            led=led,
+            errors=errand.errors,
+            beside=True,
+        )
+        return RunningErrand(self._control, life)

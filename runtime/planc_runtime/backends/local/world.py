@@ -1,0 +1,308 @@
+"""The machines of one scenario on this machine: addresses, folders and the warden's nodes."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import contextvars
+import os
+import shutil
+import time
+from pathlib import Path
+from random import Random
+from typing import Any
+
+from planc_runtime.backend_support.file_damage import damage as damaged
+from planc_runtime.backend_support.file_damage import proof
+from planc_runtime.backend_support.launch import node_coverage
+from planc_runtime.backends.local import pause_fault
+from planc_runtime.backends.local.host_commands import Errands, RunningErrand
+from planc_runtime.backends.local.host_faults import Machines
+from planc_runtime.backends.local.network_setup import Network, open_network
+from planc_runtime.backends.local.node import LocalNode
+from planc_runtime.errors import CannotRun, NotSupported, PlancError
+from planc_runtime.interfaces.backend import Damage, FaultHandle, HostCommand, Settings
+from planc_runtime.interfaces.fault_evidence import Evidence
+from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, LinkRule, Pairs, ResourceRule
+from planc_runtime.interfaces.node import Placement
+from planc_runtime.linux.netns.network import LabNetwork
+from planc_runtime.linux.process import procfs
+from planc_runtime.linux.process.cpu_wait import CpuWaitMeter
+from planc_runtime.linux.proxy.network import RedirectNetwork
+from planc_runtime.linux.supervisor.client import Control
+
+ON_ANY_NETWORK = frozenset({"crash", "stop", "restart", "pause", "signal", "probe"})
+"""What can be done to local processes on any network."""
+
+_WATCHING = frozenset({"fill_disk", "lose_unsynced"})
+"""Troubles for which every change of a node's files must be seen."""
+
+LIMITS = frozenset({"exhaust_files", "limit_memory"})
+"""Troubles that a node meets when it asks for something in vain."""
+
+_ROOMY = 60
+"""Bytes of a path after which 47 are left for what a node makes there."""
+
+_STORES = "unsynced"
+"""Folder of the scenario for what a power cut would bring back."""
+
+_WARDEN_LOG = "warden.log"
+
+_ENDING = 3.0
+"""Seconds that nodes have to be killed, and to save their coverage data before."""
+_CLOSING = 1.5
+"""Seconds that the warden has to end what is left, before it is killed itself; and what the nodes
+have not needed of theirs."""
+_DYING = 0.5
+"""Seconds in which what was killed must be gone; as many more as are left of those above."""
+
+
+class LocalWorld:
+    """Real processes; see `World` for the contract. Use `open()`."""
+
+    name = "local"
+
+    def __init__(self, settings: Settings, network: Network, control: Control) -> None:
+        self.capabilities = ON_ANY_NETWORK | network.capabilities | control.capabilities
+        self.missing = {**network.missing, **control.missing}
+        self._settings = settings
+        self._network = network
+        self._control = control
+        self._machines = Machines(control, settings.seed)
+        self._errands = Errands(control, settings.directory)
+        self._cpu_meter = CpuWaitMeter()
+        self._nodes: dict[str, LocalNode] = {}
+        self._data = _named_shortly(settings)
+        self._loop = asyncio.get_running_loop()
+        self._began = self._loop.time()
+
+    @classmethod
+    async def open(cls, settings: Settings) -> LocalWorld:
+        """Make the network and start the warden; raises CannotRun when either is impossible."""
+        logs = settings.directory / "logs"
+        _make(settings.directory / "data")
+        _make(logs)
+        network, control = await open_network(settings, logs / _WARDEN_LOG)
+        return cls(settings, network, control)
+
+    def now(self) -> float:
+        return self._loop.time() - self._began
+
+    @property
+    def broken(self) -> str | None:
+        """Say whether the warden, or what leads connections, was ended from outside."""
+        if self._control.lost:
+            return (
+                f"the warden of the nodes (pid {self._control.warden_pid}) was ended from outside"
+            )
+        return self._network.broken
+
+    def place(self, name: str, ports: dict[str, int]) -> Placement:
+        """Reserve address, ports and directories; port 0 asks for any that is free."""
+        if name in self._nodes:
+            raise PlancError(f"there is a node {name!r} already")
+        address = self._network.place(name)
+        data = self._data / name
+        _make(data)
+        placement = Placement(
+            name=name,
+            address=address,
+            ports={key: port or self._network.choose_port(name) for key, port in ports.items()},
+            data=data,
+            log=self._settings.directory.absolute() / "logs" / f"{name}.log",
+            address6=self._network.address6(name),
+        )
+        self._nodes[name] = LocalNode(
+            placement,
+            self._control,
+            self._settings.directory,
+            self._require_free,
+            self._watched_files(placement),
+            self._network.leads(name),
+        )
+        return placement
+
+    def node(self, placement: Placement) -> LocalNode:
+        return self._nodes[placement.name]
+
+    def host(self, name: str) -> contextvars.Context:
+        """A load client is this process itself; in the lab its sockets are on a host of its own."""
+        return self._network.host(name)
+
+    async def exec_command(self, host: str, errand: HostCommand) -> RunningErrand:
+        """Run a program where a host is, as its node sees the network, the names and the clock."""
+        self._network.host(host)
+        node = self._nodes.get(host)
+        clock = [node.machine.clock()] if node is not None and node.machine.clocks else []
+        return await self._errands.run(host, errand, clock, self._network.leads(host))
+
+    def seats(self) -> int | None:
+        """See `RunsErrands`."""
+        return self._network.seats()
+
+    async def impair(self, pairs: Pairs, rule: LinkRule) -> FaultHandle:
+        if not isinstance(self._network, LabNetwork | RedirectNetwork):
+            raise self._cannot("partition")
+        return await self._network.impair(pairs, rule)
+
+    async def pause(self, node: str) -> FaultHandle:
+        return await pause_fault.pause(self._nodes[node], self._control)
+
+    async def send_signal(self, node: str, name: str) -> Evidence:
+        return await self._nodes[node].signal(name)
+
+    async def set_clock(self, node: str, rule: ClockRule) -> FaultHandle:
+        return await self._machines.set_clock(self._nodes[node], rule)
+
+    async def set_disk(self, node: str, rule: DiskRule) -> FaultHandle:
+        if rule.full:
+            self._require("fill_disk")
+        return await self._machines.set_disk(self._nodes[node], rule)
+
+    async def set_resources(self, node: str, rule: ResourceRule) -> FaultHandle:
+        return await self._machines.set_resources(self._nodes[node], rule)
+
+    async def flip_bits(self, node: str, glob: str, count: int) -> Evidence:
+        return await self._machines.flip_bits(self._nodes[node], glob, count)
+
+    async def damage_files(self, node: str, glob: str, damage: Damage, draw: Random) -> Evidence:
+        data = self._nodes[node].placement.data
+        return proof(node, glob, await asyncio.to_thread(damaged, data, glob, damage, draw))
+
+    async def lose_unsynced(self, node: str) -> Evidence:
+        self._require("lose_unsynced")
+        return await self._machines.cut_power(self._nodes[node], self._store(node))
+
+    def _watched_files(self, placement: Placement) -> dict[str, Any] | None:
+        """Return what the keeper of a node is to see of it; None where nobody asks for it.
+
+        It costs some microseconds a call, and has to be begun before the node's first instruction.
+        """
+        asked = self._settings.faults & self.capabilities
+        seen: dict[str, Any] = dict.fromkeys(asked & LIMITS, True)
+        if asked & _WATCHING:
+            store = str(self._store(placement.name)) if "lose_unsynced" in asked else None
+            seen.update(data=str(placement.data.resolve()), store=store)
+        return seen or None
+
+    def _store(self, node: str) -> Path:
+        return self._settings.directory.absolute() / _STORES / node
+
+    def _require(self, ability: str) -> None:
+        if ability not in self.capabilities:
+            raise self._cannot(ability)
+        if ability not in self._settings.faults:
+            reason = "the world was not told before its nodes began (Settings.troubles)"
+            raise NotSupported(self.name, ability.replace("_", " "), help=reason)
+
+    def _cannot(self, ability: str) -> NotSupported:
+        reason = self.missing.get(ability, "")
+        return NotSupported(self.name, ability.replace("_", " "), help=reason)
+
+    async def probe(self, node: str) -> dict[str, Any]:
+        """Measure all processes of a node together; see `HasProbes`."""
+        pids = self._pids(self._nodes[node])
+        return {
+            "memory": sum(map(procfs.resident_bytes, pids)),
+            "files": sum(map(procfs.open_files, pids)),
+            "processes": len(pids),
+            "threads": sum(map(procfs.thread_count, pids)),
+        }
+
+    def cpu_wait(self) -> float:
+        """See `MeasuresCpuWait`."""
+        starts = [node.life.started for node in self._nodes.values() if node.life is not None]
+        running = (s for s in starts if s.done() and not s.cancelled() and s.exception() is None)
+        return self._cpu_meter.read(started.result().keeper for started in running)
+
+    def listeners(self, node: str) -> list[str]:
+        """See `TellsListeners`."""
+        found = (procfs.listening(pid) for pid in self._pids(self._nodes[node]))
+        return sorted({endpoint for endpoints in found for endpoint in endpoints})
+
+    async def fail_names(self, node: str) -> FaultHandle:
+        if not isinstance(self._network, LabNetwork):
+            raise self._cannot("fail_names")
+        return await self._network.fail_names(node)
+
+    def _require_free(self, placement: Placement) -> None:
+        self._network.require_free(placement, self._owner)
+
+    def _owner(self, pid: int) -> str | None:
+        """Tell which node a process belongs to."""
+        mine = (name for name, node in self._nodes.items() if pid in self._pids(node))
+        return next(mine, None)
+
+    def _pids(self, node: LocalNode) -> list[int]:
+        if node.life is None:
+            return []
+        keeper = node.life.started.result().keeper
+        return [process.pid for process in procfs.descendants(keeper)]
+
+    async def close(self) -> None:
+        """End every node and the warden; bounded, whatever the nodes do.
+
+        Raises CannotRun when a process of theirs is left: no verdict is worth more than that.
+        """
+        running = {name: self._pids(node) for name, node in self._nodes.items()}
+        until = time.monotonic() + _ENDING + _CLOSING
+        try:
+            await self._end_nodes()
+            await self._control.close(max(_CLOSING, until - time.monotonic()))
+            await _require_ended(running, max(until, time.monotonic() + _DYING))
+        finally:
+            # Without this, a second Ctrl-C would leave the nodes to the life of this process.
+            self._control.drop()
+            self._network.close()
+            node_coverage.tidy(self._settings.directory)
+            shutil.rmtree(self._settings.directory / _STORES, ignore_errors=True)
+            _remove_empty(self._settings.directory / "logs" / _WARDEN_LOG)
+
+    async def _end_nodes(self) -> None:
+        kills = [node.kill() for node in self._nodes.values() if node.life is not None]
+        if kills:
+            _, late = await asyncio.wait(map(asyncio.ensure_future, kills), timeout=_ENDING)
+            for task in late:
+                task.cancel()
+
+
+async def _require_ended(running: dict[str, list[int]], deadline: float) -> None:
+    """Wait for processes to be gone; raises CannotRun with those that are not in time."""
+    while left := {name: alive for name, pids in running.items() if (alive := _alive(pids))}:
+        if time.monotonic() > deadline:
+            told = ", ".join(f"{name} (pid {', '.join(map(str, p))})" for name, p in left.items())
+            raise CannotRun(
+                f"what was started could not be ended: {told}",
+                help="a process in an uninterruptible wait outlives SIGKILL: look at its disk",
+            )
+        await asyncio.sleep(0.01)
+
+
+def _alive(pids: list[int]) -> list[int]:
+    entries = [procfs.read(pid) for pid in pids]
+    return [entry.pid for entry in entries if entry is not None and entry.state not in procfs.GONE]
+
+
+def _remove_empty(log: Path) -> None:
+    """The warden says nothing unless it breaks; an empty file would only ask to be opened."""
+    with contextlib.suppress(OSError):
+        if log.stat().st_size == 0:
+            log.unlink()
+
+
+def _named_shortly(settings: Settings) -> Path:
+    """Return the folder of all nodes' data by a name that leaves room for that of a Unix socket."""
+    data = settings.directory.absolute() / "data"
+    if settings.alias is None or len(os.fsencode(data)) <= _ROOMY:
+        return data
+    _make(settings.alias.parent)
+    settings.alias.unlink(missing_ok=True)
+    settings.alias.symlink_to(data)
+    return settings.alias
+
+
+def _make(folder: Path) -> None:
+    try:
+        folder.mkdir(parents=True, exist_ok=True)
+    except OSError as trouble:
+        raise CannotRun(f"cannot create the folder {folder}: {trouble.strerror}") from None

@@ -1,0 +1,98 @@
+"""The backend `sim`: a scenario as a function of its plan, its code and its seed."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import sys
+from collections.abc import Awaitable, Callable
+from typing import TypeVar
+
+from planc_runtime.backends.sim import tracing
+from planc_runtime.backends.sim.compiled import dataclasses_compiled_once
+from planc_runtime.backends.sim.garbage import GARBAGE
+from planc_runtime.backends.sim.loop import SimLoop
+from planc_runtime.backends.sim.patches import install
+from planc_runtime.backends.sim.tasks import silence
+from planc_runtime.backends.sim.trouble import Deadlock, StandStill
+from planc_runtime.backends.sim.watchdog import Watchdog
+from planc_runtime.backends.sim.world import SimWorld
+from planc_runtime.interfaces.backend import Settings, World
+
+T = TypeVar("T")
+
+_ATTEMPTS = 3
+"""How often a deadlocked scenario is cancelled, each time in the hope that it tidies up."""
+
+
+class SimBackend:
+    name = "sim"
+
+    def execute(self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
+        """Run `main(world)` in virtual time.
+
+        Raises Deadlock when nothing is scheduled while main still waits (main is cancelled first,
+        so that it can tidy up), and Livelock when virtual time does not advance.
+        """
+        with install(), dataclasses_compiled_once(), GARBAGE.in_turn():
+            return _execute(settings, main)
+
+
+def _execute(settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
+    """Make a world, run `main` in it, and keep nothing of it."""
+    traced = os.environ.get(tracing.WANTED)
+    loop = tracing.TracedLoop(settings.directory / tracing.NAME) if traced else SimLoop()
+    world = SimWorld(settings, loop)
+    sys.meta_path.insert(0, loop.modules)
+    try:
+        with Watchdog(loop).watching():
+            return loop.controller.context.copy().run(_run, loop, world, main)
+    finally:
+        loop.modules.switch(None)
+        loop.controller.context.copy().run(_dispose, loop, world)
+        sys.meta_path.remove(loop.modules)
+
+
+def _run(loop: SimLoop, world: SimWorld, main: Callable[[World], Awaitable[T]]) -> T:
+    """Run the loop until main is done; when the loop itself fails, cancel main and go on."""
+    task = loop.create_task(_in_world(world, main), name="scenario")
+    trouble: BaseException | None = None
+    for _ in range(_ATTEMPTS):
+        try:
+            result = loop.run_until_complete(task)
+        except StandStill:
+            trouble = trouble or Deadlock(loop.now, loop.tasks_of())
+        except BaseException as failure:
+            if task.done():
+                raise trouble or loop.halted or failure from None
+            trouble = trouble or loop.halted or failure
+        else:
+            if trouble is None:
+                return result
+            break
+        task.cancel()
+    assert trouble is not None
+    raise trouble
+
+
+async def _in_world(world: SimWorld, main: Callable[[World], Awaitable[T]]) -> T:
+    try:
+        return await main(world)
+    finally:
+        await world.close()
+        await _cancel_rest(world.loop)
+
+
+async def _cancel_rest(loop: SimLoop) -> None:
+    """Cancel what the scenario left running, as asyncio.run does."""
+    rest = [task for task in loop.tasks_of() if task is not asyncio.current_task()]
+    for task in rest:
+        task.cancel()
+    await asyncio.gather(*rest, return_exceptions=True)
+
+
+def _dispose(loop: SimLoop, world: SimWorld) -> None:
+    for task in loop.tasks_of():
+        silence(task)
+    loop.close()
+    world.bury()

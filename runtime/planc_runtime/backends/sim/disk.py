@@ -1,0 +1,382 @@
+"""What a simulated machine's disk holds, and what of it would survive a power cut.
+
+The data directory shows what programs see: the page cache. Beside it the disk keeps what has
+become durable, by a model close to ext4 but without its luck, so that a program that relies on luck
+fails:
+
+- content is durable up to the last sync of the file, except for pages that a failed sync dropped;
+- a sync of a file makes its name durable too (a new file, or one renamed before);
+- other changes of names (rename, link, unlink) are durable after fsync of their directory; a name
+  made durable that way belongs to an empty file when the content was never synced;
+- directories themselves are durable as soon as they are made.
+
+Files are known by inode, from the moment a node first changes one. What planc or the scenario
+writes into the data directory is durable as it lies there.
+"""
+
+from __future__ import annotations
+
+import errno
+import fnmatch
+import os
+import random
+import stat
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+from typing import BinaryIO
+
+from planc_runtime.backend_support.file_damage import Change, opened
+from planc_runtime.backends.sim.contents import PAGE, File
+from planc_runtime.backends.sim.entries import (
+    Entries,
+    Entry,
+    Folder,
+    Inode,
+    Inodes,
+    Symlink,
+    locate,
+)
+from planc_runtime.backends.sim.realfs import (
+    REAL_OPEN,
+    Key,
+    content,
+    key_of,
+    path_of,
+    real,
+    reopening,
+    resolved,
+    status,
+    tree,
+)
+from planc_runtime.interfaces.fault_rules import DiskRule
+
+
+@dataclass(frozen=True)
+class Loss:
+    files: int
+    bytes: int
+    names: int
+    seen: int = 0
+    """Files that had been changed, and syncs, since the world began."""
+
+
+class Disk:
+    """One machine's disk. Paths are absolute; `root` is the data directory."""
+
+    def __init__(self) -> None:
+        self.root = ""
+        self.counts: Counter[str] = Counter()
+        """Calls: syncs; those that were delayed, or failed; writes refused for want of room; and
+        how often it was asked how much there is, and there was none."""
+        self.flips = 0
+        self.unseen: set[str] = set()
+        """Databases that are written past this disk; see `sqlite.connecting`."""
+        self.unmodelled: list[str] = []
+        """What nodes have done that makes the result of a power cut unknown."""
+        self.external: set[Key] = set()
+        """Files that the scenario has opened for writing since the node last started."""
+        self.full = self.fails_sync = False
+        self.delay = 0.0
+        self._rules: list[DiskRule] = []
+        self._inodes: Inodes = {}
+        self._entries = Entries()
+        self._stamps: dict[Key, tuple[int, int]] = {}
+        """Size and time of change of each file when the node last started or ended."""
+        self._running = False
+
+    def mount(self, root: Path) -> None:
+        self.root = os.path.realpath(root)
+
+    def holds(self, path: str) -> bool:
+        return bool(self.root) and (path.startswith(self.root + os.sep) or path == self.root)
+
+    # --- faults -------------------------------------------------------------------------------
+
+    def add(self, rule: DiskRule) -> None:
+        self._rules.append(rule)
+        self._merge()
+
+    def remove(self, rule: DiskRule) -> None:
+        self._rules = [one for one in self._rules if one is not rule]
+        self._merge()
+
+    def _merge(self) -> None:
+        self.full = any(rule.full for rule in self._rules)
+        self.fails_sync = any(rule.fail_sync for rule in self._rules)
+        self.delay = sum(rule.delay for rule in self._rules)
+
+    def need_room(self, end: int, size: int) -> None:
+        """Raise ENOSPC when a write up to `end` would grow a file on a full disk."""
+        if self.full and end > size:
+            self.counts["refused"] += 1
+            raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+
+    # --- what programs do ---------------------------------------------------------------------
+
+    def known(self, key: Key) -> File | None:
+        """Return a file that was touched before; any other is durable as it lies there."""
+        inode = self._inodes.get(key)
+        return inode if isinstance(inode, File) else None
+
+    def touch(self, path: str, found: os.stat_result, *, trusted: bool = False) -> File | None:
+        """Know a file from now on, durable as it lies there; None if it is none of this disk.
+
+        It is `trusted` where it does not matter who has written it so far.
+        """
+        key = key_of(found)
+        file = self.known(key)
+        if file is None:
+            if not (stat.S_ISREG(found.st_mode) and self.holds(resolved(path))):
+                return None
+            if not trusted and self._changed_unseen(found):
+                self._written_unseen(resolved(path))
+            file = self._inodes[key] = File(bytearray(content(path)), stat.S_IMODE(found.st_mode))
+        elif key in self.external:
+            file.reread(0)
+            file.sync(path, found.st_size)
+        self.external.discard(key)
+        return file
+
+    def created(self, number: int) -> File | None:
+        """Know the file that was just made and opened; None if it lies elsewhere."""
+        found, path = real.fstat(number), path_of(number)
+        self._reuse(found)
+        if not self.holds(path):
+            return None
+        file = File(bytearray(), stat.S_IMODE(found.st_mode), unsynced=True)
+        self._inodes[key_of(found)] = file
+        if found.st_nlink and (entry := self._entry(path)) is not None:
+            self._entries.changed(entry, None, file)
+        return file
+
+    def replaced(self, old: Key, number: int) -> None:
+        """Let a new real file stand for a known one; see `files.make_way`."""
+        file, found = self._inodes.pop(old), real.fstat(number)
+        self._reuse(found)
+        self._inodes[key_of(found)] = file
+
+    def made_folder(self, path: str) -> None:
+        self._reuse(real.stat(path))
+        if (entry := self._entry(path)) is not None:
+            self._entries.made_folder(entry)
+
+    def _reuse(self, found: os.stat_result) -> None:
+        """Forget whatever had this inode number before."""
+        self._inodes.pop(key_of(found), None)
+        self.external.discard(key_of(found))
+
+    @contextmanager
+    def renaming(self, *paths: str) -> Iterator[None]:
+        """Record what the enclosed call does to these names, whichever call it is."""
+        entries = {path: entry for path in paths if (entry := self._entry(path)) is not None}
+        before = {path: self._inode_at(path, trusted=False) for path in entries}
+        yield
+        after = {path: self._inode_at(path)[0] for path in entries}
+        for path, entry in entries.items():
+            inode, found = before[path]
+            self._entries.changed(entry, inode, after[path])
+            last_name = found is not None and (found.st_nlink == 1 or isinstance(inode, Folder))
+            if found is not None and last_name and inode not in after.values():
+                self._inodes.pop(key_of(found), None)
+
+    def _inode_at(
+        self, path: str, *, trusted: bool = True
+    ) -> tuple[Inode | None, os.stat_result | None]:
+        found = status(path, follow=False)
+        if found is None:
+            return None, None
+        if stat.S_ISLNK(found.st_mode):
+            return Symlink(real.readlink(path)), found
+        if stat.S_ISDIR(found.st_mode):
+            return self._folder(path), found
+        if (file := self.touch(path, found, trusted=trusted)) is not None:
+            file.mode = stat.S_IMODE(found.st_mode)
+        return file, found
+
+    def _folder(self, path: str) -> Folder | None:
+        found = status(path)
+        if found is None or not stat.S_ISDIR(found.st_mode):
+            return None
+        folder = self._inodes.get(key_of(found))
+        if isinstance(folder, Folder):
+            return folder
+        if not self.holds(resolved(path)):
+            return None
+        folder = self._inodes[key_of(found)] = Folder()
+        return folder
+
+    def _entry(self, path: str) -> Entry | None:
+        parent, name = os.path.split(path.rstrip("/"))
+        folder = self._folder(parent)
+        return None if folder is None else (folder, name)
+
+    def sync_file(self, file: File, number: int) -> None:
+        found = real.fstat(number)
+        file.sync(reopening(number), found.st_size)
+        if file.mapped and file.dropped:
+            self.note_unmodelled("a sync of a file in mmap() was retried after it had failed")
+        if file.renamed:
+            path = path_of(number)
+            named = status(path, follow=False)
+            if named and key_of(named) == key_of(found) and (entry := self._entry(path)):
+                self._entries.sync_file(file, entry)
+
+    def sync_folder(self, path: str) -> None:
+        if (folder := self._folder(path)) is not None:
+            self._entries.sync_folder(folder)
+
+    def sync_all(self) -> None:
+        self.counts["syncs"] += 1
+        self._entries.pending.clear()
+        for file, path in self._files():
+            file.sync(path, real.stat(path).st_size)
+
+    def _files(self) -> list[tuple[File, str]]:
+        paths = locate(self._inodes, self.root)
+        return [(one, path) for one, path in paths.items() if isinstance(one, File)]
+
+    # --- changes that no patched call has made ------------------------------------------------
+
+    def note_unmodelled(self, what: str) -> None:
+        if what not in self.unmodelled:
+            self.unmodelled.append(what)
+
+    def node_starts(self) -> None:
+        self._adopt_external()
+        self.external.clear()
+        self._running = True
+        self._take_stamps()
+
+    def node_ended(self) -> None:
+        """Find the files that the node has written by calls that the simulator does not see."""
+        for path, found in tree(self.root):
+            if stat.S_ISREG(found.st_mode) and self._changed_unseen(found):
+                self._written_unseen(path)
+        self._running = False
+        self._take_stamps()
+
+    def _take_stamps(self) -> None:
+        self._stamps = {key_of(found): _stamp(found) for _, found in tree(self.root)}
+
+    def _changed_unseen(self, found: os.stat_result) -> bool:
+        key = key_of(found)
+        if key in self.external:
+            return False
+        if (file := self.known(key)) is not None:
+            return file.size != found.st_size
+        return self._stamps.get(key) != _stamp(found)
+
+    def _written_unseen(self, path: str) -> None:
+        if not self.unseen:
+            self.note_unmodelled(f"C code called write() on {path[len(self.root) + 1 :]}")
+
+    def _adopt_external(self) -> None:
+        """Take what the scenario has written or removed for durable."""
+        present = {
+            key_of(found)
+            for _, found in tree(self.root)
+            # While the node is down, the scenario's C code, such as sqlite, may change files too.
+            if self._running
+            or stat.S_ISDIR(found.st_mode)
+            or self._stamps.get(key_of(found)) == _stamp(found)
+        } - self.external
+        self._inodes = {key: one for key, one in self._inodes.items() if key in present}
+        paths = locate(self._inodes, self.root)
+        for (folder, name), difference in list(self._entries.pending.items()):
+            if folder in paths and self._inode_at(f"{paths[folder]}/{name}")[0] != difference.now:
+                del self._entries.pending[folder, name]
+
+    # --- what befalls it ----------------------------------------------------------------------
+
+    def lose_unsynced(self) -> Loss:
+        """Make the data directory what a power cut would have left."""
+        self._adopt_external()
+        losses = []
+        for file, path in self._files():
+            cached = content(path)
+            if file.unsynced or file.mapped or file.dropped:
+                losses.append(_beyond_common(cached, file.durable))
+            elif cached != file.durable:
+                self._written_unseen(path)
+        names = len(self._entries.pending)
+        self._entries.restore(self.root, self._inodes)
+        for file, path in self._files():
+            if content(path) != file.durable:
+                with self._injecting(path) as stream:
+                    stream.write(file.durable)
+                    stream.truncate()
+            file.reset()
+        self._take_stamps()
+        self._adopt_external()
+        seen = self.counts["syncs"] + len(losses) + names
+        return Loss(sum(map(bool, losses)), sum(losses), names, seen)
+
+    def flip_bits(self, glob: str, count: int, draw: random.Random) -> list[tuple[str, int]]:
+        """Flip bits, in the page cache and on the medium alike; returns (relative name, bit)."""
+        self.flips += 1
+        root = Path(self.root)
+        sizes = {
+            path.relative_to(root).as_posix(): path.stat().st_size
+            for path in sorted(root.rglob("*"))
+            if path.is_file()
+        }
+        names = [name for name, size in sizes.items() if size and fnmatch.fnmatch(name, glob)]
+        flipped = []
+        for _ in range(count if names else 0):
+            name = draw.choice(names)
+            bit = draw.randrange(sizes[name] * 8)
+            self._flip(os.path.join(self.root, name), bit)
+            flipped.append((name, bit))
+        return flipped
+
+    def damaged(self, changes: Sequence[Change]) -> None:
+        """Follow what befell files, in the page cache and on the medium alike."""
+        for change in changes:
+            path = os.path.join(self.root, change.file)
+            if change.after is not None and (file := self._injected(path)) is not None:
+                file.damaged(change.after)
+        if any(change.after is None for change in changes):
+            self._adopt_external()
+
+    def _flip(self, path: str, bit: int) -> None:
+        with self._injecting(path) as stream:
+            stream.seek(bit // 8)
+            changed = stream.read(1)[0] ^ 1 << bit % 8
+            stream.seek(bit // 8)
+            stream.write(bytes([changed]))
+        if (file := self._injected(path)) is not None:
+            file.forget_writes()
+            if bit // 8 < len(file.durable):
+                file.durable[bit // 8] ^= 1 << bit % 8
+
+    @contextmanager
+    def _injecting(self, path: str) -> Iterator[BinaryIO]:
+        with opened(Path(path)) as handle, REAL_OPEN(handle, "r+b", closefd=False) as stream:
+            yield stream
+        self._injected(path)
+
+    def _injected(self, path: str) -> File | None:
+        """Return a known file that a fault has changed; that does not make it durable."""
+        found = real.stat(path)
+        if (file := self.known(key_of(found))) is not None:
+            self.external.discard(key_of(found))
+            self._stamps[key_of(found)] = _stamp(found)
+        return file
+
+
+def _stamp(found: os.stat_result) -> tuple[int, int]:
+    return found.st_size, found.st_mtime_ns
+
+
+def _beyond_common(now: bytes, durable: bytearray) -> int:
+    """Bytes of the page cache behind the part that agrees with the medium."""
+    agreed, most = 0, min(len(now), len(durable))
+    for step in (PAGE, 1):
+        while (
+            agreed + step <= most and now[agreed : agreed + step] == durable[agreed : agreed + step]
+        ):
+            agreed += step
+    return len(now) - agreed

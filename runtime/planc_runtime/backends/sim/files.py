@@ -1,0 +1,278 @@
+"""Open files of simulated nodes: they feed the disk model and suffer its faults."""
+
+from __future__ import annotations
+
+import errno
+import io
+import os
+import stat
+from collections.abc import Callable
+from fcntl import F_GETFL, fcntl
+from typing import Any
+
+from planc_runtime.backends.sim import retries
+from planc_runtime.backends.sim.contents import File
+from planc_runtime.backends.sim.process import Process
+from planc_runtime.backends.sim.realfs import key_of, real, reopening, status
+
+WRITING_MODES = frozenset("wax+")
+WRITING_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
+
+descriptors: dict[int, Descriptor] = {}
+"""By number, of all nodes of the running simulation."""
+
+
+class Descriptor:
+    """An open descriptor of a node, however it was obtained; raises EBADF for a closed one."""
+
+    def __init__(self, process: Process, number: int) -> None:
+        self.process = process
+        self.disk = process.machine.disk
+        self.number = number
+        found, flags = real.fstat(number), fcntl(number, F_GETFL)
+        self.key = key_of(found)
+        self.mode: int = found.st_mode
+        self.appends = bool(flags & os.O_APPEND)
+        self.syncs = bool(flags & os.O_DSYNC)
+        """Whether every write is durable when it returns; O_SYNC includes O_DSYNC."""
+        self._file = self.disk.known(self.key)
+
+    @property
+    def file(self) -> File | None:
+        """The file behind it, once any descriptor has changed that."""
+        if self._file is None:
+            self._file = self.disk.known(self.key)
+        return self._file
+
+    def duplicate(self, number: int) -> Descriptor:
+        """Return the descriptor for a copy of this one, which knows its file even if unlinked."""
+        copy = Descriptor(self.process, number)
+        copy._file = self.file
+        return copy
+
+    def register(self) -> Descriptor:
+        """Have the kernel close it when the process is gone."""
+        descriptors[self.number] = self
+        self.process.adopt(self)
+        return self
+
+    def unregister(self) -> None:
+        if descriptors.get(self.number) is self:
+            del descriptors[self.number]
+        self.process.disown(self)
+
+    def release(self) -> None:
+        """The process is gone: the kernel closes."""
+        if descriptors.get(self.number) is self:
+            del descriptors[self.number]
+            # A file object may have taken the number over, as where Python keeps a module's
+            # bytecode, and have closed it long ago: by now it may be somebody else's.
+            if (found := status(self.number)) is not None and key_of(found) == self.key:
+                real.close(self.number)
+
+    def size(self) -> int:
+        return int(real.fstat(self.number).st_size)
+
+    def sync(self) -> None:
+        """Do what fsync, fdatasync and msync do."""
+        if not begin_sync(self.process, self._drop_dirty_pages):
+            return
+        if stat.S_ISDIR(self.mode):
+            self.disk.sync_folder(reopening(self.number))
+        elif self.file is not None:
+            self.disk.sync_file(self.file, self.number)
+
+    def _drop_dirty_pages(self) -> None:
+        if self.file is not None and self.process.loop.behaviour.strict_files:
+            self.file.fail_sync(reopening(self.number), self.size())
+
+    def need_room(self, length: int, offset: int | None = None) -> None:
+        """Raise ENOSPC where a write would grow the file; None is the descriptor's own offset."""
+        if not self.disk.full or not stat.S_ISREG(self.mode):
+            return
+        size = self.size()
+        if offset is None:
+            offset = real.lseek(self.number, 0, os.SEEK_CUR)
+        if self.appends and self.process.loop.behaviour.strict_files:
+            offset = size
+        try:
+            self.disk.need_room(offset + length, size)
+        except OSError:
+            retries.denied(self.process)
+            raise
+
+    def wrote(self, count: int, data: Any = None, offset: int | None = None) -> None:
+        """Record that `count` bytes were written, at an offset or up to the descriptor's own."""
+        file = self._file or self.file
+        if file is None or not count:
+            return
+        if offset is None:
+            offset = real.lseek(self.number, 0, os.SEEK_CUR) - count
+        elif self.appends:
+            offset = self.size() - count
+        if data is None:
+            file.changed(offset, offset + count)
+        elif type(data) is bytes and count == len(data):
+            file.wrote(offset, data)
+        else:
+            file.wrote(offset, memoryview(data).tobytes()[:count])
+        file.modified = self.process.wall_now()
+        if self.syncs:
+            self.sync_write()
+
+    def sync_write(self) -> None:
+        """Finish a write that syncs by itself."""
+        if self.process.loop.behaviour.strict_files:
+            self.sync()
+        elif self.file is not None:
+            self.disk.sync_file(self.file, self.number)
+
+    def truncated(self) -> None:
+        """Record that the size was set; a hole needs no room."""
+        if self.file is not None:
+            self.file.truncated(self.size())
+            self.file.modified = self.process.wall_now()
+
+
+def begin_sync(process: Process, on_failure: Callable[[], None] = lambda: None) -> bool:
+    """Wait on a slow disk and raise EIO on a failing one; False when the process is dead."""
+    disk = process.machine.disk
+    if disk.delay:
+        disk.counts["delayed"] += 1
+        process.occupy(disk.delay)
+    if disk.fails_sync:
+        disk.counts["failed"] += 1
+        on_failure()
+        retries.denied(process)
+        raise OSError(errno.EIO, os.strerror(errno.EIO))
+    disk.counts["syncs"] += not process.dead
+    return not process.dead
+
+
+def descriptor_of(process: Process, number: int, *, syncing: bool = False) -> Descriptor | None:
+    """Return a node's descriptor, also one that C code has opened on the node's disk."""
+    known = descriptors.get(number)
+    disk = process.machine.disk
+    if known is None and disk.touch(reopening(number), real.fstat(number), trusted=syncing):
+        return Descriptor(process, number)
+    return known
+
+
+def open_path(process: Process, path: str, flags: int, mode: int = 0o666) -> int:
+    """Do what open(2) does, and record what that creates or truncates."""
+    if not flags & WRITING_FLAGS:
+        return int(real.open(path, flags, mode))
+    disk, found = process.machine.disk, status(path)
+    file = None if found is None else disk.touch(path, found)
+    exclusive = flags & os.O_CREAT and flags & os.O_EXCL
+    if found is not None and file is not None and flags & os.O_TRUNC and not exclusive:
+        removed = make_way(path)
+        number = real.open(path, flags | (os.O_CREAT if removed else 0), mode)
+        if removed:
+            real.fchmod(number, stat.S_IMODE(found.st_mode))
+            disk.replaced(key_of(found), number)
+        file.truncated(0)
+    else:
+        number = real.open(path, flags, mode)
+        is_new = found is None or flags & os.O_TMPFILE == os.O_TMPFILE
+        file = disk.created(number) if is_new else None
+    if file is not None:
+        file.modified = process.wall_now()
+    return int(number)
+
+
+def make_way(path: str) -> bool:
+    """Remove a file that is about to be emptied, where nobody can tell; say whether it is gone.
+
+    File systems write a file out at once that was emptied, or that takes the place of another. On a
+    busy disk that is a hundred times what the rest takes, and no real power cut matters here.
+    """
+    found = real.lstat(path)
+    plain = stat.S_ISREG(found.st_mode) and found.st_nlink == 1 and found.st_size > 0
+    ours = found.st_uid == os.geteuid() and found.st_mode & stat.S_IWUSR
+    if not (plain and ours) or any(one.key == key_of(found) for one in descriptors.values()):
+        return False
+    real.unlink(path)
+    return True
+
+
+def make_way_for(old: str, new: str) -> None:
+    """Remove a file that another one is about to replace; see `make_way`."""
+    coming, there = status(old, follow=False), status(new, follow=False)
+    if coming is None or there is None:
+        return
+    both = stat.S_ISREG(coming.st_mode) and stat.S_ISREG(there.st_mode)
+    if both and coming.st_dev == there.st_dev and coming.st_ino != there.st_ino:
+        real.unlink(new)
+
+
+class NodeFile(io.FileIO):
+    """An open file of a node. After the node's death it takes data and keeps nothing."""
+
+    def __init__(self, process: Process, file: Any, mode: str, closefd: bool, opener: Any) -> None:
+        def open_itself(path: str, flags: int) -> int:
+            return open_path(process, path, flags)
+
+        super().__init__(file, mode, closefd, opener or open_itself)
+        number = self.fileno()
+        before = descriptors.get(number) if opener or isinstance(file, int) else None
+        self._descriptor = before or Descriptor(process, number)
+        if closefd:
+            process.disown(self._descriptor)
+            descriptors[number] = self._descriptor
+        process.adopt(self)
+
+    def write(self, data: Any) -> int:
+        descriptor = self._descriptor
+        if descriptor.process.dead:
+            return memoryview(data).nbytes
+        if descriptor.disk.full:
+            offset = descriptor.size() if "a" in self.mode else None
+            descriptor.need_room(memoryview(data).nbytes, offset)
+        count = super().write(data)
+        descriptor.wrote(count, data)
+        return count
+
+    def truncate(self, size: int | None = None) -> int:
+        if self._descriptor.process.dead:
+            return 0
+        end = super().truncate(size)
+        self._descriptor.truncated()
+        return end
+
+    def close(self) -> None:
+        if not self.closed:
+            if self.closefd:
+                self._descriptor.unregister()
+            self._descriptor.process.disown(self)
+        super().close()
+
+    def release(self) -> None:
+        """The process is gone: the kernel closes; what the buffers above still hold is lost."""
+        self.close()
+
+    def __hash__(self) -> int:
+        return object.__hash__(self)
+
+
+def layered(
+    raw: NodeFile, mode: str, buffering: int, text: tuple[str | None, str | None, str | None]
+) -> Any:
+    """Return what `open()` does: the same layers as everywhere, on a node's file."""
+    binary = "b" in mode
+    if buffering == 0:
+        if not binary:
+            raise ValueError("can't have unbuffered text I/O")
+        return raw
+    size = buffering if buffering > 1 else io.DEFAULT_BUFFER_SIZE
+    buffer: Any
+    if "+" in mode:
+        buffer = io.BufferedRandom(raw, size)
+    else:
+        buffer = (io.BufferedWriter if WRITING_MODES & set(mode) else io.BufferedReader)(raw, size)
+    if binary:
+        return buffer
+    encoding, errors, newline = text
+    wrapper = io.TextIOWrapper(buffer, encoding, errors, newline, line_buffering=buffering == 1)
+    wrapper.mode = mode  # type: ignore[misc]
+    return wrapper

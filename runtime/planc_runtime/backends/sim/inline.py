@@ -1,0 +1,118 @@
+"""The part of the loop's interface that leaves the loop: threads, signals, children, descriptors.
+
+Executors are threads of their process, signals belong to it. What a simulation has no equivalent
+for is refused with a message that says what to do instead.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from contextvars import copy_context
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.refusing import refusing_method
+from planc_runtime.backends.sim.trouble import ProcessGone
+
+if TYPE_CHECKING:
+
+    class _Base(asyncio.BaseEventLoop):
+        controller: Process
+else:
+    _Base = object
+
+
+class Inline(_Base):
+    """Mixed into SimLoop."""
+
+    def run_in_executor(  # type: ignore[override]
+        self, executor: Any, func: Callable[..., Any], *args: Any
+    ) -> asyncio.Future[Any]:
+        """Have a node's threads call it; for the scenario and its clients, call now.
+
+        Theirs is the time that the call spent (that of `time.sleep`) and no more: so that planc's
+        own work takes none.
+        """
+        process = PROCESS.get() or self.controller
+        if process.is_node:
+            return self._in_a_thread(process, executor or process.executor, func, args)
+        blocked, busy, start = process.blocked, process.busy_until, process.now()
+        future = self.create_future()
+        deliver: Callable[[Any], None]
+        try:
+            result, deliver = func(*args), future.set_result
+        except (KeyboardInterrupt, SystemExit):
+            raise
+        except Exception as trouble:
+            result, deliver = trouble, future.set_exception
+        spent = process.now() - start
+        process.blocked, process.busy_until = blocked, busy
+
+        def finish() -> None:
+            if not future.done():
+                deliver(result)
+
+        self.call_later(spent, finish)
+        return future
+
+    def _in_a_thread(
+        self, process: Process, executor: Any, func: Callable[..., Any], args: tuple[Any, ...]
+    ) -> asyncio.Future[Any]:
+        if executor is not None:
+            return asyncio.wrap_future(executor.submit(func, *args), loop=self)
+        future = self.create_future()
+
+        def job() -> None:
+            deliver: Callable[[Any], None]
+            try:
+                result, deliver = func(*args), future.set_result
+            except ProcessGone:
+                raise
+            except BaseException as trouble:
+                result, deliver = trouble, future.set_exception
+
+            def finish() -> None:
+                if not future.done():
+                    deliver(result)
+
+            self.call_later(process.threads.soon() - process.now(), finish)
+
+        process.threads.submit(job)
+        return future
+
+    def set_default_executor(self, executor: Any) -> None:
+        """Set that of the process whose code asks."""
+        (PROCESS.get() or self.controller).executor = executor
+
+    def add_signal_handler(  # type: ignore[override]
+        self, sig: int, callback: Callable[..., object], *args: Any
+    ) -> None:
+        context = copy_context()
+        process = PROCESS.get() or self.controller
+        process.signals[int(sig)] = lambda: context.run(callback, *args)
+
+    def remove_signal_handler(self, sig: int) -> bool:
+        process = PROCESS.get() or self.controller
+        return process.signals.pop(int(sig), None) is not None
+
+
+_STREAMS = "open it with asyncio.open_connection, start_server or create_datagram_endpoint"
+_LOCAL = "run the plan with --on local, or give the service a `python` entry that does it inline"
+_ABSENT = {
+    "start a subprocess": (_LOCAL, ("subprocess_exec", "subprocess_shell")),
+    "watch a file descriptor": (
+        _STREAMS,
+        ("add_reader", "add_writer", "remove_reader", "remove_writer"),
+    ),
+    "use sockets below asyncio's transports": (
+        _STREAMS,
+        ("sock_accept", "sock_recv", "sock_recv_into", "sock_recvfrom",
+         "sock_sendall", "sock_sendto", "sock_sendfile", "connect_accepted_socket"),
+    ),
+    "connect pipes": (_STREAMS, ("connect_read_pipe", "connect_write_pipe")),
+    "use Unix sockets": (_STREAMS, ("create_unix_connection", "create_unix_server")),
+}  # fmt: skip
+for _what, (_help, _methods) in _ABSENT.items():
+    for _method in _methods:
+        setattr(Inline, _method, refusing_method(_what, _help))

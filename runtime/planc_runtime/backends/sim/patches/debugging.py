@@ -1,0 +1,41 @@
+"""`breakpoint()` in simulated code: a debugger at the terminal, while virtual time stands still."""
+
+from __future__ import annotations
+
+import os
+import pdb
+import sys
+from collections.abc import Callable
+from typing import Any
+
+from planc_runtime.backends.sim.patches.patching import Patches
+from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.trouble import own_line
+from planc_runtime.debugger import stop
+
+
+def apply(patches: Patches) -> None:
+    patches.set(sys, "breakpointhook", _stopping(sys.breakpointhook))
+    patches.set(pdb, "set_trace", _stopping(pdb.set_trace))
+
+
+def _stopping(real: Callable[..., Any]) -> Callable[..., Any]:
+    def set_trace(*args: Any, **keywords: Any) -> Any:
+        process = PROCESS.get()
+        if process is None:
+            return real(*args, **keywords)
+        if os.environ.get("PYTHONBREAKPOINT") == "0":
+            return None
+        frame = sys._getframe(1)
+        said = f"planc: {process.name} at {process.now():.6f} s, where time stands still"
+        return None if stop(frame, f"{said}; c goes on, q ends the run") else _pass(process, frame)
+
+    return set_trace
+
+
+def _pass(process: Process, frame: Any) -> None:
+    """Say once of each line that nobody could be asked there."""
+    told = f"{process.name} went past the breakpoint at {own_line(frame)}: there is no terminal"
+    if told not in process.loop.background.told:
+        process.loop.background.told.append(told)
+        process.say(f"planc: {told}\n")

@@ -1,0 +1,30 @@
+"""What brings an event loop of its own, which would run in real time beside the simulated one."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Any
+
+from planc_runtime.backends.sim.patches.patching import Patches, per_process
+from planc_runtime.backends.sim.refusing import refusing
+
+_LOOPS = "the node's event loop runs already: await in `main` what asyncio.run was to run"
+_GRPC = "its core opens real sockets in threads of its own: run the plan with --on local"
+
+
+def apply(patches: Patches) -> None:
+    loops: Any = asyncio.events
+    refused = refusing("run an event loop of its own", _LOOPS)
+    real = loops.new_event_loop
+    patches.function(loops, "new_event_loop", per_process(real, refused, nodes_only=True))
+    real = loops.set_event_loop_policy
+    ignored = per_process(real, lambda process, policy: None, nodes_only=True)
+    patches.function(loops, "set_event_loop_policy", ignored)
+    for name in ("grpc", "grpc.aio"):
+        patches.when_imported(name, lambda module: _refuse_grpc(patches, module))
+
+
+def _refuse_grpc(patches: Patches, module: Any) -> None:
+    for name in ("server", "insecure_channel", "secure_channel"):
+        refused = per_process(vars(module)[name], refusing("run gRPC", _GRPC), nodes_only=True)
+        patches.set(module, name, refused)

@@ -1,0 +1,82 @@
+"""`threading` and `queue` in nodes: threads that take turns, locks that let virtual time pass."""
+
+from __future__ import annotations
+
+import queue
+import threading
+from typing import Any
+
+from planc_runtime.backends.sim.patches.patching import Patches, per_process
+from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.threads import MAIN, Lock, Worker
+
+
+def apply(patches: Patches) -> None:
+    module: Any = threading
+    for name, simulated in (
+        ("_allocate_lock", lambda process: Lock()),
+        ("RLock", lambda process: module._PyRLock()),
+        ("get_ident", _number),
+        ("get_native_id", _number),
+        ("enumerate", _threads),
+        ("active_count", lambda process: len(_threads(process))),
+    ):
+        real = getattr(module, name)
+        patches.function(module, name, per_process(real, simulated, nodes_only=True))
+    if isinstance(module.Lock, type):  # since Python 3.13
+        patches.set(module, "Lock", Lock)
+    # Written in C, it would wait where nobody can give the turn to another.
+    patches.set(queue, "SimpleQueue", vars(queue)["_PySimpleQueue"])
+    for name, method in (("start", _start), ("join", _join), ("is_alive", _is_alive)):
+        patches.set(threading.Thread, name, _of_thread(getattr(threading.Thread, name), method))
+    module._active[MAIN] = threading.main_thread()
+    patches.undo(module._active.pop, MAIN)
+
+
+def _number(process: Process) -> int:
+    running = process.threads.running
+    return MAIN if running is None else process.pid * 1000 + running.number
+
+
+def _threads(process: Process) -> list[threading.Thread]:
+    """List those of the node: its event loop's, and what it has started."""
+    own = (process.pid * 1000 + worker.number for worker in process.threads.workers)
+    active: Any = vars(threading)["_active"]
+    return [threading.main_thread(), *(active[number] for number in own if number in active)]
+
+
+def _of_thread(real: Any, simulated: Any) -> Any:
+    def method(thread: Any, *args: Any, **keywords: Any) -> Any:
+        process = PROCESS.get()
+        if process is None or not process.is_node:
+            return real(thread, *args, **keywords)
+        return simulated(process, thread, *args, **keywords)
+
+    return method
+
+
+def _start(process: Process, thread: Any) -> None:
+    if thread._started.is_set():
+        raise RuntimeError("threads can only be started once")
+    thread.planc_worker = process.threads.start(thread)
+    thread._started.set()
+
+
+def _worker(thread: Any) -> Worker | None:
+    worker: Worker | None = vars(thread).get("planc_worker")
+    return worker
+
+
+def _join(process: Process, thread: Any, timeout: float | None = None) -> None:
+    worker = _worker(thread)
+    if worker is None:
+        raise RuntimeError("cannot join thread before it is started")
+    if worker is process.threads.running:
+        raise RuntimeError("cannot join current thread")
+    if worker.ended.acquire(timeout=-1 if timeout is None else max(timeout, 0)):
+        worker.ended.release()
+
+
+def _is_alive(process: Process, thread: Any) -> bool:
+    worker = _worker(thread)
+    return thread is threading.main_thread() or (worker is not None and not worker.done)

@@ -1,0 +1,257 @@
+"""Sockets of the simulation: names for the ends of connections, and what is bound to a port.
+
+Libraries ask a transport for its socket, to read addresses, set options, or poll it for a peer that
+has hung up; none of them may touch the real network. A SimSocket answers those questions. Its
+descriptor is a number that no real file has.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import errno
+import itertools
+import os
+import socket
+import struct
+from contextvars import Context
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any
+from weakref import WeakValueDictionary
+
+from planc_runtime.backends.sim.ports import WILDCARDS, Reuse
+from planc_runtime.backends.sim.process import Process
+
+if TYPE_CHECKING:
+    from planc_runtime.backends.sim.streams import StreamTransport
+
+FIRST_DESCRIPTOR = 1 << 24
+"""Above any descriptor that the operating system gives."""
+
+_descriptors = itertools.count(FIRST_DESCRIPTOR)
+open_sockets: WeakValueDictionary[int, SimSocket] = WeakValueDictionary()
+
+Address = tuple[Any, ...]
+
+MAX_BACKLOG = 4096
+"""Linux's default for net.core.somaxconn."""
+_LINGER = (socket.SOL_SOCKET, socket.SO_LINGER)
+_LINGER_FIELDS = struct.Struct("ii")
+"""Whether close() lingers, and for how many seconds."""
+
+
+class SimSocket:
+    """As much of a socket as code that leaves the input and output to asyncio asks for."""
+
+    def __init__(
+        self,
+        local: tuple[str, int],
+        remote: tuple[str, int] | None = None,
+        kind: socket.SocketKind = socket.SOCK_STREAM,
+    ) -> None:
+        self._local = local
+        self._remote = remote
+        self.type = kind
+        self.family = socket.AF_INET6 if ":" in local[0] else socket.AF_INET
+        self.proto = socket.IPPROTO_TCP if kind == socket.SOCK_STREAM else socket.IPPROTO_UDP
+        self.owner: Any = None
+        """The transport, once there is one."""
+        self._options: dict[tuple[int, int], Any] = {}
+        self._descriptor = next(_descriptors)
+        open_sockets[self._descriptor] = self
+
+    def fileno(self) -> int:
+        return self._descriptor
+
+    def readable(self) -> bool:
+        return bool(getattr(self.owner, "readable", False))
+
+    def getsockname(self) -> Address:
+        return self._named(self._local)
+
+    def getpeername(self) -> Address:
+        if self._remote is None:
+            raise os_error(errno.ENOTCONN)
+        return self._named(self._remote)
+
+    def _named(self, address: tuple[str, int]) -> Address:
+        return (*address, 0, 0) if self.family == socket.AF_INET6 else address
+
+    def setsockopt(self, level: int, option: int, value: Any, *rest: Any) -> None:
+        self._options[level, option] = value
+
+    def getsockopt(self, level: int, option: int, *size: int) -> Any:
+        if (level, option) == (socket.SOL_SOCKET, socket.SO_TYPE):
+            return int(self.type)
+        value = self._options.get((level, option), 0)
+        if not size:
+            return value if isinstance(value, int) else struct.unpack_from("i", value)[0]
+        raw = struct.pack("i", value) if isinstance(value, int) else bytes(value)
+        return raw.ljust(size[0], b"\0")[: size[0]]
+
+    def inherit(self, other: SimSocket | socket.socket) -> None:
+        """Take over the options that matter from a listener, or from a program's own socket."""
+        if isinstance(other, SimSocket):
+            self._options.update(other._options)
+        else:
+            self._options[_LINGER] = other.getsockopt(*_LINGER, _LINGER_FIELDS.size)
+
+    @property
+    def resets_on_close(self) -> bool:
+        """Whether SO_LINGER is on with a time of zero."""
+        if _LINGER not in self._options:
+            return False
+        lingers, seconds = _LINGER_FIELDS.unpack(self.getsockopt(*_LINGER, _LINGER_FIELDS.size))
+        return bool(lingers) and seconds == 0
+
+    def shutdown(self, how: int) -> None:
+        if how not in (socket.SHUT_RD, socket.SHUT_WR, socket.SHUT_RDWR):
+            raise os_error(errno.EINVAL)
+        if self.type != socket.SOCK_STREAM:
+            self.getpeername()
+        else:
+            self.owner.shutdown(reading=how != socket.SHUT_WR, writing=how != socket.SHUT_RD)
+
+    def setblocking(self, flag: bool) -> None:
+        """Nothing blocks."""
+
+    def settimeout(self, seconds: float | None) -> None:
+        """Nothing blocks."""
+
+    def gettimeout(self) -> float:
+        return 0.0
+
+    def listen(self, backlog: int = 0) -> None:
+        self.owner.listen(backlog)
+
+    def close(self) -> None:
+        """A transport closes, not its socket."""
+
+    def detach(self) -> int:
+        return self._descriptor
+
+    def __repr__(self) -> str:
+        return f"<sim socket {self._local} -> {self._remote}>"
+
+
+@dataclass(eq=False)
+class Listener:
+    """A port that a process accepts connections on."""
+
+    process: Process
+    address: str
+    port: int
+    context: Context
+    sock: SimSocket
+    factory: Any = None
+    """Of protocols; None until the server serves."""
+    server: Any = None
+    tls: Any = None
+    tls_timeouts: tuple[float | None, float | None] = (None, None)
+    reuse: Reuse = field(default_factory=Reuse)
+    listening: bool = False
+    backlog: int = MAX_BACKLOG
+    queue: dict[StreamTransport, None] = field(default_factory=dict)
+    """Connections that are established and not yet accepted."""
+    backing: socket.socket | None = None
+    """The program's own socket, once a server has taken it over."""
+    watch: object = None
+    """Until then, a weak reference that frees the port when that socket is collected."""
+
+    def listen(self, backlog: int) -> None:
+        ports, loop = self.process.machine.ports, self.process.loop
+        if not self.listening and not ports.is_free("tcp", self.port, self, loop.now):
+            raise os_error(errno.EADDRINUSE)
+        self.listening = True
+        if loop.behaviour.socket_states:
+            self.backlog = min(max(backlog, 0), MAX_BACKLOG)
+
+    @property
+    def is_full(self) -> bool:
+        """Whether a SYN is dropped. Linux queues one connection more than the backlog."""
+        return len(self.queue) > self.backlog and self.process.loop.behaviour.socket_states
+
+    def shutdown(self, *, reading: bool, writing: bool) -> None:
+        if not self.listening:
+            raise os_error(errno.ENOTCONN)
+        if reading:
+            self._stop_listening()
+
+    def _stop_listening(self) -> None:
+        self.listening = False
+        if self.process.loop.behaviour.socket_states:
+            waiting, self.queue = self.queue, {}
+            for transport in waiting:
+                transport.abandon(reset=True)
+
+    def release(self) -> None:
+        self._stop_listening()
+        self.process.machine.ports.unbind("tcp", self.port, self)
+        backing, self.backing = self.backing, None
+        if backing is not None:
+            backing.close()
+
+    def close(self) -> None:
+        self.release()
+        self.process.disown(self)
+
+
+@dataclass
+class Places:
+    """Which addresses of its machine a process wants to bind."""
+
+    process: Process
+    taken: list[Listener] = field(default_factory=list)
+
+    def bind(self, address: str, port: int, reuse: Reuse) -> Listener:
+        """Take a port (0: any) for connections; raises OSError as bind() does."""
+        process, machine = self.process, self.process.machine
+        if not machine.owns(address):
+            raise bind_error(errno.EADDRNOTAVAIL, address, port)
+        port = port or machine.ports.ephemeral("tcp")
+        listener = Listener(process, address, port, process.context, SimSocket((address, port)))
+        listener.sock.owner = listener
+        if process.loop.behaviour.socket_states:
+            listener.reuse = reuse
+            listener.sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, int(reuse.address))
+            listener.sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, int(reuse.port))
+        if not machine.ports.bind("tcp", port, listener, process.loop.now):
+            raise bind_error(errno.EADDRINUSE, address, port)
+        process.adopt(listener)
+        self.taken.append(listener)
+        return listener
+
+    def give_up(self) -> None:
+        for listener in self.taken:
+            listener.close()
+
+
+def os_error(number: int) -> OSError:
+    return OSError(number, os.strerror(number))
+
+
+def reuse_of(sock: socket.socket) -> Reuse:
+    options = (socket.SO_REUSEADDR, socket.SO_REUSEPORT)
+    return Reuse(*(bool(sock.getsockopt(socket.SOL_SOCKET, one)) for one in options))
+
+
+def bind_error(number: int, address: str, port: int) -> OSError:
+    reason = os.strerror(number).lower()
+    return OSError(number, f"error while attempting to bind on address {(address, port)}: {reason}")
+
+
+def normalized(host: str | None) -> str:
+    """One name for every way to say "all addresses of this machine"."""
+    return "0.0.0.0" if host is None or host in WILDCARDS else host
+
+
+def server_of(loop: asyncio.AbstractEventLoop, listeners: list[Listener], **parts: Any) -> Any:
+    """asyncio's own server object, over simulated sockets."""
+    sockets: Any = [listener.sock for listener in listeners]
+    return asyncio.base_events.Server(
+        loop,
+        sockets,
+        parts["factory"],
+        parts["tls"],
+        parts["backlog"],
+        *parts["tls_timeouts"],
+    )

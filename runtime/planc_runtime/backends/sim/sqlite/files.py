@@ -1,0 +1,79 @@
+"""The files that sqlite has open on simulated machines."""
+
+from __future__ import annotations
+
+import ctypes
+import os
+
+from planc_runtime.backends.sim.files import Descriptor
+from planc_runtime.backends.sim.process import Process
+from planc_runtime.backends.sim.sqlite.library import IOERR_READ, IOERR_SHORT_READ, OK
+from planc_runtime.backends.sim.sqlite.locks import Locks
+
+_locks: dict[str, Locks] = {}
+"""By path, of all that are open."""
+
+
+class DatabaseFile:
+    """A database, a journal or a log. After its process's death it takes data and keeps nothing."""
+
+    def __init__(self, process: Process, path: str, number: int, descriptor: Descriptor) -> None:
+        self.process = process
+        self.path = path
+        self.number = number
+        self.descriptor = descriptor
+        self.locks = _locks.setdefault(path, Locks())
+        self.locks.users += 1
+        self.open = True
+        self.new_journal = False
+        """Whether its folder is to be synced with it, once, as sqlite does."""
+        process.adopt(self)
+
+    def read(self, into: int, count: int, offset: int) -> int:
+        if not self.open:
+            return IOERR_READ
+        data = _pread(self.number, count, offset)
+        ctypes.memmove(into, data, len(data))
+        if len(data) < count:
+            ctypes.memset(into + len(data), 0, count - len(data))
+            return IOERR_SHORT_READ
+        return OK
+
+    def write(self, source: int, count: int, offset: int) -> None:
+        """Raises OSError on a full disk."""
+        if self.open:
+            self.descriptor.need_room(count, offset)
+            data = ctypes.string_at(source, count)
+            self.descriptor.wrote(_pwrite(self.number, data, offset), data, offset)
+
+    def truncate(self, size: int) -> None:
+        if self.open:
+            _ftruncate(self.number, size)
+            self.descriptor.truncated()
+
+    def sync(self) -> None:
+        """Raises OSError where the disk fails."""
+        if self.open:
+            self.descriptor.sync()
+            if self.new_journal:
+                self.new_journal = False
+                self.descriptor.disk.sync_folder(os.path.dirname(self.path))
+
+    def size(self) -> int:
+        return _fstat(self.number).st_size if self.open else 0
+
+    def close(self) -> None:
+        if self.open:
+            self.open = False
+            self.process.disown(self)
+            _close(self.number)
+            self.locks.leave(self)
+            if not self.locks.users:
+                _locks.pop(self.path, None)
+
+    def release(self) -> None:
+        """The process is gone: the kernel closes, and with that unlocks."""
+        self.close()
+
+
+_pread, _pwrite, _ftruncate, _fstat, _close = os.pread, os.pwrite, os.ftruncate, os.fstat, os.close

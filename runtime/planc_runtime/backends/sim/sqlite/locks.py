@@ -1,0 +1,77 @@
+"""Who may read and write a database: the locks of its file, and those of a write-ahead log."""
+
+from __future__ import annotations
+
+import ctypes
+from typing import Any
+
+from planc_runtime.backends.sim.sqlite.library import BUSY, OK
+
+NONE, SHARED, RESERVED, PENDING, EXCLUSIVE = range(5)
+_UNLOCK, _EXCLUSIVELY = 1, 8
+"""Flags of a lock in shared memory."""
+
+
+class Locks:
+    """What is locked of one file, by whom. It is gone with the last that has the file open."""
+
+    def __init__(self) -> None:
+        self.users = 0
+        """How often it is open: many connections are, until garbage is collected."""
+        self.levels: dict[Any, int] = {}
+        """Of those that hold a lock."""
+        self.memory: list[Any] = []
+        """The regions of a write-ahead log's index."""
+        self._slots: dict[int, dict[Any, bool]] = {}
+        """Slot of that index -> who holds it, and whether alone."""
+
+    def _others(self, holder: Any) -> int:
+        return max((level for one, level in self.levels.items() if one is not holder), default=NONE)
+
+    def lock(self, holder: Any, level: int) -> int:
+        """Raise a lock, as sqlite documents it: readers go on while somebody prepares to write."""
+        if self.levels.get(holder, NONE) >= level:
+            return OK
+        others = self._others(holder)
+        if others >= (PENDING if level == SHARED else RESERVED):
+            return BUSY
+        if level == EXCLUSIVE and others >= SHARED:
+            self.levels[holder] = PENDING
+            return BUSY
+        self.levels[holder] = level
+        return OK
+
+    def unlock(self, holder: Any, level: int) -> None:
+        if level == NONE:
+            self.levels.pop(holder, None)
+        else:
+            self.levels[holder] = min(level, self.levels.get(holder, level))
+
+    def reserved(self) -> bool:
+        return max(self.levels.values(), default=NONE) >= RESERVED
+
+    def region(self, number: int, size: int, extend: bool) -> int | None:
+        """Return where a region of the index lies."""
+        while extend and len(self.memory) <= number:
+            self.memory.append(ctypes.create_string_buffer(size))
+        return ctypes.addressof(self.memory[number]) if number < len(self.memory) else None
+
+    def lock_slots(self, holder: Any, first: int, count: int, flags: int) -> int:
+        slots = [self._slots.setdefault(slot, {}) for slot in range(first, first + count)]
+        if flags & _UNLOCK:
+            for slot in slots:
+                slot.pop(holder, None)
+            return OK
+        alone = bool(flags & _EXCLUSIVELY)
+        for slot in slots:
+            if any(one is not holder and (alone or other) for one, other in slot.items()):
+                return BUSY
+        for slot in slots:
+            slot[holder] = alone
+        return OK
+
+    def leave(self, holder: Any) -> None:
+        self.users -= 1
+        self.levels.pop(holder, None)
+        for slot in self._slots.values():
+            slot.pop(holder, None)

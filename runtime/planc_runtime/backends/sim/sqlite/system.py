@@ -1,0 +1,211 @@
+"""A file system for sqlite, made of a simulated machine's disk and clock."""
+
+from __future__ import annotations
+
+import ctypes
+import errno
+import itertools
+import os
+from collections.abc import Callable
+from functools import cache
+from typing import Any
+
+from planc_runtime.backends.sim.files import Descriptor, begin_sync, open_path
+from planc_runtime.backends.sim.patches.files import placed
+from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.sqlite import library as c
+from planc_runtime.backends.sim.sqlite.files import DatabaseFile
+
+NAME = "planc"
+_READONLY, _READWRITE, _CREATE, _DELETE_ON_CLOSE, _EXCLUSIVE = 1, 2, 4, 8, 16
+_JOURNALS = 0x800 | 0x4000 | 0x80000
+_SECTOR, _POWERSAFE_OVERWRITE = 4096, 0x1000
+_JULIAN_1970 = 210_866_760_000_000
+"""Milliseconds from the beginning of Julian days to that of Unix."""
+
+_files: dict[int, DatabaseFile] = {}
+_numbers = itertools.count(1)
+_real = {name: getattr(os, name) for name in ("unlink", "access", "stat", "getpid")}
+
+
+@cache
+def installed() -> c.Library | None:
+    """Offer the file system to sqlite, once for all; None where its library is out of reach."""
+    try:
+        library = c.Library()
+        usual = library.usual()
+    except (ImportError, OSError, AttributeError, ValueError):
+        return None
+    system = c.FileSystem(2, ctypes.sizeof(c.OpenFile), 4096, None, NAME.encode(), None)
+    for name in ("xDlOpen", "xDlError", "xDlSym", "xDlClose"):
+        setattr(system, name, getattr(usual, name))
+    _fill(system, _ON_SYSTEM)
+    _fill(_METHODS, _ON_FILES)
+    library.register(system)
+    for table in (system, _METHODS):
+        # sqlite has pointers to them, also when connections are closed at the interpreter's end.
+        ctypes.pythonapi.Py_IncRef(ctypes.py_object(table))
+    return library
+
+
+_METHODS = c.Methods(2)
+
+
+def _fill(table: Any, functions: dict[str, Callable[..., Any]]) -> None:
+    types = dict(type(table)._fields_)
+    for name, function in functions.items():
+        setattr(table, name, types[name](function))
+
+
+def _answer(otherwise: int, function: Callable[..., int | None]) -> Callable[..., int]:
+    """Turn what goes wrong into sqlite's numbers: nothing can be raised through C."""
+
+    def answer(*args: Any) -> int:
+        try:
+            return function(*args) or c.OK
+        except OSError as trouble:
+            return c.FULL if trouble.errno == errno.ENOSPC else otherwise
+        except BaseException:
+            return otherwise
+
+    return answer
+
+
+def _of(function: Callable[..., int | None], otherwise: int = c.IOERR_WRITE) -> Callable[..., int]:
+    """A function of an open file, which C knows by an address."""
+
+    def on_file(address: int, *args: Any) -> int | None:
+        return function(_files[c.OpenFile.from_address(address).number], *args)
+
+    return _answer(otherwise, on_file)
+
+
+# --- files ------------------------------------------------------------------------------------
+
+
+def _close(address: int) -> None:
+    _files.pop(c.OpenFile.from_address(address).number).close()
+
+
+def _size(file: DatabaseFile, out: Any) -> None:
+    out[0] = file.size()
+
+
+def _reserved(file: DatabaseFile, out: Any) -> None:
+    out[0] = file.locks.reserved()
+
+
+def _map(file: DatabaseFile, number: int, size: int, extend: int, out: Any) -> None:
+    out[0] = file.locks.region(number, size, bool(extend))
+
+
+_ON_FILES: dict[str, Callable[..., Any]] = {
+    "xClose": _answer(c.OK, _close),
+    "xRead": _of(DatabaseFile.read, c.IOERR_READ),
+    "xWrite": _of(DatabaseFile.write),
+    "xTruncate": _of(DatabaseFile.truncate),
+    "xSync": _of(lambda file, flags: file.sync(), c.IOERR_FSYNC),
+    "xFileSize": _of(_size),
+    "xLock": _of(lambda file, level: file.locks.lock(file, level) if file.open else c.OK),
+    "xUnlock": _of(lambda file, level: file.locks.unlock(file, level) if file.open else None),
+    "xCheckReservedLock": _of(_reserved),
+    "xFileControl": lambda file, operation, argument: c.NOTFOUND,
+    "xSectorSize": lambda file: _SECTOR,
+    "xDeviceCharacteristics": lambda file: _POWERSAFE_OVERWRITE,
+    "xShmMap": _of(_map),
+    "xShmLock": _of(lambda file, *a: file.locks.lock_slots(file, *a) if file.open else c.OK),
+    "xShmBarrier": lambda file: None,
+    "xShmUnmap": lambda file, delete: c.OK,
+}
+
+
+# --- the system -------------------------------------------------------------------------------
+
+
+def _process() -> Process:
+    process = PROCESS.get()
+    if process is None or process.dead:
+        raise OSError(errno.EIO, os.strerror(errno.EIO))
+    return process
+
+
+def _open(_: Any, name: bytes | None, file: Any, flags: int, out: Any) -> int | None:
+    file.contents.methods = None
+    process = _process()
+    if process.machine.denies_descriptor():
+        return c.CANTOPEN
+    number = next(_numbers)
+    disk = process.machine.disk
+    path = os.fsdecode(name) if name else f"{disk.root}/.sqlite-{number}"
+    wanted = os.O_CLOEXEC | (os.O_RDONLY if flags & _READONLY else os.O_RDWR)
+    wanted |= os.O_CREAT if flags & _CREATE else 0
+    wanted |= os.O_EXCL if flags & _EXCLUSIVE else 0
+    opened = open_path(process, path, wanted, 0o644)
+    descriptor = Descriptor(process, opened)
+    if name is None or flags & _DELETE_ON_CLOSE:
+        with disk.renaming(path):
+            _real["unlink"](path)
+    made = _files[number] = DatabaseFile(process, path, opened, descriptor)
+    made.new_journal = bool(flags & _CREATE and flags & _JOURNALS)
+    file.contents.number = number
+    file.contents.methods = ctypes.addressof(_METHODS)
+    if out:
+        out[0] = flags
+    return None
+
+
+def _delete(_: Any, name: bytes, sync_folder: int) -> None:
+    process, path = _process(), os.fsdecode(name)
+    disk = process.machine.disk
+    with disk.renaming(path):
+        _real["unlink"](path)
+    if sync_folder and begin_sync(process):
+        disk.sync_folder(os.path.dirname(path))
+
+
+def _access(_: Any, name: bytes, flags: int, out: Any) -> None:
+    """Look for a file: an empty one counts as none, as with sqlite's own."""
+    try:
+        there = _real["stat"](name).st_size > 0
+    except OSError:
+        there = False
+    out[0] = there if flags == 0 else _real["access"](name, os.R_OK | os.W_OK)
+
+
+def _full_path(_: Any, name: bytes, room: int, out: int) -> int | None:
+    path = os.fsencode(placed(_process(), name)) + b"\0"
+    if len(path) > room:
+        return c.CANTOPEN
+    ctypes.memmove(out, path, len(path))
+    return None
+
+
+def _randomness(_: Any, count: int, out: int) -> int:
+    ctypes.memmove(out, _process().entropy.randbytes(count), count)
+    return count
+
+
+def _sleep(_: Any, microseconds: int) -> int:
+    _process().occupy(microseconds / 1e6)
+    return microseconds
+
+
+def _now(_: Any, out: Any) -> None:
+    out[0] = round(_process().wall() * 1000) + _JULIAN_1970
+
+
+def _now_in_days(_: Any, out: Any) -> None:
+    out[0] = _process().wall() / 86400 + _JULIAN_1970 / 86_400_000
+
+
+_ON_SYSTEM: dict[str, Callable[..., Any]] = {
+    "xOpen": _answer(c.CANTOPEN, _open),
+    "xDelete": _answer(c.IOERR_DELETE, _delete),
+    "xAccess": _answer(c.OK, _access),
+    "xFullPathname": _answer(c.CANTOPEN, _full_path),
+    "xRandomness": _answer(0, _randomness),
+    "xSleep": _answer(0, _sleep),
+    "xCurrentTime": _answer(1, _now_in_days),
+    "xGetLastError": lambda system, size, out: 0,
+    "xCurrentTimeInt64": _answer(1, _now),
+}

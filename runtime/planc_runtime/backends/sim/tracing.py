@@ -1,0 +1,68 @@
+"""A loop that writes down every callback that it runs: what two runs of one seed are compared by.
+
+Where two runs part, the callbacks before are the same. So the first that differs was asked for by
+code that did not do the same twice, and its line is written with it.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+from types import FrameType
+from typing import Any
+
+from planc_runtime.backends.sim.callbacks import Callback
+from planc_runtime.backends.sim.loop import SimLoop
+from planc_runtime.backends.sim.trouble import is_own, name_of
+
+WANTED = "PLANC_TRACE"
+"""The variable by which `planc run --check-determinism` asks for it."""
+NAME = "trace.txt"
+
+
+class TracedLoop(SimLoop):
+    """Writes a line for each callback: second, process, what runs, who asked for it."""
+
+    def __init__(self, path: Path) -> None:
+        super().__init__()
+        path.parent.mkdir(parents=True, exist_ok=True)
+        self._trace = path.open("w", encoding="utf-8", errors="backslashreplace")
+
+    def call_soon(self, *args: Any, **keywords: Any) -> Callback:  # type: ignore[override]
+        return self._traced(super().call_soon(*args, **keywords))
+
+    call_soon_threadsafe = call_soon  # type: ignore[assignment]
+
+    def call_later(self, *args: Any, **keywords: Any) -> Callback:  # type: ignore[override]
+        return self._traced(super().call_later(*args, **keywords))
+
+    def call_at(self, *args: Any, **keywords: Any) -> Callback:  # type: ignore[override]
+        return self._traced(super().call_at(*args, **keywords))
+
+    def at(self, *args: Any, **keywords: Any) -> Callback:
+        return self._traced(super().at(*args, **keywords))
+
+    def close(self) -> None:
+        super().close()
+        self._trace.close()
+
+    def _traced(self, handle: Callback) -> Callback:
+        asked = _asked_at(sys._getframe(2)) if handle.process.is_node else ""
+        told = f"{handle.process.name}\t{name_of(handle)}\t{asked}"
+        handle.call = partial(self._run, told, handle.call)
+        return handle
+
+    def _run(self, told: str, call: Callable[..., object], *args: Any) -> None:
+        self._trace.write(f"{self.now:.9f}\t{told}\n")
+        call(*args)
+
+
+def _asked_at(frame: FrameType | None) -> str:
+    # Beneath the loop is what started the run.
+    while frame is not None and frame.f_code is not SimLoop._run_once.__code__:
+        if is_own(frame):
+            return f"{frame.f_code.co_filename}:{frame.f_lineno}"
+        frame = frame.f_back
+    return ""

@@ -1,0 +1,273 @@
+"""What can befall the machines of a simulated world: the optional abilities, one method each."""
+
+from __future__ import annotations
+
+import random
+import signal
+from collections import Counter
+from dataclasses import replace
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.backend_support import fault_effects
+from planc_runtime.backend_support.file_damage import damage as damaged
+from planc_runtime.backend_support.file_damage import proof
+from planc_runtime.backends.sim.disk import Disk
+from planc_runtime.backends.sim.leases import SimLease, impairment, missed
+from planc_runtime.backends.sim.life import Life
+from planc_runtime.backends.sim.machine import Machine
+from planc_runtime.errors import NotSupported, StepFailed
+from planc_runtime.interfaces.backend import Damage, FaultHandle
+from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
+from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, LinkRule, Pairs, ResourceRule
+
+if TYPE_CHECKING:
+    from planc_runtime.backends.sim.loop import SimLoop
+    from planc_runtime.backends.sim.network import Network
+    from planc_runtime.backends.sim.node import SimNode
+
+FULL_SPEED = 50e-6
+"""Seconds of processor time that one callback is taken to need, for `throttle cpu`."""
+
+_NODES = {"crash", "stop", "restart", "pause", "signal", "probe"}
+_LINKS = {"partition", "slow", "drop", "duplicate", "reorder", "corrupt", "limit", "retransmit"}
+_CONNECTIONS = {"refuse", "cut"}
+_CLOCKS = {"skew", "jump", "drift"}
+_DISKS = {"fill_disk", "slow_disk", "fail_fsync", "lose_unsynced", "flip_bits"}
+_LIMITED = ("starved", "stopped")
+_RESOURCES = {"throttle_cpu", "exhaust_files", "fail_names"}
+ABILITIES = frozenset(_NODES | _LINKS | _CONNECTIONS | _CLOCKS | _DISKS | _RESOURCES)
+
+
+class Troubles:
+    """Mixed into SimWorld."""
+
+    loop: SimLoop
+    network: Network
+    seed: str
+    _nodes: dict[str, SimNode]
+    _leases: list[SimLease]
+
+    def _known(self, node: str) -> SimNode:
+        try:
+            return self._nodes[node]
+        except KeyError:
+            raise StepFailed(f"there is no node {node!r}") from None
+
+    def _keep(self, lease: SimLease) -> SimLease:
+        self._leases.append(lease)
+        return lease
+
+    async def pause(self, node: str) -> FaultHandle:
+        """Stop a process where it stands; the kernel goes on receiving for it."""
+        life = self._known(node).running
+        if life is None:
+            return missed(skipped(f"{node} was {self._known(node).state.value} already"))
+        began = self.loop.now
+        life.pause()
+        proof = f"process {life.pid} of {node} stands still since {began:.3f} s"
+        return self._keep(
+            SimLease(installed(proof, pid=life.pid), lambda: self._resume(life, began))
+        )
+
+    async def send_signal(self, node: str, name: str) -> Evidence:
+        """Call the node's handler of a signal, or do what the system does without one."""
+        life = self._known(node).running
+        if life is None:
+            return skipped(f"{node} was {self._known(node).state.value} already")
+        life.signal(signal.Signals[f"SIG{name}"])
+        return installed(f"process {life.pid} of {node} was sent SIG{name}", pid=life.pid)
+
+    def _resume(self, life: Life, began: float) -> Evidence:
+        lasted = self.loop.now - began
+        if life.dead:
+            return skipped(f"process {life.pid} of {life.name} ended while it was paused")
+        held = len(life.held)
+        life.resume()
+        return installed(
+            f"process {life.pid} of {life.name} goes on after {lasted:.3f} s;"
+            f" {held} callbacks had waited",
+            callbacks=held,
+            seconds=lasted,
+        )
+
+    async def impair(self, pairs: Pairs, rule: LinkRule) -> FaultHandle:
+        return self._keep(impairment(self.network, pairs, rule))
+
+    async def set_clock(self, node: str, rule: ClockRule) -> FaultHandle:
+        machine = self._known(node).machine
+        clock = machine.clock
+        clock.offset += rule.offset
+        self._drift(machine, rule.drift)
+        before = clock.reads
+
+        def undo() -> Evidence:
+            effect = fault_effects.of_clock(node, clock.reads - before)
+            clock.offset -= rule.offset
+            self._drift(machine, -rule.drift)
+            return replace(self._clock_proof(machine), effect=effect)
+
+        return self._keep(SimLease(self._clock_proof(machine), undo))
+
+    def _drift(self, machine: Machine, change: float) -> None:
+        if change:
+            drift = machine.clock.drift + change
+            drift = 0.0 if abs(drift) < 1e-12 else drift
+            self.loop.retime(machine, lambda: machine.clock.set_drift(drift, self.loop.now))
+
+    def _clock_proof(self, machine: Machine) -> Evidence:
+        now, clock = self.loop.now, machine.clock
+        ahead = clock.wall(now) - self.loop.controller.machine.clock.wall(now)
+        return installed(
+            f"wall clock of {machine.name} read at {now:.3f} s: {ahead:+.3f} s, drift"
+            f" {clock.drift:+.2%}",
+            offset=ahead,
+            drift=clock.drift,
+        )
+
+    async def set_disk(self, node: str, rule: DiskRule) -> FaultHandle:
+        disk = self._known(node).machine.disk
+        before = dict(disk.counts)
+        disk.add(rule)
+
+        def undo() -> Evidence:
+            disk.remove(rule)
+            self._known(node).machine.healed_at = self.loop.now
+            met = {name: n - before.get(name, 0) for name, n in sorted(disk.counts.items())}
+            effect = fault_effects.of_disk(rule, node, met)
+            free = f"disk of {node} free of it since {self.loop.now:.3f} s: {effect.told}"
+            return replace(_seen(disk, installed(free, **met)), effect=effect)
+
+        proof = f"disk of {node} since {self.loop.now:.3f} s: {_told(rule)}"
+        return self._keep(SimLease(installed(proof), undo))
+
+    async def lose_unsynced(self, node: str) -> Evidence:
+        """Power cut of a machine that is down; see `HasDisks`."""
+        target = self._known(node)
+        if target.running is not None:
+            return skipped(f"{node} runs; only a node that is down can lose its unsynced writes")
+        lost = target.machine.disk.lose_unsynced()
+        if target.machine.disk.unmodelled and self.loop.behaviour.strict_files:
+            reasons = "; ".join(target.machine.disk.unmodelled[:_SHOWN])
+            refusal = NotSupported(
+                "sim",
+                f"model a power cut of node {node!r}: {reasons}",
+                help="run the plan with --on local, which sees every system call",
+            )
+            self.loop.refused.append(refusal)
+            raise refusal
+        cut = installed(
+            f"{node} lost {lost.bytes} unsynced bytes in {lost.files} files and"
+            f" {lost.names} names that no directory sync had made durable",
+            files=lost.files,
+            bytes=lost.bytes,
+            names=lost.names,
+        )
+        cut = _seen(target.machine.disk, cut)
+        return replace(cut, effect=fault_effects.of_power_cut(node, lost.seen))
+
+    async def flip_bits(self, node: str, glob: str, count: int) -> Evidence:
+        disk = self._known(node).machine.disk
+        draw = random.Random(f"{self.seed}/{node}/bits/{disk.flips}")
+        flipped = disk.flip_bits(glob, count, draw)
+        if not flipped:
+            return skipped(f"no file with content matches {glob!r} below the data of {node}")
+        places = ", ".join(f"{name} bit {bit}" for name, bit in flipped[:_SHOWN])
+        return installed(f"{len(flipped)} bits flipped on {node}: {places}", flipped=flipped)
+
+    async def damage_files(
+        self, node: str, glob: str, damage: Damage, draw: random.Random
+    ) -> Evidence:
+        disk = self._known(node).machine.disk
+        changes = damaged(Path(disk.root), glob, damage, draw)
+        disk.damaged(changes)
+        return proof(node, glob, changes)
+
+    async def set_resources(self, node: str, rule: ResourceRule) -> FaultHandle:
+        if rule.memory is not None:
+            raise NotSupported("sim", "limit memory", help="all nodes share one interpreter")
+        target = self._known(node)
+        target.machine.rules.append(rule)
+        self._apply_resources(target)
+        before = Counter(target.machine.counts)
+
+        def undo() -> Evidence:
+            target.machine.rules.remove(rule)
+            target.machine.healed_at = self.loop.now
+            self._apply_resources(target)
+            met = {name: target.machine.counts[name] - before[name] for name in _LIMITED}
+            effect = fault_effects.of_limits(rule, node, met)
+            return replace(self._resource_proof(target), effect=effect)
+
+        return self._keep(SimLease(self._resource_proof(target), undo))
+
+    def _apply_resources(self, target: SimNode) -> None:
+        target.machine.cost = callback_cost(target.machine.rules)
+        if target.running is not None:
+            target.running.throttle(target.machine.cost)
+
+    def _resource_proof(self, target: SimNode) -> Evidence:
+        machine = target.machine
+        speed = FULL_SPEED / machine.cost if machine.cost else 1.0
+        files = (
+            "no further file can be opened" if machine.files_exhausted else "files can be opened"
+        )
+        return installed(
+            f"{machine.name} at {self.loop.now:.3f} s: processor at {speed:.0%}, {files}",
+            cpu=speed,
+            files_exhausted=machine.files_exhausted,
+        )
+
+    async def fail_names(self, node: str) -> FaultHandle:
+        machine = self._known(node).machine
+        machine.names_failing += 1
+        before = machine.counts["unresolved"]
+
+        def undo() -> Evidence:
+            machine.names_failing -= 1
+            machine.healed_at = self.loop.now
+            again = "resolves names again" if machine.resolves else "still cannot resolve"
+            effect = fault_effects.of_names(node, machine.counts["unresolved"] - before)
+            return replace(installed(f"{node} {again} at {self.loop.now:.3f} s"), effect=effect)
+
+        proof = f"{node} cannot resolve names since {self.loop.now:.3f} s"
+        return self._keep(SimLease(installed(proof), undo))
+
+    async def probe(self, node: str) -> dict[str, Any]:
+        life = self._known(node).running
+        if life is None:
+            return {"files": 0, "processes": 0, "tasks": 0}
+        return {
+            "files": len(life.resources),
+            "processes": 1,
+            "tasks": len(self.loop.tasks_of(life)),
+        }
+
+
+def callback_cost(rules: list[ResourceRule]) -> float:
+    """Seconds that a callback takes under the harshest of the rules; 0 at full speed."""
+    shares = [rule.cpu for rule in rules if rule.cpu is not None and rule.cpu < 1.0]
+    return FULL_SPEED / max(min(shares), 0.001) if shares else 0.0
+
+
+_SHOWN = 4
+
+
+def _seen(disk: Disk, proof: Evidence) -> Evidence:
+    """Doubt a trouble of a disk past which something is written."""
+    if not disk.unseen:
+        return proof
+    names = ", ".join(sorted(disk.unseen))
+    return indeterminate(
+        f"{proof.proof}; it did not reach {names}: this Python's sqlite3 takes no simulated disk",
+        **proof.data,
+    )
+
+
+def _told(rule: DiskRule) -> str:
+    parts = [
+        "it is full" if rule.full else "",
+        f"every sync takes {rule.delay * 1000:g} ms longer" if rule.delay else "",
+        "every sync fails with EIO" if rule.fail_sync else "",
+    ]
+    return ", ".join(part for part in parts if part)

@@ -1,0 +1,111 @@
+"""Watches a simulation by the wall clock, so that nothing in it hangs.
+
+Code that computes for ever, or that waits in a way of which the simulation knows nothing, stops all
+virtual time with it; no time-out of a plan would ever end. A thread looks once in a while whether
+the run goes on. Where it does not, a signal lets the main thread see which callback it is in; if
+that is for too long the same one of a node, the scenario ends and says at which line.
+"""
+
+from __future__ import annotations
+
+import ctypes
+import signal
+import sys
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+from time import monotonic
+from types import CodeType, FrameType
+from typing import Any
+
+from planc_runtime.backends.sim.loop import SimLoop
+from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.trouble import ProcessGone, Stalled, own_line
+
+PATIENCE = 20.0
+"""Real seconds that one callback of a node may take."""
+PAUSE = 1.0
+"""Real seconds between two looks."""
+
+_FROM_THE_END = 3
+"""Which of the real-time signals: the first and the last are what others take."""
+
+
+class Watchdog:
+    def __init__(self, loop: SimLoop) -> None:
+        self._loop = loop
+        self._over = threading.Event()
+        self._callback: Any = None
+        self._since = 0.0
+        self._main = threading.get_ident()
+        self._signal = signal.SIGRTMAX - _FROM_THE_END
+        self._places: tuple[CodeType, ...] = (
+            SimLoop._run_once.__code__,
+            SimLoop.run_callback.__code__,
+        )
+
+    @contextmanager
+    def watching(self) -> Iterator[None]:
+        """Watch what the main thread does; others get no signals, and so nobody watches them."""
+        if threading.current_thread() is not threading.main_thread():
+            yield
+            return
+        before = signal.signal(self._signal, self._look)
+        thread = threading.Thread(target=self._watch, name="planc-watchdog", daemon=True)
+        thread.start()
+        try:
+            yield
+        finally:
+            self._over.set()
+            thread.join()
+            signal.signal(self._signal, before)
+
+    def _watch(self) -> None:
+        seen = None
+        while not self._over.wait(PAUSE):
+            now = self._loop.progress()
+            if now == seen:
+                signal.pthread_kill(self._main, self._signal)
+            seen = now
+
+    def _look(self, number: int, frame: FrameType | None) -> None:
+        """See what the main thread is in; raises ProcessGone there when that is for too long."""
+        callback = self._running(frame)
+        if callback is not self._callback:
+            self._callback, self._since = callback, monotonic()
+        process = PROCESS.get()
+        if process is self._loop.kernel:
+            process = self._loop.active
+        if callback is None or process is None or not process.is_node:
+            return
+        if _is_debugged(frame):
+            self._callback = None
+        elif monotonic() - self._since >= PATIENCE:
+            self._end(process, frame)
+
+    def _running(self, frame: FrameType | None) -> Any:
+        while frame is not None:
+            if frame.f_code in self._places:
+                return frame.f_locals.get("handle")
+            frame = frame.f_back
+        return None
+
+    def _end(self, process: Process, frame: FrameType | None) -> None:
+        worker = process.threads.running
+        if worker is not None:
+            frame = sys._current_frames().get(worker.real)
+            worker.lost = True
+            ctypes.pythonapi.PyThreadState_SetAsyncExc(
+                ctypes.c_ulong(worker.real), ctypes.py_object(ProcessGone)
+            )
+        self._loop.halt(Stalled(process.name, own_line(frame), PATIENCE))
+        raise ProcessGone
+
+
+def _is_debugged(frame: FrameType | None) -> bool:
+    """Say whether somebody looks at the program, and takes the time that people take."""
+    while frame is not None:
+        if frame.f_globals.get("__name__") in ("bdb", "pdb", "pydevd"):
+            return True
+        frame = frame.f_back
+    return False

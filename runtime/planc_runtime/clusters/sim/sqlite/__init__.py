@@ -1,5 +1,0 @@
-"""sqlite on simulated machines: its files, locks, clock and chance are the node's."""
-
-from planc_runtime.clusters.sim.sqlite.connecting import apply
-
-__all__ = ["apply"]

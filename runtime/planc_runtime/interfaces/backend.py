@@ -1,0 +1,323 @@
+"""The backend interface: `Backend`, `World` and the optional capability protocols.
+
+A backend runs a scenario in a world, which holds the hosts and nodes of that scenario. Only `World`
+and `Node` are required. To offer more, a world implements a capability protocol below and also
+lists the capability in `World.capabilities`. The engine checks the list first, so a missing
+capability skips the scenario with a reason and never causes an error. The capability names are
+those of the compiler's tables (planc.vocabulary).
+"""
+
+from __future__ import annotations
+
+import contextvars
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from random import Random
+from typing import Any, Protocol, TypeVar, runtime_checkable
+
+from planc_runtime.errors import NotSupported
+from planc_runtime.interfaces.fault_evidence import Evidence
+from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, LinkRule, Pairs, ResourceRule
+from planc_runtime.interfaces.node import Launch, Node, Placement
+from planc_vocabulary.simulator import CURRENT
+
+T = TypeVar("T")
+
+PROGRAM_PREFIX: contextvars.ContextVar[tuple[str, ...]] = contextvars.ContextVar(
+    "planc_program_prefix", default=()
+)
+"""The command prefix that runs a program on the host of the current context."""
+
+
+HOST: contextvars.ContextVar[str] = contextvars.ContextVar("planc_host", default="")
+"""The host of the current context. It is empty if all code runs on one host."""
+
+
+@dataclass(frozen=True, slots=True)
+class Settings:
+    """The settings of the run that a world needs."""
+
+    seed: int
+    directory: Path
+    """An empty directory for this scenario. Local backends put node data in data/ and logs in
+    logs/.
+    """
+    coverage: bool = False
+    faults: frozenset[str] = frozenset()
+    """The fault capabilities that the scenario uses. Instrumentation that must be installed before
+    a node starts, and that slows the node down, is installed only for these.
+    """
+    alias: Path | None = None
+    """A short path that the backend may link to the data directory, for programs that limit path
+    lengths.
+    """
+    simulator: int = CURRENT
+    """The version of the simulator's behaviour. Other backends ignore it."""
+
+
+class FaultHandle(Protocol):
+    """A fault that is active until it is healed. Healing it twice is harmless."""
+
+    @property
+    def evidence(self) -> Evidence: ...
+
+    async def heal(self) -> Evidence: ...
+
+
+class World(Protocol):
+    """The hosts and nodes of one scenario, from setup to teardown. Use it only in its event
+    loop.
+    """
+
+    name: str
+    """The backend's name: "sim", "local"."""
+    capabilities: frozenset[str]
+
+    def now(self) -> float:
+        """Return the seconds since the world started, on the controller's clock (virtual in a
+        simulation).
+        """
+
+    def place(self, name: str, ports: dict[str, int]) -> Placement:
+        """Reserve address, ports and directories. `ports` are the wanted numbers by name."""
+
+    def node(self, placement: Placement) -> Node: ...
+
+    def host(self, name: str) -> contextvars.Context:
+        """Return a context in which code runs as a separate host with its own address.
+
+        Load clients run in such contexts. Link rules can name the host like any node.
+        """
+
+    async def close(self) -> None:
+        """Heal all faults and terminate all nodes. Called once on every exit path; must not
+        hang.
+        """
+
+
+class Backend(Protocol):
+    name: str
+
+    def execute(self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
+        """Create the event loop and the world, run `main(world)`, and close both on every exit
+        path.
+        """
+
+
+# --- optional capabilities ---
+
+
+@runtime_checkable
+class ReportsMissing(Protocol):
+    """A world whose capabilities depend on the host, and that reports why some are missing."""
+
+    missing: Mapping[str, str]
+    """The reason for each missing capability."""
+
+
+@runtime_checkable
+class HasImages(Protocol):
+    """A world whose nodes can take their programs from an image instead of this host."""
+
+    def uses_image(self, service: str) -> bool:
+        """Return whether the programs of a service come from an image."""
+
+
+@dataclass(frozen=True, slots=True)
+class HostCommand:
+    """A program that runs on a host of the world but is not the node of that host."""
+
+    argv: tuple[str, ...]
+    output: Path
+    """The local file to which standard output is appended. Standard error goes there too, unless
+    `errors` is set.
+    """
+    errors: Path | None = None
+    env: Mapping[str, str] = field(default_factory=dict)
+    launch: Launch | None = None
+    """The launch of the node whose working directory and environment the command uses. Without it,
+    the command uses those of this process.
+    """
+
+
+class RunningCommand(Protocol):
+    """A handle to a running `HostCommand`."""
+
+    async def wait(self) -> int:
+        """Wait for the command to exit and return its status: 0..255, or the negated signal
+        number.
+        """
+
+    async def kill(self) -> None:
+        """Send SIGKILL to all processes of the command and wait until they have exited."""
+
+
+@runtime_checkable
+class CanExec(Protocol):
+    """A world that can run programs on the hosts of its nodes and clients."""
+
+    async def exec_command(self, host: str, errand: HostCommand) -> RunningCommand:
+        """Start a command. Raises CannotRun if the program is missing or cannot be executed."""
+
+    def seats(self) -> int | None:
+        """Return a descriptor through which another process can create sockets on all hosts.
+
+        See `linux.netns.rpc_client`. Return None if the world has no such channel. The process then
+        uses only its own host.
+        """
+
+
+@runtime_checkable
+class RunsUserCodeInProcess(Protocol):
+    """A world that runs the user code of a plan in its own process."""
+
+    def prepare_user_code(self) -> None:
+        """Prepare for user code. Called before any user code is imported."""
+
+
+@runtime_checkable
+class CanPause(Protocol):
+    """The capability `pause`."""
+
+    async def pause(self, node: str) -> FaultHandle: ...
+
+
+@runtime_checkable
+class SendsSignals(Protocol):
+    """The capability `signal`."""
+
+    async def send_signal(self, node: str, name: str) -> Evidence:
+        """Send a signal (HUP, USR1, USR2, WINCH) to the main process of a node."""
+
+
+@runtime_checkable
+class HasLinks(Protocol):
+    """The capabilities partition, slow, drop, duplicate, reorder, corrupt, limit, refuse and
+    cut.
+    """
+
+    async def impair(self, pairs: Pairs, rule: LinkRule) -> FaultHandle:
+        """Apply a rule to links. Rules on the same pair combine, and a handle heals only its own
+        rule.
+        """
+
+
+@runtime_checkable
+class HasClocks(Protocol):
+    """The capabilities skew, jump and drift."""
+
+    async def set_clock(self, node: str, rule: ClockRule) -> FaultHandle: ...
+
+
+@runtime_checkable
+class HasDisks(Protocol):
+    """The capabilities fill_disk, slow_disk, fail_fsync, lose_unsynced and flip_bits."""
+
+    async def set_disk(self, node: str, rule: DiskRule) -> FaultHandle: ...
+
+    async def lose_unsynced(self, node: str) -> Evidence:
+        """Simulate a power cut by discarding unsynced writes. The node must be down."""
+
+    async def flip_bits(self, node: str, glob: str, count: int) -> Evidence:
+        """Flip `count` bits in the files of the data directory that match `glob`."""
+
+
+Damage = Callable[[int, Random], int | None]
+"""A function from the size of a file to its remaining size. None deletes the file."""
+
+
+@runtime_checkable
+class DamagesFiles(Protocol):
+    """File truncation and deletion, which belong to the capability `flip_bits`."""
+
+    async def damage_files(self, node: str, glob: str, damage: Damage, draw: Random) -> Evidence:
+        """Damage the files of the data directory that match `glob`."""
+
+
+@runtime_checkable
+class HasResources(Protocol):
+    """The capabilities limit_memory, throttle_cpu and exhaust_files."""
+
+    async def set_resources(self, node: str, rule: ResourceRule) -> FaultHandle: ...
+
+
+@runtime_checkable
+class HasNames(Protocol):
+    """The capability `fail_names`."""
+
+    async def fail_names(self, node: str) -> FaultHandle: ...
+
+
+@runtime_checkable
+class ReportsBreakage(Protocol):
+    """A world whose own infrastructure can fail during a scenario."""
+
+    @property
+    def broken(self) -> str | None:
+        """A description of the failure, if any. Later observations say nothing about the system."""
+
+
+@runtime_checkable
+class ReportsUnsupported(Protocol):
+    """A world in which nodes can request features that it does not support."""
+
+    @property
+    def refused(self) -> Sequence[NotSupported]:
+        """The unsupported requests so far, including those of nodes that continued without the
+        feature.
+        """
+
+
+@runtime_checkable
+class HasRemarks(Protocol):
+    """A world that observes more about its nodes than the plan checks."""
+
+    @property
+    def remarks(self) -> Sequence[str]:
+        """One sentence for each observation that the user should know about."""
+
+
+@runtime_checkable
+class TimestampsOutput(Protocol):
+    """A world that knows when each log line was written."""
+
+    on_output: Callable[[str, int, float], None] | None
+    """A callback for each line, in causal order, with the log's file name, its length and the
+    time.
+    """
+
+
+@runtime_checkable
+class RecordsMessages(Protocol):
+    """A world that records the messages between its nodes."""
+
+    def messages(self) -> Iterator[Mapping[str, Any]]:
+        """Yield the most recent messages in order, with the keys t, arrived (None if lost), from,
+        to, size and text.
+        """
+
+
+@runtime_checkable
+class ReportsListeners(Protocol):
+    """A world that can list a node's listening sockets, which helps to explain a failed probe."""
+
+    def listeners(self, node: str) -> list[str]:
+        """Return the TCP endpoints on which the node listens, as `address:port`."""
+
+
+@runtime_checkable
+class HasProbes(Protocol):
+    """A world that measures running nodes: {"memory": bytes, "files": open descriptors, ...}."""
+
+    async def probe(self, node: str) -> dict[str, Any]: ...
+
+
+@runtime_checkable
+class MeasuresCpuWait(Protocol):
+    """A world whose nodes share CPUs with other processes."""
+
+    def cpu_wait(self) -> float:
+        """Return the seconds that nodes waited for a CPU held by other work since the previous
+        call.
+        """

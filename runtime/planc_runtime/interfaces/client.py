@@ -1,0 +1,109 @@
+"""The client interface that the engine and the workloads use, independent of the protocol."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Coroutine, Sequence
+from dataclasses import dataclass, field
+from typing import Any, Protocol, runtime_checkable
+
+from planc_runtime.interfaces.operation_outcome import UNCONFIRMED, Outcome
+
+
+@dataclass(slots=True)
+class Reply:
+    outcome: Outcome
+    value: Any = None
+    error: str | None = None
+    """A short reason if the outcome is not ok: "timeout", "503", "not leader"."""
+    node: str | None = None
+    """The node that received the last request."""
+    fields: dict[str, Any] = field(default_factory=dict)
+    """The fields that a step can inspect: status, headers, json, text; reply; output, exit."""
+
+    @property
+    def succeeded(self) -> bool:
+        """Return whether the response reported success, even if the effect or value is unknown."""
+        unconfirmed = self.outcome is Outcome.UNKNOWN and self.error in UNCONFIRMED
+        return unconfirmed or self.outcome is Outcome.OK
+
+
+class Connection(Protocol):
+    """One logical client. It runs at most one operation at a time and reconnects automatically."""
+
+    async def prepare(self) -> None:
+        """Do the setup that would otherwise delay the first operations of a load."""
+
+    async def invoke(self, operation: str, args: Sequence[Any]) -> Reply:
+        """Run one operation. Network and server failures are reported in the reply and never
+        raised.
+        """
+
+    async def close(self) -> None: ...
+
+
+class OperationObserver(Protocol):
+    """The caller of a fast-path operation, which receives the result by callback instead of in a
+    task.
+    """
+
+    def heard(self, data: bytes) -> bool:
+        """Handle a raw response if the sender's `value` can parse it, and return whether it could.
+
+        After that, the connection is `free` or already carries the next request.
+        """
+
+    def ended(self, reply: Reply) -> None:
+        """Handle the final reply of an operation."""
+
+    def left(self, rest: Coroutine[Any, Any, Reply]) -> None:
+        """Take over an unfinished operation, whose remainder must be awaited."""
+
+
+class ReusableConnection(Protocol):
+    """A connection on which the fast path sends the next request as soon as a response arrives."""
+
+    free: bool
+    told: Callable[[Any], None] | None
+    until: float
+    write: Callable[[bytes], None]
+
+
+class FastSender(Protocol):
+    """A sender that runs one kind of operation without a task and parses its common responses."""
+
+    args: tuple[Any, ...]
+    """The arguments of the current operation."""
+    node: str
+    """The target node of the current operation."""
+    steady: bool
+    """True if the next operation goes to the same node unless there is an error."""
+    seconds: float
+    """The timeout of an operation."""
+    request: Callable[[tuple[Any, ...]], bytes | None]
+    """Builds a request for the connection. It returns None or raises if the request needs the slow
+    path.
+    """
+    value: Callable[[bytes, tuple[Any, ...]], Any]
+    """Extracts the value from a response. It can raise any exception for an uncommon response."""
+    told: Callable[[Any], None]
+    """Receives an uncommon response, or the reason why there is no response."""
+
+    @property
+    def exchange(self) -> Any:
+        """The `ReusableConnection` that carried the last operation, or None before the first
+        one.
+        """
+
+    def send(self, args: tuple[Any, ...], now: float) -> bool:
+        """Send an operation if that is possible without waiting, and return whether it was sent."""
+
+
+@runtime_checkable
+class HasFastPath(Protocol):
+    """A connection that can run common operations without a task."""
+
+    def sender(self, operation: str, asker: OperationObserver) -> FastSender | None:
+        """Return a sender for one operation, or None if the operation always needs `invoke`.
+
+        Use `invoke` for every call that the sender does not send.
+        """

@@ -1,0 +1,32 @@
+"""Short summaries of network messages: an HTTP request line, a status or the first text."""
+
+from __future__ import annotations
+
+import re
+
+_LONGEST = 80
+_TLS = re.compile(rb"[\x14-\x17]\x03[\x00-\x04]")
+_REQUEST = re.compile(rb"([A-Z]+ \S+) HTTP/1\.[01]\r\n")
+_STATUS = re.compile(rb"HTTP/1\.[01] (\d{3}[^\r]*)\r\n")
+_TEXT = re.compile(r"[^\x00-\x1f\x7f-\x9f\ufffd]{4,}")
+"""A run of four or more printable characters counts as text within binary data."""
+
+
+def summarize_message(beginning: bytes) -> str:
+    """Summarize a message from its first bytes. Return an empty string if it contains no text."""
+    if _TLS.match(beginning):
+        return "TLS"
+    if found := _REQUEST.match(beginning) or _STATUS.match(beginning):
+        _, _, body = beginning.partition(b"\r\n\r\n")
+        return _cut(f"{found[1].decode('latin-1')} {_text(body)}".rstrip())
+    return _cut(_text(beginning))
+
+
+def _text(data: bytes) -> str:
+    """Return the first printable run, which can follow a length prefix or another number."""
+    found = _TEXT.search(data.decode("utf-8", "replace"))
+    return found[0].strip() if found else ""
+
+
+def _cut(text: str) -> str:
+    return text if len(text) <= _LONGEST else text[: _LONGEST - 1] + "…"

@@ -1,0 +1,160 @@
+"""The node interface, and the values that describe a node to a backend."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from dataclasses import asdict, dataclass, field
+from enum import StrEnum
+from pathlib import Path
+from typing import Any, Protocol, runtime_checkable
+
+from planc_runtime.interfaces.fault_evidence import Evidence
+
+
+class NodeState(StrEnum):
+    CREATED = "created"
+    RUNNING = "running"
+    PAUSED = "paused"
+    STOPPED = "stopped"
+    """planc stopped the node with a signal that allows a graceful shutdown."""
+    CRASHED = "crashed"
+    """planc killed the node with SIGKILL, or the node exited unexpectedly."""
+
+
+@dataclass(frozen=True, slots=True)
+class Placement:
+    """The addresses and directory of a node, which are known before any node of its cluster
+    starts.
+    """
+
+    name: str
+    address: str
+    """An IP address that only this node binds, in every backend."""
+    ports: Mapping[str, int]
+    data: Path
+    """The node's own directory: its working directory and the place of its files."""
+    log: Path
+    """Standard output and error of every incarnation, appended."""
+    address6: str | None = None
+    """An additional IPv6 address. None if the world lacks the capability `ipv6`."""
+
+
+@dataclass(frozen=True, slots=True)
+class Peer:
+    name: str
+    address: str
+    ports: Mapping[str, int]
+    zone: str | None = None
+    address6: str | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class NodeInfo:
+    """The argument of a Python service's `async def main(node)`, which is the same on every
+    backend.
+    """
+
+    name: str
+    address: str
+    ports: Mapping[str, int]
+    data: Path
+    cluster: str
+    index: int
+    """1 for the first node of the cluster."""
+    peers: tuple[Peer, ...]
+    """All nodes of the cluster, this one included, in cluster order."""
+    params: Mapping[str, Any] = field(default_factory=dict)
+    planted: frozenset[str] = frozenset()
+    """The names of the enabled planted bugs."""
+    seed: int = 0
+    """This node's own seed, derived from the scenario's."""
+    address6: str | None = None
+    """The node's IPv6 address, if the backend provides one."""
+    tls: Mapping[str, str] = field(default_factory=dict)
+    """The paths of the node's certificates and key, if a port of the scenario uses TLS."""
+
+    def to_json(self) -> str:
+        raw = asdict(self)
+        raw["data"] = str(self.data)
+        raw["planted"] = sorted(self.planted)
+        return json.dumps(raw, sort_keys=True)
+
+    @classmethod
+    def from_json(cls, text: str) -> NodeInfo:
+        raw = json.loads(text)
+        raw["data"] = Path(raw["data"])
+        raw["planted"] = frozenset(raw["planted"])
+        raw["peers"] = tuple(Peer(**peer) for peer in raw["peers"])
+        return cls(**raw)
+
+
+@dataclass(frozen=True, slots=True)
+class StopPolicy:
+    signal: str = "SIGTERM"
+    kill_after: float = 5.0
+    """Seconds until SIGKILL follows."""
+
+
+@dataclass(frozen=True, slots=True)
+class Launch:
+    """The instructions for starting one node. A backend uses `argv` or `entry`, whichever it
+    supports.
+    """
+
+    info: NodeInfo
+    argv: tuple[str, ...] | None = None
+    """A program and its arguments. It is never interpreted by a shell."""
+    entry: str | None = None
+    """`package.module:callable`, an `async def main(node: NodeInfo)`."""
+    path: tuple[Path, ...] = ()
+    """Directories that are prepended to the import path for `entry`: those of the plan and its
+    systems.
+    """
+    env: Mapping[str, str] = field(default_factory=dict)
+    files: Mapping[str, str] = field(default_factory=dict)
+    """The contents of files to write before the start, by path relative to the data directory."""
+    modes: Mapping[str, int] = field(default_factory=dict)
+    """The permissions of the files that do not use the default."""
+    stop: StopPolicy = StopPolicy()
+    cwd: Path | None = None
+    """The working directory. The default is the node's data directory."""
+    coverage: bool = False
+    """Measure the coverage of the node's code. The data files go into the report directory."""
+    service: str = ""
+    """The name of the node's service, for backends that have per-service settings."""
+    programs: tuple[Path, ...] = ()
+    """Local directories that are prepended to PATH, so that scripts find the programs of the
+    service.
+    """
+
+
+@runtime_checkable
+class Node(Protocol):
+    """The required node interface. All other operations on a node are capabilities of its world."""
+
+    @property
+    def placement(self) -> Placement: ...
+
+    @property
+    def state(self) -> NodeState: ...
+
+    @property
+    def exit_status(self) -> int | None:
+        """The status of the last incarnation (0..255, or the negated signal number), or None while
+        it runs.
+        """
+
+    async def start(self, launch: Launch) -> Evidence:
+        """Start a new incarnation. Raises CannotRun if the program is missing or cannot be
+        executed.
+        """
+
+    async def stop(self) -> Evidence:
+        """Stop the node according to its StopPolicy and wait until it has exited."""
+
+    async def kill(self) -> Evidence:
+        """Send SIGKILL to all processes of the node and wait until they have exited."""
+
+    async def wait_exit(self) -> int:
+        """Wait until the current incarnation exits for any reason, and return its status."""

@@ -1,0 +1,39 @@
+"""Conversion of scalars to strings, shared by plans, clients and checkers.
+
+If a value were sent in one form and compared in another, a correct response would look wrong.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+
+def scalar_text(value: float) -> str:
+    """Format a number or a boolean: true, and 5 for 5.0."""
+    if isinstance(value, bool):
+        return "true" if value else "false"
+    if isinstance(value, float) and value.is_integer():
+        return str(int(value))
+    return str(value)
+
+
+def printable(text: str) -> str:
+    """Escape lone surrogates, so that the string can be written to any file or terminal.
+
+    They come from JSON and from clients that decode bytes that are not valid UTF-8.
+    """
+    return text if text.isascii() else text.encode("utf-8", "backslashreplace").decode("utf-8")
+
+
+def bytes_text(value: bytes) -> str:
+    """Decode bytes as UTF-8 and escape invalid sequences."""
+    return value.decode("utf-8", "backslashreplace")
+
+
+def head_lines(lines: Sequence[str], most: int, rest: str) -> list[str]:
+    """Return the first lines and a count of the others. `rest` completes the line with the
+    count.
+    """
+    if len(lines) <= most + 1:
+        return list(lines)
+    return [*lines[:most], f"... {len(lines) - most:,} more lines {rest}"]

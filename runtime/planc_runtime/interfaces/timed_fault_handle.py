@@ -1,0 +1,27 @@
+"""The interface of fault handles whose verification runs in the background."""
+
+from __future__ import annotations
+
+from typing import Protocol, runtime_checkable
+
+from planc_runtime.interfaces.fault_evidence import Evidence
+
+
+@runtime_checkable
+class TimedFaultHandle(Protocol):
+    """A handle that is returned as soon as its fault is active, and is verified while it stays
+    active.
+
+    Verification can take longer than the fault lasts. Times are those of the event loop.
+    """
+
+    @property
+    def since(self) -> float | None:
+        """The time at which the fault was applied, or None if it is unknown."""
+
+    @property
+    def until(self) -> float | None:
+        """The time at which the fault was removed, regardless of how long verifying that took."""
+
+    async def proven(self) -> Evidence:
+        """Wait until the fault is verified or healed."""

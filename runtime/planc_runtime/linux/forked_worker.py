@@ -1,0 +1,124 @@
+"""A fork of the test process that goes on acting from some of its hosts, with a loop of its own.
+
+A fork, because what a plan's operations were bound to are functions that cannot travel.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import gc
+import os
+import pickle
+import signal
+import socket
+import stat
+import threading
+import warnings
+from collections.abc import AsyncIterator, Awaitable, Callable, Container, Sequence
+from contextvars import Context
+from typing import Any
+
+from planc_runtime.linux.netns import socket_factory
+from planc_runtime.linux.proxy import socket_patch
+
+_LENGTH = 8
+
+
+class Channel:
+    """Objects between a process and its fork."""
+
+    def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        self._reader, self._writer = reader, writer
+
+    @classmethod
+    async def over(cls, end: socket.socket) -> Channel:
+        return cls(*await asyncio.open_unix_connection(sock=end))
+
+    def say(self, message: object) -> None:
+        if not self._writer.is_closing():
+            data = pickle.dumps(message)
+            self._writer.write(len(data).to_bytes(_LENGTH) + data)
+
+    async def hear(self) -> Any:
+        """Return what is said next; raises EOFError when the other one is gone."""
+        try:
+            length = int.from_bytes(await self._reader.readexactly(_LENGTH))
+            return pickle.loads(await self._reader.readexactly(length))
+        except ConnectionError as lost:
+            raise EOFError from lost
+
+    async def close(self) -> None:
+        self._writer.close()
+        with contextlib.suppress(ConnectionError):
+            await self._writer.wait_closed()
+
+
+Work = Callable[[Channel], Awaitable[None]]
+
+
+@contextlib.asynccontextmanager
+async def forked(work: Work, hosts: Sequence[Context]) -> AsyncIterator[Channel]:
+    """Let a fork do some work; it is gone when this is left. Raises OSError."""
+    process, end = _fork(work, hosts)
+    try:
+        channel = await Channel.over(end)
+        try:
+            yield channel
+        finally:
+            await channel.close()
+    finally:
+        _end(process)
+
+
+def _end(process: int) -> None:
+    os.kill(process, signal.SIGKILL)
+    os.waitpid(process, 0)
+
+
+def _fork(work: Work, hosts: Sequence[Context]) -> tuple[int, socket.socket]:
+    line = socket_factory.client_of(hosts[0])
+    ours, theirs = socket.socketpair()
+    with theirs, line.another() if line else contextlib.nullcontext() as to_lab:
+        with warnings.catch_warnings():
+            # Of other threads: the fork touches nothing of theirs.
+            warnings.simplefilter("ignore", DeprecationWarning)
+            process = os.fork()
+        if process:
+            return process, ours
+        try:
+            _part({each.fileno() for each in (theirs, to_lab) if each})
+            if line and to_lab:
+                line.move(to_lab)
+            for host in hosts:
+                host.run(socket_patch.renew)
+            # This thread is in the middle of a task of the parent's loop.
+            thread = threading.Thread(target=asyncio.run, args=(_live(work, theirs),))
+            thread.start()
+            thread.join()
+        finally:
+            os._exit(0)
+
+
+def _part(kept: Container[int]) -> None:
+    """Let go of what is the parent's: its connections must end when it closes them, or dies."""
+    gc.freeze()
+    signal.set_wakeup_fd(-1)
+    signal.signal(signal.SIGINT, signal.SIG_IGN)
+    nothing = os.open(os.devnull, os.O_RDWR)
+    for descriptor in map(int, os.listdir("/dev/fd")):
+        with contextlib.suppress(OSError):
+            mode = os.fstat(descriptor).st_mode
+            if descriptor not in kept and (stat.S_ISSOCK(mode) or stat.S_ISFIFO(mode)):
+                # The number stays taken, since objects still know it.
+                os.dup2(nothing, descriptor)
+
+
+async def _live(work: Work, end: socket.socket) -> None:
+    asyncio.get_running_loop().set_default_executor(socket_factory.ContextExecutor())
+    channel = await Channel.over(end)
+    with contextlib.suppress(EOFError):
+        await work(channel)
+    await channel.close()
+    # Nobody waits for threads that hang in a driver.
+    os._exit(0)

@@ -1,0 +1,82 @@
+"""Bits that flip on a disk: changed in the files themselves, whoever has them open."""
+
+from __future__ import annotations
+
+import os
+import random
+from contextlib import suppress
+from pathlib import Path
+from typing import NamedTuple
+
+from planc_runtime.backend_support.file_damage import matching, opened
+from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
+from planc_runtime.interfaces.node import Placement
+
+_SHOWN = 4
+_ROUNDS = 5
+"""How often bits are drawn: anew for those whose files the node has removed meanwhile."""
+
+
+class Flip(NamedTuple):
+    file: str
+    """Relative to the data directory."""
+    offset: int
+    bit: int
+
+
+class Flips:
+    """Flips bits of nodes' files; the seed of the run decides which."""
+
+    def __init__(self, seed: int) -> None:
+        self._seed = seed
+        self._asked = 0
+
+    def flip(self, placement: Placement, pattern: str, count: int) -> Evidence:
+        """Flip bits of the files below a node's data; the proof is where, as read back."""
+        name = placement.name
+        self._asked += 1
+        draw = random.Random(f"{self._seed}/{name}/bits/{self._asked}")
+        flipped = flip(placement.data, pattern, count, draw)
+        if not flipped:
+            return skipped(f"no file with content matches {pattern!r} below the data of {name}")
+        places = ", ".join(f"{f.file} byte {f.offset} bit {f.bit}" for f in flipped[:_SHOWN])
+        more = f" and {len(flipped) - _SHOWN} more" if len(flipped) > _SHOWN else ""
+        return installed(
+            f"{len(flipped)} bits flipped on {name} and read back: {places}{more}",
+            flipped=[list(place) for place in flipped],
+        )
+
+
+def flip(data: Path, pattern: str, count: int, draw: random.Random) -> list[Flip]:
+    """Flip `count` bits in files below `data` whose relative path matches; none twice.
+
+    Return what was flipped, as read back; nothing when no such file has content.
+    """
+    flipped: dict[Flip, None] = {}
+    for _ in range(_ROUNDS):
+        sizes = matching(data, pattern)
+        total = sum(sizes.values()) * 8
+        if (wanted := min(count, total) - len(flipped)) <= 0:
+            break
+        chosen = [_place(sizes, bit) for bit in draw.sample(range(total), wanted)]
+        flipped |= dict.fromkeys(p for p in chosen if p not in flipped and _flip(data, p))
+    return list(flipped)
+
+
+def _place(sizes: dict[str, int], bit: int) -> Flip:
+    """Return where the bit of that number lies when all files are laid end to end."""
+    for name, size in sizes.items():
+        if bit < size * 8:
+            return Flip(name, bit // 8, bit % 8)
+        bit -= size * 8
+    raise AssertionError("the number is below the sum of the sizes")
+
+
+def _flip(data: Path, place: Flip) -> bool:
+    """Say whether it was flipped: the file may have gone, or shrunk, since it was measured."""
+    with suppress(FileNotFoundError), opened(data / place.file) as handle:
+        if byte := os.pread(handle, 1, place.offset):
+            changed = bytes([byte[0] ^ 1 << place.bit])
+            os.pwrite(handle, changed, place.offset)
+            return os.pread(handle, 1, place.offset) == changed
+    return False

@@ -1,0 +1,61 @@
+"""How often a node was refused what it has no more of: descriptors, or memory.
+
+The kernel refuses by limits that we have lowered, and tells nobody but the caller. So the calls
+that ask for either are looked at before they are made, and counted where they cannot succeed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Container
+
+from planc_runtime.linux.host_faults import rlimits
+from planc_runtime.linux.syscalls import syscall_sets
+from planc_runtime.linux.syscalls.broker import Desk
+from planc_runtime.linux.syscalls.caller_state import Caller
+from planc_runtime.linux.syscalls.seccomp import Call
+
+
+class Shortage:
+    """Looks on, of one incarnation; whoever answers the calls does so afterwards."""
+
+    def __init__(self, desk: Desk, seen: Container[str]) -> None:
+        self._seen = seen
+        self._names = syscall_sets.numbers(syscall_sets.MEMORY)
+        self.files = self.memory = False
+        """Whether there is a limit to look out for."""
+        self.starved = 0
+        """Calls that got no descriptor."""
+        self.short = 0
+        """Calls that got no memory."""
+        desk.overhear(syscall_sets.DESCRIPTORS, self._on_open)
+        desk.overhear(syscall_sets.MEMORY, self._on_grow)
+
+    def counts(self) -> dict[str, int]:
+        """Return the counts of what is seen, and of nothing else."""
+        found = {}
+        if "exhaust_files" in self._seen:
+            found["starved"] = self.starved
+        if "limit_memory" in self._seen:
+            found["short"] = self.short
+        return found
+
+    def _on_open(self, call: Call) -> None:
+        if self.files:
+            allowed = rlimits.read(call.thread, rlimits.FILES).soft
+            self.starved += rlimits.lowest_free_descriptor(call.thread) >= allowed
+
+    def _on_grow(self, call: Call) -> None:
+        if self.memory:
+            allowed = rlimits.read(call.thread, rlimits.MEMORY).soft
+            more = self._asked(call)
+            self.short += more > 0 and rlimits.private_memory(call.thread) + more > allowed >= 0
+
+    def _asked(self, call: Call) -> int:
+        """Return by how many bytes a call would have its process grow."""
+        match self._names[call.number]:
+            case "brk":
+                return call.arguments[0] - (Caller(call.thread).heap_end() or call.arguments[0])
+            case "mremap":
+                return call.arguments[2] - call.arguments[1]
+            case _:
+                return call.arguments[1]

@@ -1,0 +1,155 @@
+"""Whether a trouble of links is what it should be, seen from outside by probes of our own.
+
+A cut is proved by probes that vanish: the kernel counts what each element of the partition drops. A
+refusal is proved by attempts that are reset, a slow link by the time that probes take. Where other
+troubles lie on a link as well, a probe may be lost to them, and is not sent.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import socket
+from collections import Counter
+from collections.abc import Collection, Iterable, Iterator
+from typing import TYPE_CHECKING
+
+from planc_runtime.interfaces.fault_evidence import (
+    Evidence,
+    combine_evidence,
+    indeterminate,
+    installed,
+)
+from planc_runtime.interfaces.fault_rules import LinkRule, Pairs
+from planc_runtime.linux.netns.bridge import Pair
+from planc_runtime.linux.netns.link_rules import shape_of
+
+if TYPE_CHECKING:
+    from planc_runtime.linux.netns.network import LabNetwork
+
+WITHIN = 5.0
+"""Seconds in which a probe must be seen to vanish, or to arrive: it takes microseconds, but the
+machine may be busy with other things, and only what does not happen takes so long."""
+_SHOWN = 4
+_DISCARD = 9
+"""A port to knock at; whether anybody listens there does not matter."""
+
+
+async def prove(network: LabNetwork, pairs: Pairs, rule: LinkRule, laid: Evidence) -> Evidence:
+    """See a rule take hold on links; `laid` is what is known without looking."""
+    proofs = [laid] if rule.reset or rule.retransmit is not None else []
+    if rule.cut:
+        proofs.append(await _see_drops(network, pairs))
+    if rule.refuse:
+        proofs.append(await _see_refusals(network, pairs))
+    if shape_of(rule):
+        proofs.append(await _see_shape(network, pairs))
+    return combine_evidence(proofs or [laid])
+
+
+async def _see_drops(network: LabNetwork, pairs: Pairs) -> Evidence:
+    before = counts(network, "cut")
+    for source, target in pairs:
+        network.prober.send(source, target)
+    missing = await _until_counted(network, "cut", before, pairs)
+    return judged("packets vanish", f"{len(pairs)} probes dropped", pairs, missing)
+
+
+async def _see_refusals(network: LabNetwork, pairs: Pairs) -> Evidence:
+    before = counts(network, "refuse")
+    asked = [pair for pair in sorted(pairs) if network.rules.of(pair) == LinkRule(refuse=True)]
+    knocks = [knock for pair in asked for knock in _knocks(network, *pair)]
+    try:
+        missing = await _until_counted(network, "refuse", before, asked, network.protocols)
+    finally:
+        for knock in knocks:
+            knock.close()
+    more = len(pairs) - len(asked)
+    also = f", {more} links with other troubles not tried" if more else ""
+    return judged("connections refused", f"{len(asked)} attempts reset{also}", pairs, missing)
+
+
+def _knocks(network: LabNetwork, source: str, target: str) -> Iterator[socket.socket]:
+    """Try to connect, by each protocol that both hosts have."""
+    for address in (network.address(target), network.address6(target)):
+        if address is not None:
+            family = socket.AF_INET6 if ":" in address else socket.AF_INET
+            knock = network.socket(source, socket.SOCK_STREAM, family)
+            knock.setblocking(False)
+            network.prober.knocks[source, target] += 1
+            knock.connect_ex((address, _DISCARD))
+            yield knock
+
+
+async def _see_shape(network: LabNetwork, pairs: Pairs) -> Evidence:
+    """See that probes take the way through the switch, and as long as they have to."""
+    rules = {pair: rule for pair in sorted(pairs) if not (rule := network.rules.of(pair)).cut}
+    before = {pair: state.get("probes", 0) for pair, state in shaped(network).items()}
+    times = await asyncio.gather(*(_timed(network, *row) for row in rules.items()))
+    after = shaped(network)
+    wrong = []
+    for (pair, rule), seconds in zip(rules.items(), times, strict=True):
+        now = network.rules.of(pair)
+        if now.cut:
+            continue
+        steered = pair in after and after[pair].get("probes", 0) > before.get(pair, 0)
+        # Another trouble of the link may have ended while the probe was on its way.
+        least = min(each.delay - each.jitter for each in (rule, now))
+        if not steered or seconds is None or seconds < least:
+            wrong.append(pair)
+    took = [seconds for seconds in times if seconds is not None]
+    worst = f", a probe took {max(took) * 1000:.1f} ms" if took else ""
+    return judged("led through the switch", f"{len(took)} probes seen{worst}", pairs, wrong)
+
+
+async def _timed(network: LabNetwork, pair: Pair, rule: LinkRule) -> float | None:
+    return await network.prober.probe(*pair, within=rule.delay + rule.jitter + WITHIN)
+
+
+async def _until_counted(
+    network: LabNetwork,
+    what: str,
+    before: Counter[Pair],
+    pairs: Collection[Pair],
+    least: int = 1,
+) -> list[Pair]:
+    """Return the pairs whose counter does not move on by so much in time."""
+    loop = asyncio.get_running_loop()
+    deadline = loop.time() + WITHIN
+    while True:
+        last = loop.time() > deadline
+        now = counts(network, what)
+        missing = [pair for pair in pairs if now[pair] < before[pair] + least]
+        if not missing or last:
+            return missing
+        await asyncio.sleep(0.002)
+
+
+# --- counts and words -----------------------------------------------------------------------------
+
+
+def counts(network: LabNetwork, what: str) -> Counter[Pair]:
+    return Counter({(a, b): count for a, b, count in network.line.ask("counts", what=what)})
+
+
+def shaped(network: LabNetwork) -> dict[Pair, dict[str, int]]:
+    return {(a, b): state for a, b, state in network.line.ask("shaped")}
+
+
+def names(pairs: Iterable[Pair]) -> str:
+    ordered = sorted(pairs)
+    if len(ordered) > _SHOWN:
+        return f"{len(ordered)} links"
+    return ", ".join(f"{a}->{b}" for a, b in ordered)
+
+
+def arrivals_told(sent: int, lost: int) -> str:
+    """Say what probes have shown; none are sent where something else is still in force."""
+    if not sent:
+        return "no probe was sent: they have other troubles"
+    return f"{sent - lost} probe{'s' if sent - lost != 1 else ''} arrived"
+
+
+def judged(what: str, proof: str, pairs: Pairs, wrong: list[Pair], **data: object) -> Evidence:
+    if wrong:
+        return indeterminate(f"{names(pairs)}: not seen on {names(wrong)}", **data)
+    return installed(f"{names(pairs)}: {what} ({proof})", links=len(pairs), **data)

@@ -1,0 +1,161 @@
+"""Troubles of links, laid and lifted by the station at once; `proofs` sees whether that is so.
+
+What of the system meets a trouble is told by the kernel and the switch, which count packets by
+link. Probes are no part of the system, and are taken off.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from planc_runtime.backend_support import fault_effects
+from planc_runtime.interfaces.fault_evidence import (
+    Evidence,
+    combine_evidence,
+    indeterminate,
+    installed,
+    skipped,
+)
+from planc_runtime.interfaces.fault_rules import LinkRule, Pairs
+from planc_runtime.linux.netns.bridge import Pair
+from planc_runtime.linux.netns.fault_verification import (
+    WITHIN,
+    arrivals_told,
+    counts,
+    judged,
+    names,
+    prove,
+    shaped,
+)
+from planc_runtime.linux.netns.link_fault_handle import LinkLease as LinkLease
+from planc_runtime.linux.netns.link_fault_handle import on_nothing
+from planc_runtime.linux.netns.link_rules import shape_of
+from planc_runtime.linux.netns.rpc_client import NetnsError
+
+if TYPE_CHECKING:
+    from planc_runtime.linux.netns.network import LabNetwork
+
+Changes = dict[Pair, tuple[LinkRule, LinkRule]]
+
+
+async def impair(network: LabNetwork, pairs: Pairs, rule: LinkRule) -> LinkLease:
+    """Install a rule on links; it holds when this returns, and is proved meanwhile."""
+    if not pairs:
+        return on_nothing(skipped("there is no link between these hosts"))
+    changes = network.rules.add(pairs, rule)
+    try:
+        _apply(network, changes)
+        laid, ends = _once(network, pairs, rule)
+        before = _met(network, pairs, rule)
+    except NetnsError as trouble:
+        _apply(network, network.rules.remove(pairs, rule))
+        return on_nothing(indeterminate(f"the kernel refused it: {trouble.strerror}"))
+
+    def lift() -> tuple[Counter[str], Changes]:
+        met = _met(network, pairs, rule) - before
+        if rule.retransmit is not None:
+            network.line.ask("backoff", names=sorted({a for a, _ in pairs}), seconds=None)
+        changes = network.rules.remove(pairs, rule)
+        _apply(network, changes)
+        return met, changes
+
+    async def see(lifted: tuple[Counter[str], Changes]) -> Evidence:
+        met, changes = lifted
+        healed = await _see_healed(network, pairs, met, changes)
+        return replace(
+            healed, effect=fault_effects.of_links(rule, names(pairs), {**met, "reset": ends})
+        )
+
+    return LinkLease(laid, lift, see, prove(network, pairs, rule, laid))
+
+
+async def hide_names(network: LabNetwork, node: str) -> LinkLease:
+    """Take all names but its own out of what a node looks names up in."""
+    left = network.line.ask("hide_names", name=node, hidden=True)
+
+    def lift() -> int:
+        return int(network.line.ask("hide_names", name=node, hidden=False))
+
+    async def see(known: int) -> Evidence:
+        return installed(f"{node} knows {known} names again", names=known)
+
+    return LinkLease(installed(f"{node} knows {left} name, its own", names=left), lift, see)
+
+
+def _apply(network: LabNetwork, changes: Changes) -> None:
+    """Tell the station what is different now, and nothing else."""
+    for op in ("cut", "refuse"):
+        add = [pair for pair, (old, new) in changes.items() if getattr(new, op) > getattr(old, op)]
+        gone = [pair for pair, (old, new) in changes.items() if getattr(new, op) < getattr(old, op)]
+        if add or gone:
+            network.line.ask(op, add=add, remove=gone)
+    shapes = [
+        (*pair, shape_of(new))
+        for pair, (old, new) in changes.items()
+        if shape_of(old) != shape_of(new)
+    ]
+    if shapes:
+        network.line.ask("shape", rules=shapes, seed=network.seed)
+
+
+def _once(network: LabNetwork, pairs: Pairs, rule: LinkRule) -> tuple[Evidence, int]:
+    """Do what is done once, when a rule is laid; return what is known then, and the ends reset."""
+    laid, ends = [], 0
+    if rule.reset:
+        ends = network.line.ask("sever", pairs=sorted({_unordered(pair) for pair in pairs}))
+        laid.append(installed(f"{ends} ends of connections on {names(pairs)} reset", ends=ends))
+    if rule.retransmit is not None:
+        laid.append(_limit_backoff(network, pairs, rule.retransmit))
+    if not laid:
+        laid.append(installed(f"laid on {names(pairs)} by the kernel's word", links=len(pairs)))
+    return combine_evidence(laid), ends
+
+
+def _limit_backoff(network: LabNetwork, pairs: Pairs, seconds: float) -> Evidence:
+    """Limit TCP's back-off at every sender; it is a host's setting, and that of new sockets."""
+    hosts = sorted({source for source, _ in pairs})
+    reached = network.line.ask("backoff", names=hosts, seconds=seconds)
+    asked = "" if max(reached) == seconds else f", the least there is; {seconds:g} s were asked for"
+    proof = f"{len(hosts)} hosts: TCP retransmits every {max(reached):g} s at the latest{asked}"
+    return installed(proof, retransmit=max(reached))
+
+
+async def _see_healed(
+    network: LabNetwork, pairs: Pairs, met: Counter[str], changes: Changes
+) -> Evidence:
+    whole = sorted(pair for pair, (_, now) in changes.items() if now == LinkRule())
+    arrivals = await asyncio.gather(*(network.prober.probe(*p, within=WITHIN) for p in whole))
+    lost = [pair for pair, seconds in zip(whole, arrivals, strict=True) if seconds is None]
+    told = ", ".join(f"{count} {name}" for name, count in sorted(met.items()) if count)
+    arrived = arrivals_told(len(whole), len(lost))
+    proof = f"{arrived}; packets meanwhile: {told or 'none'}"
+    if met.get("overrun"):
+        return indeterminate(f"{met['overrun']} packets were lost by the switch itself", **met)
+    return judged("free of it", proof, pairs, lost, **met)
+
+
+def _met(network: LabNetwork, pairs: Pairs, rule: LinkRule) -> Counter[str]:
+    """Return what has happened to packets on these links, by the kernel's and the switch's word."""
+    met: Counter[str] = Counter()
+    own = {"cut": network.prober.sent, "refuse": network.prober.knocks}
+    for op, word in (("cut", "cut off"), ("refuse", "refused")):
+        if getattr(rule, op):
+            found = counts(network, op)
+            met[word] = sum(found[pair] - own[op][pair] for pair in pairs)
+    if shape_of(rule):
+        overrun = 0
+        for pair, state in shaped(network).items():
+            overrun = max(overrun, state.pop("overrun"))
+            if pair in pairs:
+                met.update(state)
+        # The switch's own losses are not known by link.
+        met["overrun"] = overrun
+    return met
+
+
+def _unordered(pair: Pair) -> Pair:
+    first, second = sorted(pair)
+    return first, second

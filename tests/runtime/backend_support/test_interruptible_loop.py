@@ -1,0 +1,59 @@
+"""An interrupt ends a world whose loop waits for nothing else, at whatever moment it comes."""
+
+from __future__ import annotations
+
+import signal
+import subprocess
+import sys
+
+WAITING = """
+import asyncio, os, signal, threading, time
+from planc_runtime.backends import interrupts
+
+waiting = f"/proc/self/task/{threading.get_native_id()}/status"
+
+async def main():
+    # The main thread does not get the signal itself, as when it comes just before the wait.
+    signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})
+    threading.Thread(target=interrupt).start()
+    try:
+        await asyncio.Event().wait()
+    finally:
+        print("tidied up", flush=True)
+
+def interrupt():
+    signal.pthread_sigmask(signal.SIG_UNBLOCK, {signal.SIGINT})
+    seen, before = open(waiting).read(), ""
+    while seen != before or "S (sleeping)" not in seen:
+        time.sleep(0.1)
+        seen, before = open(waiting).read(), seen
+    os.kill(os.getpid(), signal.SIGINT)
+
+interrupts.run(main)
+"""
+
+
+def test_an_interrupt_that_the_waiting_thread_does_not_see_ends_it() -> None:
+    ended = subprocess.run(
+        [sys.executable, "-c", WAITING], capture_output=True, text=True, timeout=30, check=False
+    )
+    assert ended.stdout == "tidied up\n"
+    assert ended.returncode in (-signal.SIGINT, 130), ended.stderr
+
+
+def test_the_socket_of_before_is_woken_again_afterwards() -> None:
+    code = """
+import signal, socket
+from planc_runtime.backends import interrupts
+ours, theirs = socket.socketpair()
+theirs.setblocking(False)
+signal.set_wakeup_fd(theirs.fileno())
+
+async def main():
+    return signal.set_wakeup_fd(-1)
+
+assert interrupts.run(main) not in (-1, theirs.fileno())
+print(signal.set_wakeup_fd(-1) == theirs.fileno())
+"""
+    ended = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
+    assert ended.stdout == "True\n"

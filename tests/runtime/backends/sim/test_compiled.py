@@ -1,0 +1,77 @@
+"""Compiled code is kept for incarnations and forks, each of which gets a copy of its own."""
+
+from __future__ import annotations
+
+import dataclasses
+import os
+from types import CodeType
+
+from planc_runtime.backends.sim import compiled
+from planc_runtime.backends.sim.compiled import Compiled, dataclasses_compiled_once
+
+
+def answer() -> CodeType:
+    return compile("6 * 7", "<test>", "eval")
+
+
+def never() -> CodeType:
+    raise AssertionError("it was compiled before")
+
+
+def test_everybody_gets_a_copy_of_code_that_is_compiled_once() -> None:
+    codes = Compiled()
+    first, second = codes.code("answer", answer), codes.code("answer", never)
+    assert first is not second
+    assert first is not None
+    assert second is not None
+    assert eval(first) == eval(second) == 42
+
+
+def test_what_a_fork_has_compiled_need_not_be_compiled_again() -> None:
+    codes = Compiled()
+    codes.share()
+    process = os.fork()
+    if not process:
+        codes.code(("answer", 1), answer)
+        os._exit(0)
+    assert os.waitpid(process, 0)[1] == 0
+    found = codes.code(("answer", 1), never)
+    assert found is not None
+    assert eval(found) == 42
+
+
+def test_dataclasses_of_incarnations_are_written_once(monkeypatch) -> None:
+    codes = Compiled()
+    monkeypatch.setattr(compiled, "COMPILED", codes)
+
+    def incarnation() -> type:
+        @dataclasses.dataclass(frozen=True, order=True)
+        class Vote:
+            term: int
+            voter: str = "n1"
+
+        return Vote
+
+    with dataclasses_compiled_once():
+        first = incarnation()
+        monkeypatch.setattr(codes, "_tell", lambda key, data: never())
+        second = incarnation()
+    assert first is not second
+    assert first(1) != second(1)
+    assert str(second(2)).endswith("Vote(term=2, voter='n1')")
+    assert second(1) < second(2)
+    assert "exec" not in vars(dataclasses)
+
+
+def test_who_forks_learns_which_modules_runs_want() -> None:
+    codes = Compiled()
+    codes.share()
+    process = os.fork()
+    if not process:
+        codes.want("httpx")
+        codes.want("httpx._api")
+        codes.want("httpx")
+        os._exit(0)
+    assert os.waitpid(process, 0)[1] == 0
+    assert codes.wanted() == ["httpx", "httpx._api"]
+    assert codes.code("httpx", answer) is not None

@@ -1,0 +1,23 @@
+"""Many runs in one process need the memory of few."""
+
+import sys
+import weakref
+
+from planc_runtime.backends.sim.garbage import Garbage
+
+
+class World:
+    def __init__(self, blocks):
+        self.itself = self
+        self.things = [object() for _ in range(blocks)]
+
+
+def test_what_outlives_its_run_does_not_pile_up():
+    garbage, worlds = Garbage(), weakref.WeakSet()
+    blocks = sys.getallocatedblocks() // 3
+    for _ in range(4):
+        with garbage.in_turn():
+            world = World(blocks)
+        worlds.add(world)
+        del world
+    assert len(worlds) <= 2

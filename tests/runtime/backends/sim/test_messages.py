@@ -1,0 +1,105 @@
+"""What the simulator notes of who said what to whom."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Any
+
+import pytest
+
+from planc_runtime.interfaces.fault_rules import LinkRule
+from planc_runtime.interfaces.message_summary import summarize_message
+
+
+@pytest.mark.parametrize(
+    ("beginning", "said"),
+    [
+        (b'POST /append HTTP/1.1\r\nhost: n2\r\n\r\n{"term": 3}', 'POST /append {"term": 3}'),
+        (b"HTTP/1.1 204 No Content\r\n\r\n", "204 No Content"),
+        (b'\x00\x00\x00\x0e{"vote": true}', '{"vote": true}'),
+        (b"ping n1\nping n2\n", "ping n1"),
+        (b"\x16\x03\x01\x02\x00\x01\x00", "TLS"),
+        (b"\x00\x01\x02", ""),
+        (b"x" * 200, "x" * 79 + "…"),
+    ],
+)
+def test_a_message_in_a_few_words(beginning: bytes, said: str) -> None:
+    assert summarize_message(beginning) == said
+
+
+SPEAKER = """
+    import asyncio
+
+    async def main(node):
+        loop = asyncio.get_running_loop()
+        out, _ = await loop.create_datagram_endpoint(
+            asyncio.DatagramProtocol, remote_addr=("n2", 9000)
+        )
+        reader, writer = await asyncio.open_connection("n2", 7000)
+        for word in ("one", "two", "three"):
+            writer.write(b"tcp ")
+            writer.write(word.encode() + b"\\n")
+            out.sendto(b"udp " + word.encode())
+            await asyncio.sleep(1)
+        await asyncio.Future()
+"""
+
+
+def test_what_a_cut_holds_up_is_lost_and_said_again(stage: Any) -> None:
+    async def scenario() -> list[dict[str, Any]]:
+        await stage.start("n2")
+        await stage.start("n1", SPEAKER)
+        await asyncio.sleep(0.5)
+        lease = await stage.world.impair(frozenset({("n1", "n2")}), LinkRule(cut=True))
+        await asyncio.sleep(1)
+        await lease.heal()
+        await asyncio.sleep(5)
+        return [dict(row) for row in stage.world.messages() if row["from"] == "n1"]
+
+    rows = stage.run(scenario)
+    assert [(row["text"], row["arrived"] is None) for row in rows] == [
+        ("tcp one", False),
+        ("udp one", False),
+        ("tcp two", True),
+        ("udp two", True),
+        ("tcp two", False),
+        ("tcp three", False),
+        ("udp three", False),
+    ]
+    assert all(row["to"] == "n2" for row in rows)
+
+
+def test_nobody_but_nodes_is_listened_to(stage: Any) -> None:
+    async def scenario() -> list[Any]:
+        await stage.start("n1")
+        await stage.ask("n1", "hello")
+        return list(stage.world.messages())
+
+    assert stage.run(scenario) == []
+
+
+def test_connections_that_come_to_nothing_are_told(stage: Any) -> None:
+    source = """
+        import asyncio
+
+        async def main(node):
+            for _ in range(2):
+                try:
+                    await asyncio.wait_for(asyncio.open_connection("n2", 7001), 0.5)
+                except OSError:
+                    await asyncio.sleep(1)
+            await asyncio.Future()
+    """
+
+    async def scenario() -> list[tuple[str, str, bool]]:
+        await stage.start("n2")
+        await stage.start("n1", source)
+        await stage.world.impair(frozenset({("n1", "n2")}), LinkRule(cut=True))
+        await asyncio.sleep(3)
+        rows = stage.world.messages()
+        return [(row["from"], row["text"], row["arrived"] is None) for row in rows]
+
+    assert stage.run(scenario) == [
+        ("n2", "port 7001 refuses", False),
+        ("n1", "connect to port 7001", True),
+    ]

@@ -1,0 +1,35 @@
+"""What a node has met is counted once, however its lives end."""
+
+from hypothesis import given
+from hypothesis import strategies as st
+
+from planc_runtime.linux.host_faults.effect_counter import Meter
+
+counts = st.integers(0, 100)
+
+
+def test_a_node_that_ends_of_its_trouble_is_counted_once() -> None:
+    """The answer to the beginning and the last word of that life arrive together."""
+    meter = Meter()
+    meter.begin({"first": {"seen": 88, "failed": 1}}, "first", {"seen": 87, "failed": 0})
+    met = meter.end({"first": {"seen": 88, "failed": 1}}, None, None)
+    assert met == {"seen": 1, "failed": 1}
+
+
+@given(st.lists(st.tuples(counts, counts, counts), min_size=1, max_size=4), st.data())
+def test_every_call_counts_once(lives: list[tuple[int, int, int]], data: st.DataObject) -> None:
+    """Each life meets some calls before the trouble, some during it, some after it.
+
+    The trouble begins in one life and ends in another, and either may have ended meanwhile.
+    """
+    first = data.draw(st.integers(0, len(lives) - 1))
+    last = data.draw(st.integers(first, len(lives) - 1))
+    whole = [sum(life) for life in lives]
+    ended = [{n: {"seen": whole[n]} for n in range(at + data.draw(st.booleans()))}
+             for at in (first, last)]  # fmt: skip
+
+    meter = Meter()
+    meter.begin(ended[0], first, {"seen": lives[first][0]})
+    met = meter.end(ended[1], last, {"seen": sum(lives[last][:2])})
+    before = sum(whole[:first]) + lives[first][0]
+    assert met["seen"] == sum(whole[:last]) + sum(lives[last][:2]) - before
