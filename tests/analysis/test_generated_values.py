@@ -10,7 +10,7 @@ import pytest
 from planc import model as m
 from planc.analysis import schema_files
 from planc.diagnostics import Diagnostic
-from planc.diff.code import copied, places, with_referred
+from planc.diff.code_references import code_references, included_files, with_schema_refs
 
 API = """\
 openapi: 3.0.3
@@ -51,7 +51,7 @@ def test_a_schema_is_read_with_what_it_refers_to_and_nothing_else(
     ]
     texts = [each.value for each in m.walk(values) if isinstance(each, m.Constant)]
     assert texts[1:] == ["#/$defs/Land", "string", "NO", "2024-01-01"]
-    assert copied(text.encode(), "") == {"api.yaml"}
+    assert included_files(text.encode(), "") == {"api.yaml"}
 
 
 @pytest.mark.parametrize(
@@ -79,7 +79,7 @@ def test_mistakes(
 
 def test_a_strategy_is_code_of_its_plan(plan: Callable[[str], m.Plan], tmp_path: Path) -> None:
     (tmp_path / "inputs.py").write_text("def people(): ...\n")
-    named = places(plan(load('from python "inputs:people"')))
+    named = code_references(plan(load('from python "inputs:people"')))
     assert "inputs" in [place.name for place, _ in named]
 
 
@@ -95,7 +95,7 @@ def test_a_reference_leads_to_another_file_of_the_project(plan, tmp_path: Path) 
         (tmp_path / name).write_bytes(data)
     compiled = plan(load('like schema_file("api/main.yaml")'))
     assert "found" in [each.value for each in m.walk(compiled) if isinstance(each, m.Constant)]
-    assert with_referred(["api/main.yaml"], files.get) == files.keys()
+    assert with_schema_refs(["api/main.yaml"], files.get) == files.keys()
 
 
 def test_a_file_is_parsed_once_for_all_its_schemas(plan, tmp_path: Path, monkeypatch) -> None:

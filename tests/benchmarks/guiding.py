@@ -6,10 +6,10 @@ from collections.abc import Callable
 from dataclasses import replace
 from random import Random
 
-from planc.cli.hunting.drawing import SEEDS
-from planc.cli.hunting.starts import Start
-from planc.cli.hunting.strikes import Strike, in_order
-from planc.cli.hunting.writing import Case
+from planc.hunt.base_scenario import Start
+from planc.hunt.plan_printer import Case
+from planc.hunt.schedule import Strike, in_order
+from planc.hunt.trial_generator import SEEDS
 
 _ANEW = 0.5
 """The share of schedules that are drawn as without a guide."""

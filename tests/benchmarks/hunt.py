@@ -23,14 +23,14 @@ from typing import Any
 from guiding import Guide
 from tables import put
 
-from planc.cli.hunting.finds import Finds
-from planc.cli.hunting.reading import starts_of
-from planc.cli.hunting.search import Hunt
-from planc.cli.hunting.starts import Start
-from planc.cli.hunting.tactics import scatter
-from planc.cli.hunting.trying import Trying, trying_here
-from planc.cli.hunting.tuning import ranges
 from planc.cli.project import Project
+from planc.hunt.base_scenario import Start
+from planc.hunt.executor import Trying, trying_here
+from planc.hunt.findings import Finds
+from planc.hunt.parameter_variation import ranges
+from planc.hunt.scenario_loader import starts_of
+from planc.hunt.search import Hunt
+from planc.hunt.strategies import scatter
 
 HERE = Path(__file__).absolute().parent
 HEALTHY = "none"

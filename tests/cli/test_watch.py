@@ -9,7 +9,7 @@ from pathlib import Path
 
 from planc.cli.project import Project, compiled
 from planc.cli.running.selecting import Selection
-from planc.cli.running.touched import Made, made
+from planc.impact.plan_fingerprints import PlanFingerprint, fingerprint_plans
 
 THIRD = """
 scenario "something of ours happens" {
@@ -18,8 +18,10 @@ scenario "something of ours happens" {
 """
 
 
-def look(project: Path) -> Made:
-    return made(Project(project, Project.find().config).generate([]))["plans/small.plan"]
+def look(project: Path) -> PlanFingerprint:
+    return fingerprint_plans(Project(project, Project.find().config).generate([]))[
+        "plans/small.plan"
+    ]
 
 
 def edit(path: Path, old: str, new: str) -> None:

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from planc.diff import Comparison, Snapshot, Verdict, compare
-from planc.diff.render import Context, render
+from planc.diff.render import RenderContext, render
 from planc.pipeline.snapshots import snapshots
 
 CASES = Path(__file__).parent / "cases"
@@ -28,7 +28,7 @@ def sides(name: str) -> tuple[Snapshot, Snapshot]:
 
 
 def shown(comparison: Comparison, old: Snapshot, new: Snapshot) -> str:
-    context = Context(against="previous", sources=new.sources, former=old.sources)
+    context = RenderContext(against="previous", sources=new.sources, former=old.sources)
     return render(comparison, "text", context)
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from planc.cli.hunting.keeping import walk
+from planc.hunt.statement_filter import walk
 from planc.source import SourceFile
 from planc.syntax import nodes, parse
 from planc.vocabulary.expectations import HISTORY_PROPERTIES, MEASURES, NO_LOST_WRITES, WINDOWS

@@ -7,8 +7,17 @@ The model is compared, never the text: what was renamed, moved, reordered or for
 change. Nothing here reads a file; `versions` brings the previous plans out of git.
 """
 
-from planc.diff.change import KINDS, Change, Reached, Verdict
-from planc.diff.compare import Broken, Comparison, compare
-from planc.diff.sides import Snapshot
+from planc.diff.change import KINDS, Change, ScenarioRef, Verdict
+from planc.diff.compare import BrokenPlan, Comparison, compare
+from planc.diff.revisions import Snapshot
 
-__all__ = ["KINDS", "Broken", "Change", "Comparison", "Reached", "Snapshot", "Verdict", "compare"]
+__all__ = [
+    "KINDS",
+    "BrokenPlan",
+    "Change",
+    "Comparison",
+    "ScenarioRef",
+    "Snapshot",
+    "Verdict",
+    "compare",
+]

@@ -7,8 +7,8 @@ from itertools import islice
 from typing import Any
 
 from planc import model as m
-from planc.diff import accepted, caveats, orders, troubles
-from planc.diff.canon import FLOATING, Canon, Form
+from planc.diff import caveats, conditions, faults, strictness
+from planc.diff.canonical_form import FLOATING, Canonicalizer, Form
 from planc.diff.change import (
     DIFFERENT,
     NEUTRAL,
@@ -17,18 +17,21 @@ from planc.diff.change import (
     Verdict,
 )
 from planc.diff.differ import Differ, Scope
-from planc.diff.pairing import crossed, pair
+from planc.diff.statement_pairing import find_inversions, pair
 
 Body = tuple[m.Statement, ...]
 _CHECKS = (m.Always, m.Never, m.Eventually, m.Stays, m.Expect, m.WaitUntil, m.Explore, m.Play)
 
 
-def block(differ: Differ, old: Body, new: Body, scope: Scope) -> None:
+def compare_blocks(differ: Differ, old: Body, new: Body, scope: Scope) -> None:
     """Compare two blocks."""
-    from planc.diff.statements import statement  # Statements hold blocks in turn.
+    from planc.diff.statements import compare_statements  # Statements hold blocks in turn.
 
-    scope = bound(differ, old, new, scope)
-    before, after = stated(differ.old_canon, old), stated(differ.new_canon, new)
+    scope = match_locals(differ, old, new, scope)
+    before, after = (
+        without_constants(differ.old_canon, old),
+        without_constants(differ.new_canon, new),
+    )
     forms = ([differ.old_canon.of(each, scope.old) for each in before],
              [differ.new_canon.of(each, scope.new) for each in after])  # fmt: skip
     if forms[0] == forms[1]:
@@ -38,16 +41,18 @@ def block(differ: Differ, old: Body, new: Body, scope: Scope) -> None:
     for i, j in pairs.changed:
         if _is_grace(before, i) and _is_grace(after, j):
             _grace(differ, before[i], after[j], scope)
-        elif not written_out(differ, [before[i]], [after[j]], scope):
-            statement(differ, before[i], after[j], scope)
-    left = ([before[i] for i in pairs.gone], [after[j] for j in pairs.come])
-    if not written_out(differ, *left, scope):
-        for i in pairs.gone:
-            gone(differ, before[i], grace=_is_grace(before, i))
-        for j in pairs.come:
-            come(differ, after[j], grace=_is_grace(after, j))
-    moved = crossed([*pairs.same, *pairs.changed], lambda i: isinstance(before[i], FLOATING))
-    reordered(differ, moved, before, after)
+        elif not is_inlined_fault(differ, [before[i]], [after[j]], scope):
+            compare_statements(differ, before[i], after[j], scope)
+    left = ([before[i] for i in pairs.removed], [after[j] for j in pairs.added])
+    if not is_inlined_fault(differ, *left, scope):
+        for i in pairs.removed:
+            report_removed(differ, before[i], grace=_is_grace(before, i))
+        for j in pairs.added:
+            report_added(differ, after[j], grace=_is_grace(after, j))
+    moved = find_inversions(
+        [*pairs.same, *pairs.changed], lambda i: isinstance(before[i], FLOATING)
+    )
+    report_reordering(differ, moved, before, after)
 
 
 _SOONER = caveats.always("what goes wrong later is no longer seen")
@@ -66,79 +71,79 @@ def _is_grace(body: Sequence[m.Statement], position: int) -> bool:
 def _grace(differ: Differ, old: m.Statement, new: m.Statement, scope: Scope) -> None:
     assert isinstance(old, m.Wait)
     assert isinstance(new, m.Wait)
-    verdict = orders.amount(*differ.forms(old.duration, new.duration, scope), WEAKER)
+    verdict = strictness.compare_amounts(*differ.forms(old.duration, new.duration, scope), WEAKER)
     differ.add(verdict, "window", "the time before a check", old.duration, new.duration, scope,
                lines=(old.span, new.span), caveat=_SOONER)  # fmt: skip
 
 
-def reordered(
+def report_reordering(
     differ: Differ,
     moved: Sequence[tuple[tuple[int, int], tuple[int, int]]],
     old: Sequence[m.Statement],
     new: Sequence[m.Statement],
 ) -> None:
     """Tell what takes place in another order: a check sees only what came before it."""
-    told: dict[Verdict, tuple[m.Statement, m.Statement]] = {}
+    reported: dict[Verdict, tuple[m.Statement, m.Statement]] = {}
     others = []
     for (i, j), (k, n) in moved:
-        if _looks_back(old[k]) and _shakes(old[i]):
-            told.setdefault(WEAKER, (old[k], new[n]))
-        elif _looks_back(old[i]) and _shakes(old[k]):
-            told.setdefault(STRONGER, (old[i], new[j]))
-        elif isinstance(old[i], m.Always | m.Never) and _shakes(old[k]):
-            told.setdefault(WEAKER, (old[i], new[j]))
-        elif isinstance(old[k], m.Always | m.Never) and _shakes(old[i]):
-            told.setdefault(STRONGER, (old[k], new[n]))
+        if _checks_history(old[k]) and _has_load_or_fault(old[i]):
+            reported.setdefault(WEAKER, (old[k], new[n]))
+        elif _checks_history(old[i]) and _has_load_or_fault(old[k]):
+            reported.setdefault(STRONGER, (old[i], new[j]))
+        elif isinstance(old[i], m.Always | m.Never) and _has_load_or_fault(old[k]):
+            reported.setdefault(WEAKER, (old[i], new[j]))
+        elif isinstance(old[k], m.Always | m.Never) and _has_load_or_fault(old[i]):
+            reported.setdefault(STRONGER, (old[k], new[n]))
         else:
-            others.append(_looks_back(old[i]) or _looks_back(old[k]))
-    if others and not (told and all(others)):  # A check that has moved has passed others, too.
-        told[DIFFERENT] = (old[0], new[0])
-    for verdict, (one, other) in told.items():
+            others.append(_checks_history(old[i]) or _checks_history(old[k]))
+    if others and not (reported and all(others)):  # A check that has moved has passed others, too.
+        reported[DIFFERENT] = (old[0], new[0])
+    for verdict, (one, other) in reported.items():
         if verdict is DIFFERENT:
             text = "what is done one after the other"
             differ.add(verdict, "order", text, tuple(old), tuple(new), texts=("", ""))
         else:
-            judged = ("with what now follows it", "without it")
+            checked = ("with what now follows it", "without it")
             if isinstance(other, m.Always | m.Never):
-                judged = ("from an earlier step on", "from a later one")
-            texts = judged if verdict is WEAKER else judged[::-1]
+                checked = ("from an earlier step on", "from a later one")
+            texts = checked if verdict is WEAKER else checked[::-1]
             check = differ.new.text(other.span)
             differ.add(verdict, "order", f"what `{check}` judges", one, other, texts=texts,
                        caveat=caveats.other_load)  # fmt: skip
 
 
-def _looks_back(statement: m.Statement) -> bool:
+def _checks_history(statement: m.Statement) -> bool:
     """Say whether a check is about all that happened before it."""
-    judged = (
+    checked = (
         m.ExpectHistory, m.ExpectMeasure, m.ExpectNoLogLine, m.ExpectReached, m.ExpectTransitions,
     )  # fmt: skip
-    return isinstance(statement, m.Expect) and isinstance(statement.expectation, judged)
+    return isinstance(statement, m.Expect) and isinstance(statement.expectation, checked)
 
 
-def _shakes(statement: m.Statement) -> bool:
+def _has_load_or_fault(statement: m.Statement) -> bool:
     """Say whether there is load or trouble in a statement."""
-    return troubles.harmful(statement) or any(
+    return faults.injects_fault(statement) or any(
         isinstance(each, m.Run | m.Explore | m.Play) for each in m.walk(statement)
     )
 
 
-def written_out(
+def is_inlined_fault(
     differ: Differ, old: Sequence[m.Statement], new: Sequence[m.Statement], scope: Scope
 ) -> bool:
     """Say whether only a declared fault has come between: used on one side, written out there."""
     if not old or not new or not any(isinstance(each, m.FaultUse) for each in (*old, *new)):
         return False
-    before = Canon(differ.old, expanded=True).block(tuple(old), scope.old)
-    after = Canon(differ.new, expanded=True).block(tuple(new), scope.new)
+    before = Canonicalizer(differ.old, expanded=True).block(tuple(old), scope.old)
+    after = Canonicalizer(differ.new, expanded=True).block(tuple(new), scope.new)
     return bool(before == after)
 
 
-def stated(canon: Any, body: Body) -> list[m.Statement]:
+def without_constants(canon: Any, body: Body) -> list[m.Statement]:
     """Leave out names for plain values: they are compared where they are used."""
     return [e for e in body if not (isinstance(e, m.Bind) and canon.inlined(e) is not None)]
 
 
-def bound(differ: Differ, old: Body, new: Body, scope: Scope) -> Scope:
+def match_locals(differ: Differ, old: Body, new: Body, scope: Scope) -> Scope:
     """Find out which local names mean the same: those of equal name, then of equal value."""
     before = [each for each in old if isinstance(each, m.Bind)]
     after = [each for each in new if isinstance(each, m.Bind)]
@@ -190,7 +195,7 @@ def kind_of(statement: m.Statement) -> object:
     """Return what a statement has to share with another one that it may have become."""
     match statement:
         case m.Trouble(name=name):
-            return "heals" if name in troubles.HEALING else "breaks"
+            return "heals" if name in faults.HEALING else "breaks"
         case m.FaultUse():
             return "breaks"
         case m.Expect(expectation=expectation):
@@ -237,31 +242,31 @@ def _bonus(differ: Differ, old: m.Statement, new: m.Statement, scope: Scope) -> 
 def _alike(differ: Differ, old: m.Expect, new: m.Expect, scope: Scope) -> bool:
     """Say whether two conditions are about the same things."""
     a, b = (getattr(each.expectation, "condition", None) for each in (old, new))
-    before, after = (accepted.subjects(form) for form in differ.forms(a, b, scope))
+    before, after = (conditions.subjects(form) for form in differ.forms(a, b, scope))
     return bool(before & after)
 
 
 # --- gone and new -------------------------------------------------------------------------------
 
 
-def gone(differ: Differ, statement: m.Statement, *, grace: bool) -> None:
-    kind, verdict = ("step", STRONGER) if grace else loss(statement)
+def report_removed(differ: Differ, statement: m.Statement, *, grace: bool) -> None:
+    kind, verdict = ("step", STRONGER) if grace else removal_effect(statement)
     differ.add(verdict, kind, kind, statement, caveat=_SOONER if grace else caveats.more_faults)
 
 
-def come(differ: Differ, statement: m.Statement, *, grace: bool) -> None:
-    kind, verdict = ("step", STRONGER) if grace else loss(statement)
+def report_added(differ: Differ, statement: m.Statement, *, grace: bool) -> None:
+    kind, verdict = ("step", STRONGER) if grace else removal_effect(statement)
     caveat = caveats.of_statements(statement)
     differ.add(verdict.mirrored, kind, kind, None, statement, caveat=caveat)
 
 
-def loss(statement: m.Statement) -> tuple[str, Verdict]:
+def removal_effect(statement: m.Statement) -> tuple[str, Verdict]:
     """Return what is lost with a statement, and the verdict of losing it."""
     if isinstance(statement, m.Run | m.Over):
         return ("load", WEAKER)
     if isinstance(statement, _CHECKS):
         return ("expectation", WEAKER)
-    if troubles.harmful(statement):
+    if faults.injects_fault(statement):
         return ("fault", WEAKER)
     if any(isinstance(each, _CHECKS) for each in m.walk(statement)):
         return ("expectation", WEAKER)

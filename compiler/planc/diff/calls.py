@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from planc import model as m
-from planc.diff import accepted, caveats, orders
-from planc.diff.canon import Form
+from planc.diff import caveats, conditions, strictness
+from planc.diff.canonical_form import Form
 from planc.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Verdict
 from planc.diff.differ import Differ, Scope
 
@@ -18,7 +18,7 @@ _FAILURES: tuple[Form, ...] = (
 _OF_ERRORS = (("name", "error"), ("name", "errors"))
 
 
-def call(differ: Differ, old: m.Call, new: m.Call, scope: Scope) -> None:
+def compare_calls(differ: Differ, old: m.Call, new: m.Call, scope: Scope) -> None:
     """Compare two calls. Anything but their nodes and their timeout makes them different."""
     if differ.same(old, new, scope):
         return
@@ -32,26 +32,30 @@ def call(differ: Differ, old: m.Call, new: m.Call, scope: Scope) -> None:
     before, after = differ.forms(a, b, scope)
     lines = (old.span, new.span)
     if field == "timeout":
-        verdict = orders.amount(before or _REQUEST_TIMEOUT, after or _REQUEST_TIMEOUT, WEAKER)
+        verdict = strictness.compare_amounts(
+            before or _REQUEST_TIMEOUT, after or _REQUEST_TIMEOUT, WEAKER
+        )
         differ.add(verdict or NEUTRAL, "timeout", "the timeout", a, b, scope, lines=lines,
                    caveat=caveats.expected_failure)  # fmt: skip
     else:
-        verdict = orders.covered(_asked(a, before), _asked(b, after), differ.sizes)
+        verdict = strictness.compare_node_sets(
+            _called_nodes(a, before), _called_nodes(b, after), differ.sizes
+        )
         differ.add(verdict or DIFFERENT, "target", "which nodes are asked", a, b, scope,
                    lines=lines, caveat=caveats.later_steps(new))  # fmt: skip
 
 
-def _asked(target: m.Expression | None, form: Form) -> Form:
+def _called_nodes(target: m.Expression | None, form: Form) -> Form:
     """Without `on`, or on a cluster by its name, a client asks one node of its choice."""
-    return orders.ONE_NODE if target is None or target.type == "cluster" else form
+    return strictness.ONE_NODE if target is None or target.type == "cluster" else form
 
 
-def ending(differ: Differ, old: m.Ending, new: m.Ending, scope: Scope) -> None:
+def compare_outcomes(differ: Differ, old: m.Ending, new: m.Ending, scope: Scope) -> None:
     """Compare how two calls have to end."""
-    call(differ, old.call, new.call, scope)
+    compare_calls(differ, old.call, new.call, scope)
     before, after = differ.forms(old.has, new.has, scope)
     if before is not None and after is not None:
-        verdict = accepted.verdict(before, after, differ.columns)
+        verdict = conditions.compare_conditions(before, after, differ.columns)
     elif old.form == new.form:
         verdict = None
     elif _implied(old.form, before) == new.form:
@@ -67,6 +71,6 @@ def _implied(form: str, has: Form) -> str | None:
     if has is None:
         return "fails" if form == "late" else None
     narrower: tuple[Verdict | None, ...] = (WEAKER, NEUTRAL, None)
-    if any(accepted.verdict(has, failure) in narrower for failure in _FAILURES):
+    if any(conditions.compare_conditions(has, failure) in narrower for failure in _FAILURES):
         return "fails"
-    return "ok" if accepted.subjects(has).isdisjoint(_OF_ERRORS) else "fails"
+    return "ok" if conditions.subjects(has).isdisjoint(_OF_ERRORS) else "fails"

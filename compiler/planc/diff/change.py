@@ -33,7 +33,7 @@ _MIRROR = {Verdict.WEAKER: Verdict.STRONGER, Verdict.STRONGER: Verdict.WEAKER}
 WEAKER, DIFFERENT, STRONGER, NEUTRAL = Verdict
 
 
-def joined(verdicts: Iterable[Verdict]) -> Verdict:
+def combine_verdicts(verdicts: Iterable[Verdict]) -> Verdict:
     """Return the verdict of several changes taken together."""
     found = set(verdicts) - {NEUTRAL}
     if not found:
@@ -59,7 +59,7 @@ def by_set(old: Iterable[object], new: Iterable[object], more: Verdict) -> Verdi
 
 
 @dataclass(frozen=True, slots=True)
-class Reached:
+class ScenarioRef:
     """A scenario that a change of a shared declaration reaches."""
 
     plan: str
@@ -84,7 +84,7 @@ class Change:
     scenario: str | None = None
     head: Span | None = None
     """Where that scenario begins now."""
-    reaches: tuple[Reached, ...] = ()
+    reaches: tuple[ScenarioRef, ...] = ()
     """Of a change in something shared: every scenario that feels it."""
     allowed: Allowed | None = None
     """The `allow weaker` that accepts it."""

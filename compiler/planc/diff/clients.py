@@ -3,9 +3,17 @@
 from __future__ import annotations
 
 from planc import model as m
-from planc.diff import accepted, caveats
-from planc.diff.canon import Form
-from planc.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Verdict, by_size, joined
+from planc.diff import caveats, conditions
+from planc.diff.canonical_form import Form
+from planc.diff.change import (
+    DIFFERENT,
+    NEUTRAL,
+    STRONGER,
+    WEAKER,
+    Verdict,
+    by_size,
+    combine_verdicts,
+)
 from planc.diff.differ import Differ, Scope
 
 NOT_CHECKED = caveats.always("a response that counts as a failure is not checked in the history")
@@ -16,7 +24,7 @@ _SPREAD = {"leader": 0, "sticky": 1, "any": 2, "each": 2}
 """How many nodes the requests of one client get to."""
 
 
-def route(old: str | None, new: str | None) -> Verdict | None:
+def compare_routes(old: str | None, new: str | None) -> Verdict | None:
     """A client that asks fewer nodes sees less of what they disagree on."""
     return by_size(_SPREAD.get(old or "sticky", 1), _SPREAD.get(new or "sticky", 1), STRONGER)
 
@@ -26,11 +34,11 @@ def holds_more(
 ) -> Verdict | None:
     """Return `more` for an optional condition that holds for more responses than before."""
     before, after = differ.forms(old, new, Scope())
-    wider = accepted.verdict(before or _NEVER, after or _NEVER)
+    wider = conditions.compare_conditions(before or _NEVER, after or _NEVER)
     return wider and (wider if more is WEAKER else wider.mirrored)
 
 
-def operations(differ: Differ, old: m.Client, new: m.Client) -> None:
+def compare_operations(differ: Differ, old: m.Client, new: m.Client) -> None:
     before, after = ({each.name: each for each in part.operations} for part in (old, new))
     for name in sorted({*before, *after}):
         a, b = before.get(name), after.get(name)
@@ -50,7 +58,7 @@ def _operation(differ: Differ, old: m.Operation, new: m.Operation) -> Verdict:
         holds_more(differ, old.fails_when, new.fails_when, STRONGER),
         holds_more(differ, old.unknown_when, new.unknown_when, WEAKER),
     )
-    verdict = joined(filter(None, steps))
+    verdict = combine_verdicts(filter(None, steps))
     return DIFFERENT if verdict is NEUTRAL else verdict
 
 

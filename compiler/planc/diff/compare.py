@@ -11,23 +11,23 @@ from dataclasses import dataclass, replace
 
 from planc import model as m
 from planc.diagnostics import Diagnostic
-from planc.diff import programs
-from planc.diff.allowed import Allows
-from planc.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Change, Reached, Verdict
+from planc.diff import code_changes
+from planc.diff.allow_weaker import Allows
+from planc.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Change, ScenarioRef, Verdict
+from planc.diff.declaration_usage import DeclarationUsage
 from planc.diff.declarations import compare as compare_declarations
-from planc.diff.differ import Differ, Found
-from planc.diff.identity import Scene, identify
-from planc.diff.reach import Reach
-from planc.diff.removed import Removals
-from planc.diff.scenarios import scenario as compare_scenarios
-from planc.diff.scenarios import severity, simulator, tags, text_of_seed
+from planc.diff.differ import Differ, PendingChange
+from planc.diff.entity_matching import LocatedScenario, identify
+from planc.diff.removed_plans import Removals
+from planc.diff.revisions import Revision, Snapshot
+from planc.diff.scenarios import compare_scenario as compare_scenarios
+from planc.diff.scenarios import compare_severities, compare_simulators, compare_tags, text_of_seed
 from planc.diff.settings import compare as compare_settings
-from planc.diff.sides import Side, Snapshot
 from planc.source.span import Span
 
 
 @dataclass(frozen=True)
-class Broken:
+class BrokenPlan:
     """A plan that could not be read on one side, so that it was not compared."""
 
     path: str
@@ -41,7 +41,7 @@ class Comparison:
     """What has changed, in the order of files and lines, and what could not be compared."""
 
     changes: tuple[Change, ...]
-    broken: tuple[Broken, ...] = ()
+    broken: tuple[BrokenPlan, ...] = ()
     titles: tuple[tuple[str, str], ...] = ()
     """The path and the title of every plan."""
 
@@ -67,12 +67,12 @@ class Comparison:
 
 def compare(old: Snapshot, new: Snapshot) -> Comparison:
     """Compare the meaning of two snapshots."""
-    broken = [Broken(path, side, found)
+    broken = [BrokenPlan(path, side, found)
               for side, snapshot in (("previous", old), ("current", new))
               for path, found in sorted(snapshot.broken.items())]  # fmt: skip
     left_out = {each.path for each in broken}
-    sides = Side(_without(old, left_out)), Side(_without(new, left_out))
-    changes = _Comparing(*sides).changes()
+    sides = Revision(_without(old, left_out)), Revision(_without(new, left_out))
+    changes = _Comparator(*sides).changes()
     titles = {plan.path: plan.title for side in sides for plan in side.snapshot.plans.values()}
     return Comparison(tuple(changes), tuple(broken), tuple(sorted(titles.items())))
 
@@ -82,77 +82,88 @@ def _without(snapshot: Snapshot, paths: set[str]) -> Snapshot:
     return replace(snapshot, plans=plans)
 
 
-class _Comparing:
-    def __init__(self, old: Side, new: Side) -> None:
+class _Comparator:
+    def __init__(self, old: Revision, new: Revision) -> None:
         self.old = old
         self.new = new
         self.matches = identify(old, new)
         old.settled = new.settled = True
-        self.reaches = (Reach(old), Reach(new))
+        self.reaches = (DeclarationUsage(old), DeclarationUsage(new))
         self.now = {
-            Reached(a.plan.path, a.scenario.name): Reached(b.plan.path, b.scenario.name)
-            for a, b in self.matches.scenes
+            ScenarioRef(a.plan.path, a.scenario.name): ScenarioRef(b.plan.path, b.scenario.name)
+            for a, b in self.matches.scenario_pairs
             if a and b
         }
-        self._scenes = {
-            Reached(b.plan.path, b.scenario.name): b for _, b in self.matches.scenes if b
+        self._scenarios = {
+            ScenarioRef(b.plan.path, b.scenario.name): b
+            for _, b in self.matches.scenario_pairs
+            if b
         }
-        self._parts: dict[Reached, list[m.Part]] = {}
+        self._parts: dict[ScenarioRef, list[m.Part]] = {}
         self.found: list[Change] = []
-        self.behind: dict[tuple[str, Verdict], list[Change]] = {}
+        self.by_let: dict[tuple[str, Verdict], list[Change]] = {}
 
     def changes(self) -> list[Change]:
         for one, other in self.matches.plans:
             if one and other:
                 self.header(one, other)
-        for before, after in self.matches.scenes:
-            self.scene(before, after)
+        for before, after in self.matches.scenario_pairs:
+            self.scenario_ref(before, after)
         for old, new in self.matches.declarations:
             self.declaration(old, new)
         self.lets()
-        self.found += programs.compare(self.old, self.new, self.reaches[1], self.matches.files)
+        self.found += code_changes.compare(self.old, self.new, self.reaches[1], self.matches.files)
         allows = Allows.between(self.old, self.new, self.matches)
         removals = Removals.between(self.old, self.new)
         found = [self.allowed(each, allows, removals) for each in self.found]
         settings = compare_settings(self.old.snapshot.settings, self.new.snapshot.settings)
         listed = (*allows.listed(found), *removals.listed(found), *settings)
-        return sorted([*map(_with_caveat, found), *listed], key=_place)
+        return sorted([*map(_with_caveat, found), *listed], key=_sort_key)
 
     @staticmethod
     def allowed(change: Change, allows: Allows, removals: Removals) -> Change:
-        said = allows.accept(change)
-        if not said.counts:
-            return said
-        return said.changed(allowed=removals.accept(said))
+        accepted = allows.accept(change)
+        if not accepted.counts:
+            return accepted
+        return accepted.changed(allowed=removals.accept(accepted))
 
-    def keep(self, found: Iterable[Found], scenes: Sequence[Reached] = (), **where: object) -> None:
+    def keep(
+        self,
+        found: Iterable[PendingChange],
+        scenario_pairs: Sequence[ScenarioRef] = (),
+        **where: object,
+    ) -> None:
         """Keep what was found, under its place or under the `let` behind it."""
         for each in found:
-            reasons = (each.caveat(self.parts(scene)) for scene in scenes if each.caveat)
+            reasons = (
+                each.caveat(self.parts(scenario_ref))
+                for scenario_ref in scenario_pairs
+                if each.caveat
+            )
             change = each.change.changed(caveat=next(filter(None, reasons), ""), **where)
             if each.let:
-                self.behind.setdefault((each.let, change.verdict), []).append(change)
+                self.by_let.setdefault((each.let, change.verdict), []).append(change)
             else:
                 self.found.append(change)
 
-    def parts(self, scene: Reached) -> list[m.Part]:
+    def parts(self, scenario_ref: ScenarioRef) -> list[m.Part]:
         """Return all parts of a present scenario; none of one that is gone."""
-        if scene not in self._parts:
-            found = self._scenes.get(scene)
-            self._parts[scene] = list(m.reached(found.plan, found.scenario)) if found else []
-        return self._parts[scene]
+        if scenario_ref not in self._parts:
+            found = self._scenarios.get(scenario_ref)
+            self._parts[scenario_ref] = list(m.reached(found.plan, found.scenario)) if found else []
+        return self._parts[scenario_ref]
 
     # --- plans ----------------------------------------------------------------------------------
 
     def header(self, old: m.Plan, new: m.Plan) -> None:
         differ = Differ(self.old, self.new)
         lines = (_line(old.path, old.line), _line(new.path, new.line))
-        tags(differ, old.tags, new.tags, (None, None))
-        severity(differ, old.severity, new.severity, (None, None))
+        compare_tags(differ, old.tags, new.tags, (None, None))
+        compare_severities(differ, old.severity, new.severity, (None, None))
         if old.seed != new.seed:
             texts = (text_of_seed(old.seed), text_of_seed(new.seed))
             differ.add(DIFFERENT, "seed", "the seed", texts=texts)
-        simulator(differ, old, new, (None, None))
+        compare_simulators(differ, old, new, (None, None))
         for word, before, after in (
             ("owner", old.owner, new.owner),
             ("about", old.about, new.about),
@@ -165,7 +176,7 @@ class _Comparing:
 
     # --- scenarios ------------------------------------------------------------------------------
 
-    def scene(self, old: Scene | None, new: Scene | None) -> None:
+    def scenario_ref(self, old: LocatedScenario | None, new: LocatedScenario | None) -> None:
         if old and new:
             differ = Differ(self.old, self.new)
             severities = (old.plan.severity, new.plan.severity)
@@ -175,7 +186,7 @@ class _Comparing:
                 "scenario": new.scenario.name,
                 "head": new.scenario.title.span,
             }
-            self.keep(differ.found, [Reached(new.plan.path, new.scenario.name)], **place)
+            self.keep(differ.found, [ScenarioRef(new.plan.path, new.scenario.name)], **place)
         elif old:
             name, path = old.scenario.name, self.matches.files.get(old.plan.path, old.plan.path)
             self.found.append(Change(WEAKER, "scenario", "scenario", f'"{name}"', "",
@@ -195,11 +206,12 @@ class _Comparing:
         reached = self.reached(old.key, new.key)
         if not reached:
             differ.found = [
-                Found(each.change.changed(verdict=NEUTRAL), each.let) for each in differ.found
+                PendingChange(each.change.changed(verdict=NEUTRAL), each.let)
+                for each in differ.found
             ]
         self.keep(differ.found, reached, plan=new.key.partition("#")[0], reaches=reached)
 
-    def reached(self, old: str, new: str) -> tuple[Reached, ...]:
+    def reached(self, old: str, new: str) -> tuple[ScenarioRef, ...]:
         """Return the scenarios that use a declaration on either side, by their present names."""
         before = [self.now.get(each, each) for each in self.reaches[0].of(old)]
         found = dict.fromkeys([*self.reaches[1].of(new), *before])
@@ -207,16 +219,16 @@ class _Comparing:
 
     def lets(self) -> None:
         """Tell of each `let` once for each verdict that its change comes to."""
-        told = set()
+        reported = set()
         former = {b.key: a for a, b in self.matches.declarations}
-        for (key, verdict), changes in self.behind.items():
-            told.add(key)
+        for (key, verdict), changes in self.by_let.items():
+            reported.add(key)
             old, new = former[key], self.new.declarations[key]
             subjects = ", ".join(dict.fromkeys(each.subject for each in changes))
             caveat = next((each.caveat for each in changes if each.caveat), "")
             self.let(verdict, old, new, f" ({subjects})", caveat)
         for old, new in self.matches.declarations:
-            if isinstance(old, m.Let) and isinstance(new, m.Let) and new.key not in told:
+            if isinstance(old, m.Let) and isinstance(new, m.Let) and new.key not in reported:
                 differ = Differ(self.old, self.new)
                 reached = self.reached(old.key, new.key)
                 if not reached and differ.old_canon.of(old.value, {}) != differ.new_canon.of(
@@ -260,7 +272,7 @@ def _line(path: str, line: int) -> Span:
     return Span(path, 0, 0, line, 1, line, 1)
 
 
-def _place(change: Change) -> tuple[object, ...]:
+def _sort_key(change: Change) -> tuple[object, ...]:
     span = change.span
     return (change.plan, span.path, span.line, span.column, change.verdict, change.kind,
             change.subject, change.old, change.new)  # fmt: skip

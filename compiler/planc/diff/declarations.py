@@ -8,8 +8,8 @@ from typing import Any
 
 from planc import model as m
 from planc.analysis.numbers import number_of
-from planc.diff import caveats, clients, loads, orders
-from planc.diff.blocks import block
+from planc.diff import caveats, clients, strictness, workloads
+from planc.diff.blocks import compare_blocks
 from planc.diff.change import (
     DIFFERENT,
     NEUTRAL,
@@ -18,21 +18,21 @@ from planc.diff.change import (
     Verdict,
     by_set,
     by_size,
-    joined,
+    combine_verdicts,
 )
 from planc.diff.differ import Differ, Scope
-from planc.diff.machines import transitions
-from planc.diff.mocks import routes
-from planc.diff.pairing import equal
-from planc.diff.sides import Side
+from planc.diff.mocks import compare_mock_routes
+from planc.diff.revisions import Revision
+from planc.diff.state_machines import compare_transitions
+from planc.diff.statement_pairing import equal
 
-NOTHING = Scope()
+EMPTY_SCOPE = Scope()
 CLIENT_TIMEOUT = 5.0
 """Seconds that a client waits for an answer where nobody says otherwise."""
 
 
 def compare(
-    differ: Differ, old: m.AnyDeclaration, new: m.AnyDeclaration, scope: Scope = NOTHING
+    differ: Differ, old: m.AnyDeclaration, new: m.AnyDeclaration, scope: Scope = EMPTY_SCOPE
 ) -> None:
     """Compare two declarations of one kind; `let`s are compared where they are used.
 
@@ -43,7 +43,7 @@ def compare(
     elif not isinstance(new, m.Let) and not differ.same(old, new, scope):
         before = len(differ.found)
         if isinstance(old, m.Cluster) and isinstance(new, m.Cluster):
-            cluster(differ, old, new, scope)
+            compare_clusters(differ, old, new, scope)
         else:
             _COMPARED[type(new)](differ, old, new)
         if len(differ.found) == before:
@@ -53,7 +53,7 @@ def compare(
 # --- clusters -----------------------------------------------------------------------------------
 
 
-def cluster(differ: Differ, old: m.Cluster, new: m.Cluster, scope: Scope) -> None:
+def compare_clusters(differ: Differ, old: m.Cluster, new: m.Cluster, scope: Scope) -> None:
     numbers = (len(old.node_names), len(new.node_names))
     services = [[side.identity(each.service.key) for each in part.members]
                 for side, part in ((differ.old, old), (differ.new, new))]  # fmt: skip
@@ -73,9 +73,9 @@ def cluster(differ: Differ, old: m.Cluster, new: m.Cluster, scope: Scope) -> Non
     elif not differ.same(old.members, new.members, scope):
         counts = [differ.forms(a.count, b.count, scope)
                   for a, b in zip(old.members, new.members, strict=False)]  # fmt: skip
-        steps = [step for pair in counts if (step := orders.amount(*pair, STRONGER))]
+        steps = [step for pair in counts if (step := strictness.compare_amounts(*pair, STRONGER))]
         whole = len(old.members) == len(new.members) and services[0] == services[1] and steps
-        verdict = joined(steps) if whole else DIFFERENT
+        verdict = combine_verdicts(steps) if whole else DIFFERENT
         differ.add(
             verdict,
             "nodes",
@@ -86,17 +86,17 @@ def cluster(differ: Differ, old: m.Cluster, new: m.Cluster, scope: Scope) -> Non
         )
     if set(services[0]) != set(services[1]):
         differ.add(DIFFERENT, "cluster", f"the services of {name}", old.members, new.members)
-    rows(differ, "cluster", f"the settings of {name}", old, new, "settings")
-    links(differ, old, new)
+    compare_mapping(differ, "cluster", f"the settings of {name}", old, new, "settings")
+    compare_links(differ, old, new)
     if not differ.same(old.after_ready, new.after_ready, scope):
-        attribute(differ, "cluster", f"`after ready` of {name}", old, new, "after_ready")
+        compare_attribute(differ, "cluster", f"`after ready` of {name}", old, new, "after_ready")
     texts = (f"{old.retransmit:g}s" if old.retransmit else "not set",
              f"{new.retransmit:g}s" if new.retransmit else "not set")  # fmt: skip
     if old.retransmit != new.retransmit:
         differ.add(DIFFERENT, "cluster", f"`retransmit` of {name}", old, new, texts=texts)
 
 
-def links(differ: Differ, old: m.Cluster, new: m.Cluster) -> None:
+def compare_links(differ: Differ, old: m.Cluster, new: m.Cluster) -> None:
     """Compare the normal networks: one that is worse is a harder place to be in."""
     subject = f"the normal network of `{new.name}`"
     if old.links is None or new.links is None:
@@ -113,13 +113,13 @@ def links(differ: Differ, old: m.Cluster, new: m.Cluster) -> None:
         by_size(rates[0], rates[1], WEAKER),
     )
     found = [each for each in steps if each]
-    differ.add(joined(found) if found else None, "cluster", subject, a, b)
+    differ.add(combine_verdicts(found) if found else None, "cluster", subject, a, b)
 
 
 # --- load ---------------------------------------------------------------------------------------
 
 
-def workload(differ: Differ, old: m.Workload, new: m.Workload) -> None:
+def compare_workloads(differ: Differ, old: m.Workload, new: m.Workload) -> None:
     name = f"`{new.name}`"
     one, no_time, endless = ("=", "number", 1), ("=", "duration", 0), ("=", "number", inf)
     longer = caveats.either(caveats.longer_load, caveats.heavier_load)
@@ -129,33 +129,35 @@ def workload(differ: Differ, old: m.Workload, new: m.Workload) -> None:
         ("operations", STRONGER, endless, longer),
     ):
         a, b = getattr(old, field), getattr(new, field)
-        before, after = differ.forms(a, b, NOTHING)
+        before, after = differ.forms(a, b, EMPTY_SCOPE)
         if before != after:
-            verdict = orders.amount(before or default, after or default, more) or NEUTRAL
+            verdict = (
+                strictness.compare_amounts(before or default, after or default, more) or NEUTRAL
+            )
             differ.add(verdict, "load", f"`{field}` of {name}", a, b,
                        lines=(line(a, old), line(b, new)), caveat=caveat)  # fmt: skip
-    patience(differ, old, new)
-    rate(differ, old, new)
+    compare_timeouts(differ, old, new)
+    compare_workload_rates(differ, old, new)
     if dict(old.mix) != dict(new.mix):
-        verdict = loads.mix(shares(differ.old, old), shares(differ.new, new))
+        verdict = workloads.compare_mixes(shares(differ.old, old), shares(differ.new, new))
         differ.add(verdict, "workload", f"the mix of {name}", old, new,
                    texts=(mix_text(old), mix_text(new)),
                    caveat=caveats.always("the other operations become rarer"))  # fmt: skip
-    for field, (order, caveat) in loads.ORDERS.items():
+    for field, (order, caveat) in workloads.ORDERS.items():
         step = order(differ, getattr(old, field), getattr(new, field))
-        attribute(differ, "workload", f"`{field}` of {name}", old, new, field, step, caveat)
+        compare_attribute(differ, "workload", f"`{field}` of {name}", old, new, field, step, caveat)
     for field in ("cluster", "client", "processes"):
-        attribute(differ, "workload", f"`{field}` of {name}", old, new, field)
+        compare_attribute(differ, "workload", f"`{field}` of {name}", old, new, field)
 
 
-def patience(differ: Differ, old: m.Workload, new: m.Workload) -> None:
+def compare_timeouts(differ: Differ, old: m.Workload, new: m.Workload) -> None:
     """Compare how long a load waits for an answer: its own word, or else its client's."""
-    if differ.same(old.timeout, new.timeout, NOTHING):
+    if differ.same(old.timeout, new.timeout, EMPTY_SCOPE):
         return
     sides = ((differ.old, old), (differ.new, new))
     waits = [part.timeout or timeout_of(side.declarations.get(part.client.key), part)
              for side, part in sides]  # fmt: skip
-    verdict = orders.amount(*differ.forms(waits[0], waits[1], NOTHING), WEAKER)
+    verdict = strictness.compare_amounts(*differ.forms(waits[0], waits[1], EMPTY_SCOPE), WEAKER)
     texts = [f"{each.value:g}s" if isinstance(each, m.Constant) else side.text(each.span)
              for each, (side, _) in zip(waits, sides, strict=True)]  # fmt: skip
     differ.add(verdict or NEUTRAL, "timeout", f"the timeout of `{new.name}`",
@@ -165,24 +167,24 @@ def patience(differ: Differ, old: m.Workload, new: m.Workload) -> None:
 
 
 def timeout_of(client: m.AnyDeclaration | None, around: m.Item) -> m.Constant:
-    said = client.timeout if isinstance(client, m.Client) else None
-    value = CLIENT_TIMEOUT if said is None else said
+    declared = client.timeout if isinstance(client, m.Client) else None
+    value = CLIENT_TIMEOUT if declared is None else declared
     return m.Constant(span=around.span, type="duration", value=value)
 
 
-def shares(side: Side, load: m.Workload) -> dict[str, float]:
+def shares(side: Revision, load: m.Workload) -> dict[str, float]:
     """Return the shares of the operations of a load: without a mix, all of its client alike."""
     client = side.declarations.get(load.client.key)
     every = client.operations if isinstance(client, m.Client) else ()
     return dict(load.mix) or {each.name: 1 / len(every) for each in every}
 
 
-def rate(differ: Differ, old: m.Workload, new: m.Workload) -> None:
+def compare_workload_rates(differ: Differ, old: m.Workload, new: m.Workload) -> None:
     subject = f"the rate of `{new.name}`"
     a, b = old.rate, new.rate
-    if differ.same(a, b, NOTHING):
+    if differ.same(a, b, EMPTY_SCOPE):
         return
-    verdict = faster(differ, a, b, NOTHING) or DIFFERENT
+    verdict = compare_rates(differ, a, b, EMPTY_SCOPE) or DIFFERENT
     texts = tuple(
         side.text(each.span) if each else "as fast as answers come"
         for side, each in ((differ.old, a), (differ.new, b))
@@ -191,19 +193,25 @@ def rate(differ: Differ, old: m.Workload, new: m.Workload) -> None:
                lines=(line(a, old), line(b, new)), caveat=caveats.heavier_load)  # fmt: skip
 
 
-def faster(differ: Differ, old: m.Rate | None, new: m.Rate | None, scope: Scope) -> Verdict | None:
+def compare_rates(
+    differ: Differ, old: m.Rate | None, new: m.Rate | None, scope: Scope
+) -> Verdict | None:
     """Compare two rates; a ramp ends at its `end`, without one the rate stays at its `start`."""
     if old is None or new is None:
         return DIFFERENT if old is not new else None
     pairs = ((old.start, new.start), (old.end or old.start, new.end or new.start))
-    steps = [orders.amount(*differ.forms(*pair, scope), STRONGER) for pair in pairs]
+    steps = [strictness.compare_amounts(*differ.forms(*pair, scope), STRONGER) for pair in pairs]
     if old.over is not None and new.over is not None and not any(steps):
         # A longer ramp stays longer near its start.
         start, end = differ.new_canon.of((new.start, new.end), scope.new)
-        rising = orders.amount(start, end, WEAKER)
-        steps.append(orders.amount(*differ.forms(old.over, new.over, scope), rising or DIFFERENT))
+        rising = strictness.compare_amounts(start, end, WEAKER)
+        steps.append(
+            strictness.compare_amounts(
+                *differ.forms(old.over, new.over, scope), rising or DIFFERENT
+            )
+        )
     found = [each for each in steps if each]
-    return joined(found) if found else None
+    return combine_verdicts(found) if found else None
 
 
 def mix_text(part: m.Workload) -> str:
@@ -213,41 +221,45 @@ def mix_text(part: m.Workload) -> str:
 # --- services, clients --------------------------------------------------------------------------
 
 
-def service(differ: Differ, old: m.Service, new: m.Service) -> None:
+def compare_services(differ: Differ, old: m.Service, new: m.Service) -> None:
     name = f"`{new.name}`"
     for field in ("command", "python", "cwd", "setup", "user", "status", "metrics", "stop"):
-        attribute(differ, "service", f"`{field}` of {name}", old, new, field)
+        compare_attribute(differ, "service", f"`{field}` of {name}", old, new, field)
     for field in ("env", "files", "copies", "modes", "ports", "params"):
-        rows(differ, "service", f"`{field.removesuffix('s')}` of {name}", old, new, field)
+        compare_mapping(
+            differ, "service", f"`{field.removesuffix('s')}` of {name}", old, new, field
+        )
     if old.tls != new.tls:
-        said = [", ".join(each.tls) or "none" for each in (old, new)]
+        declared = [", ".join(each.tls) or "none" for each in (old, new)]
         subject = f"which ports of {name} speak TLS"
-        differ.add(DIFFERENT, "service", subject, old, new, texts=(said[0], said[1]))
-    ready(differ, old, new)
-    attribute(differ, "service", f"`after ready` of {name}", old, new, "after_ready")
+        differ.add(DIFFERENT, "service", subject, old, new, texts=(declared[0], declared[1]))
+    compare_readiness(differ, old, new)
+    compare_attribute(differ, "service", f"`after ready` of {name}", old, new, "after_ready")
     for field in ("needs", "roles", "hooks"):
-        named(differ, "service", f"`{field.removesuffix('s')}` of {name}", old, new, field)
-    plants(differ, old, new)
+        compare_named_items(
+            differ, "service", f"`{field.removesuffix('s')}` of {name}", old, new, field
+        )
+    compare_planted_bugs(differ, old, new)
     verdict = by_size(old.mortal, new.mortal, WEAKER)
     texts = tuple("they may" if each.mortal else "none may" for each in (old, new))
     subject = f"whether nodes of {name} may end by themselves"
     differ.add(verdict, "mortal", subject, old, new, texts=(texts[0], texts[1]))
 
 
-def ready(differ: Differ, old: m.Service, new: m.Service) -> None:
+def compare_readiness(differ: Differ, old: m.Service, new: m.Service) -> None:
     subject = f"`ready` of `{new.name}`"
     a, b = old.ready, new.ready
     if a is None or b is None:
-        attribute(differ, "service", subject, old, new, "ready")
+        compare_attribute(differ, "service", subject, old, new, "ready")
         return
     verdict = by_size(a.within, b.within, WEAKER)
     texts = (f"within {a.within:g}s", f"within {b.within:g}s")
     differ.add(verdict, "timeout", subject, a, b, texts=texts)
-    if not differ.same((a.probe, a.has), (b.probe, b.has), NOTHING):
+    if not differ.same((a.probe, a.has), (b.probe, b.has), EMPTY_SCOPE):
         differ.add(DIFFERENT, "service", subject, a, b)
 
 
-def plants(differ: Differ, old: m.Service, new: m.Service) -> None:
+def compare_planted_bugs(differ: Differ, old: m.Service, new: m.Service) -> None:
     before = {each.name: each for each in old.plants}
     after = {differ.new.plant(new.key, each.name): each for each in new.plants}
     for name in sorted({*before, *after}):
@@ -255,13 +267,13 @@ def plants(differ: Differ, old: m.Service, new: m.Service) -> None:
         if a is None or b is None:
             verdict = WEAKER if a else STRONGER
             differ.add(verdict, "catches", f"the planted bug `{name}`", a, b)
-        elif not differ.same(a, b, NOTHING):
-            plain = differ.same(a.changed(sentence=""), b.changed(sentence=""), NOTHING)
+        elif not differ.same(a, b, EMPTY_SCOPE):
+            plain = differ.same(a.changed(sentence=""), b.changed(sentence=""), EMPTY_SCOPE)
             verdict = NEUTRAL if plain else DIFFERENT
             differ.add(verdict, "service", f"the planted bug `{name}`", a, b)
 
 
-def client(differ: Differ, old: m.Client, new: m.Client) -> None:
+def compare_clients(differ: Differ, old: m.Client, new: m.Client) -> None:
     name = f"`{new.name}`"
     timeouts = [CLIENT_TIMEOUT if each.timeout is None else each.timeout for each in (old, new)]
     texts = (f"{timeouts[0]:g}s", f"{timeouts[1]:g}s")
@@ -287,20 +299,20 @@ def client(differ: Differ, old: m.Client, new: m.Client) -> None:
         ("ok_on", _by_accepted(old.ok_on, new.ok_on)),
         ("absent_on", by_set(old.absent_on, new.absent_on, WEAKER)),
     ):
-        said = [", ".join(map(str, getattr(each, field))) or "nothing" for each in (old, new)]
+        declared = [", ".join(map(str, getattr(each, field))) or "nothing" for each in (old, new)]
         words = field.replace("_", " ")
-        differ.add(verdict, "client", f"`{words}` of {name}", old, new, texts=(said[0], said[1]),
+        differ.add(verdict, "client", f"`{words}` of {name}", old, new, texts=(declared[0], declared[1]),
                    caveat=None if field == "unknown_on" else clients.NOT_CHECKED)  # fmt: skip
     for field in ("over", "port", "python", "isolation", "token", "tls"):
-        attribute(differ, "client", f"`{field}` of {name}", old, new, field)
+        compare_attribute(differ, "client", f"`{field}` of {name}", old, new, field)
     absent = clients.holds_more(differ, old.absent_when, new.absent_when, WEAKER)
-    attribute(differ, "client", f"`absent when` of {name}", old, new, "absent_when", absent,
+    compare_attribute(differ, "client", f"`absent when` of {name}", old, new, "absent_when", absent,
               clients.NOT_CHECKED)  # fmt: skip
-    rows(differ, "client", f"the headers of {name}", old, new, "headers")
-    rows(differ, "client", f"`connect` of {name}", old, new, "connect")
-    attribute(differ, "client", f"`route` of {name}", old, new, "route",
-              clients.route(old.route, new.route), clients.OTHER_ROUTE)  # fmt: skip
-    clients.operations(differ, old, new)
+    compare_mapping(differ, "client", f"the headers of {name}", old, new, "headers")
+    compare_mapping(differ, "client", f"`connect` of {name}", old, new, "connect")
+    compare_attribute(differ, "client", f"`route` of {name}", old, new, "route",
+              clients.compare_routes(old.route, new.route), clients.OTHER_ROUTE)  # fmt: skip
+    clients.compare_operations(differ, old, new)
 
 
 def _lease_text(client: m.Client) -> str:
@@ -317,32 +329,32 @@ def _by_accepted(old: tuple[int, ...], new: tuple[int, ...]) -> Verdict | None:
 # --- the rest -----------------------------------------------------------------------------------
 
 
-def fault(differ: Differ, old: m.Fault, new: m.Fault) -> None:
+def compare_fault_declarations(differ: Differ, old: m.Fault, new: m.Fault) -> None:
     if len(old.parameters) != len(new.parameters):
         differ.add(DIFFERENT, "fault", f"the parameters of `{new.name}`", old, new)
         return
     names = [(differ.fresh(), *pair) for pair in zip(old.parameters, new.parameters, strict=True)]
     scope = Scope({a: form for form, a, _ in names}, {b: form for form, _, b in names})
-    block(differ, old.body, new.body, scope)
+    compare_blocks(differ, old.body, new.body, scope)
 
 
-def mock(differ: Differ, old: m.Mock, new: m.Mock) -> None:
-    attribute(differ, "mock", f"`port` of `{new.name}`", old, new, "port")
-    routes(differ, old, new)
+def compare_mocks(differ: Differ, old: m.Mock, new: m.Mock) -> None:
+    compare_attribute(differ, "mock", f"`port` of `{new.name}`", old, new, "port")
+    compare_mock_routes(differ, old, new)
 
 
-def machine(differ: Differ, old: m.Machine, new: m.Machine) -> None:
+def compare_state_machines(differ: Differ, old: m.Machine, new: m.Machine) -> None:
     name = f"`{new.name}`"
-    transitions(differ, old, new)
+    compare_transitions(differ, old, new)
     for field in ("initial", "state", "client", "service", "cluster"):
-        attribute(differ, "machine", f"`{field}` of {name}", old, new, field)
+        compare_attribute(differ, "machine", f"`{field}` of {name}", old, new, field)
 
 
-def schedule(differ: Differ, old: m.Schedule, new: m.Schedule) -> None:
+def compare_schedules(differ: Differ, old: m.Schedule, new: m.Schedule) -> None:
     before, after = ({each.title: each for each in part.interleavings} for part in (old, new))
     for title in sorted({*before, *after}):
         a, b = before.get(title), after.get(title)
-        if not differ.same(a, b, NOTHING):
+        if not differ.same(a, b, EMPTY_SCOPE):
             verdict = DIFFERENT if a and b else STRONGER if b else WEAKER
             differ.add(verdict, "schedule", f'"{title}" of `{new.name}`', a, b)
 
@@ -354,7 +366,7 @@ def line(part: Any, around: m.Item) -> Any:
     return part.span if isinstance(part, m.Item) else around.span
 
 
-def attribute(
+def compare_attribute(
     differ: Differ,
     kind: str,
     subject: str,
@@ -365,7 +377,7 @@ def attribute(
     caveat: caveats.Caveat | None = None,
 ) -> None:
     a, b = getattr(old, field), getattr(new, field)
-    if not differ.same(a, b, NOTHING):
+    if not differ.same(a, b, EMPTY_SCOPE):
         texts = None
         if not isinstance(a, m.Item | None) or not isinstance(b, m.Item | None):
             texts = (str(a or "not set"), str(b or "not set"))
@@ -375,7 +387,9 @@ def attribute(
         )
 
 
-def rows(differ: Differ, kind: str, subject: str, old: m.Item, new: m.Item, field: str) -> None:
+def compare_mapping(
+    differ: Differ, kind: str, subject: str, old: m.Item, new: m.Item, field: str
+) -> None:
     """Compare a table of names, or of names that are values themselves, and their values."""
     before, after = (
         {str(differ_key(name)): (name, value) for name, value in getattr(part, field)}
@@ -383,7 +397,7 @@ def rows(differ: Differ, kind: str, subject: str, old: m.Item, new: m.Item, fiel
     )
     for name in sorted({*before, *after}):
         (_, a), (_, b) = before.get(name, (None, None)), after.get(name, (None, None))
-        if not differ.same(a, b, NOTHING):
+        if not differ.same(a, b, EMPTY_SCOPE):
             texts = None
             if isinstance(a, int | str) or isinstance(b, int | str):
                 texts = (str(a or "not set"), str(b or "not set"))
@@ -396,12 +410,14 @@ def differ_key(name: object) -> object:
     return name.value if isinstance(name, m.Constant) else name
 
 
-def named(differ: Differ, kind: str, subject: str, old: m.Item, new: m.Item, field: str) -> None:
+def compare_named_items(
+    differ: Differ, kind: str, subject: str, old: m.Item, new: m.Item, field: str
+) -> None:
     """Compare things that have names."""
     before, after = ({each.name: each for each in getattr(part, field)} for part in (old, new))
     for name in sorted({*before, *after}):
         a, b = before.get(name), after.get(name)
-        if not differ.same(a, b, NOTHING):
+        if not differ.same(a, b, EMPTY_SCOPE):
             differ.add(DIFFERENT, kind, f"{subject} ({name})", a, b)
 
 
@@ -426,13 +442,13 @@ def listed(
 
 
 _COMPARED: dict[type[m.AnyDeclaration], Callable[[Differ, Any, Any], None]] = {
-    m.Workload: workload,
-    m.Service: service,
-    m.Client: client,
-    m.Fault: fault,
-    m.Mock: mock,
-    m.Machine: machine,
-    m.Schedule: schedule,
+    m.Workload: compare_workloads,
+    m.Service: compare_services,
+    m.Client: compare_clients,
+    m.Fault: compare_fault_declarations,
+    m.Mock: compare_mocks,
+    m.Machine: compare_state_machines,
+    m.Schedule: compare_schedules,
 }
 _KIND: dict[type[m.AnyDeclaration], str] = {
     m.Cluster: "cluster",

@@ -12,10 +12,10 @@ from itertools import count
 from typing import Any
 
 from planc import model as m
-from planc.diff.canon import Canon, Env, Form
+from planc.diff.canonical_form import Canonicalizer, Env, Form
 from planc.diff.caveats import Caveat, either
-from planc.diff.change import DIFFERENT, STRONGER, Change, Verdict, joined
-from planc.diff.sides import Side
+from planc.diff.change import DIFFERENT, STRONGER, Change, Verdict, combine_verdicts
+from planc.diff.revisions import Revision
 from planc.source.span import Span
 
 
@@ -31,7 +31,7 @@ class Scope:
 
 
 @dataclass(frozen=True)
-class Found:
+class PendingChange:
     """A change, with the key of the `let` that is behind it."""
 
     change: Change
@@ -43,13 +43,16 @@ class Found:
 class Differ:
     """Collect the changes between two things, whatever they are."""
 
-    def __init__(self, old: Side, new: Side, numbers: Iterator[int] | None = None) -> None:
+    def __init__(self, old: Revision, new: Revision, numbers: Iterator[int] | None = None) -> None:
         self.old = old
         self.new = new
         self._numbers = numbers or count()
-        self.old_canon, self.new_canon = Canon(old), Canon(new)
-        self._old_opaque, self._new_opaque = Canon(old, opaque=True), Canon(new, opaque=True)
-        self.found: list[Found] = []
+        self.old_canon, self.new_canon = Canonicalizer(old), Canonicalizer(new)
+        self._old_opaque, self._new_opaque = (
+            Canonicalizer(old, opaque=True),
+            Canonicalizer(new, opaque=True),
+        )
+        self.found: list[PendingChange] = []
         self.sizes = (old.sizes, new.sizes)
         self.depth = 0
         """How many comparisons this one is a part of."""
@@ -60,13 +63,13 @@ class Differ:
 
     def part(self) -> Differ:
         """Return another one that collects apart, for asking rather than telling."""
-        asked = Differ(self.old, self.new, self._numbers)
-        asked.columns, asked.lengths, asked.depth = self.columns, self.lengths, self.depth + 1
-        return asked
+        trial = Differ(self.old, self.new, self._numbers)
+        trial.columns, trial.lengths, trial.depth = self.columns, self.lengths, self.depth + 1
+        return trial
 
     @property
     def verdict(self) -> Verdict:
-        return joined(each.change.verdict for each in self.found)
+        return combine_verdicts(each.change.verdict for each in self.found)
 
     @property
     def caveat(self) -> Caveat:
@@ -110,11 +113,11 @@ class Differ:
             return
         spans = lines or (_span(old), _span(new))
         shown = texts or (self.old.text(_span(old)), self.new.text(_span(new)))
-        let = self.behind(old, new, scope or Scope())
+        let = self.responsible_let(old, new, scope or Scope())
         change = Change(verdict, kind, subject, *shown, *spans)
-        self.found.append(Found(change, let, caveat if verdict is STRONGER else None))
+        self.found.append(PendingChange(change, let, caveat if verdict is STRONGER else None))
 
-    def behind(self, old: Any, new: Any, scope: Scope) -> str:
+    def responsible_let(self, old: Any, new: Any, scope: Scope) -> str:
         """Return the key of the present `let` that makes all the difference; "" when none does."""
         if old is None or new is None:
             return ""
@@ -139,7 +142,7 @@ class Differ:
             self.add(DIFFERENT, kind, subject, old, new, scope)
 
 
-def lets_of(side: Side, part: Any) -> list[str]:
+def lets_of(side: Revision, part: Any) -> list[str]:
     """Return the keys of the `let`s that a part names, and of those that they are made of."""
     found: dict[str, None] = {}
     waiting = [part]

@@ -5,11 +5,12 @@ from __future__ import annotations
 import re
 
 from planc import model as m
-from planc.diff import accepted, calls, caveats, orders, shapes
-from planc.diff.canon import Form
-from planc.diff.change import DIFFERENT, STRONGER, WEAKER, Verdict, by_set, joined
+from planc.diff import calls, caveats, conditions, strictness
+from planc.diff import schemas as shapes
+from planc.diff.boundary_values import MEASURED, UNKNOWN, constant_of
+from planc.diff.canonical_form import Form
+from planc.diff.change import DIFFERENT, STRONGER, WEAKER, Verdict, by_set, combine_verdicts
 from planc.diff.differ import Differ, Scope
-from planc.diff.values import MEASURED, UNKNOWN, known
 
 _SESSIONS = ("read-your-writes", "monotonic-reads", "monotonic-writes", "writes-follow-reads")
 _LEVELS = (
@@ -49,28 +50,32 @@ _EASIER = {
 _DILUTED = caveats.always("other operations dilute the former ones")
 
 
-def expect(differ: Differ, old: m.Expectation, new: m.Expectation, scope: Scope) -> None:
+def compare_expectations(
+    differ: Differ, old: m.Expectation, new: m.Expectation, scope: Scope
+) -> None:
     """Compare two expectations of the same form."""
     match old, new:
         case m.ExpectCondition(), m.ExpectCondition():
-            condition(differ, old.condition, new.condition, scope)
-            window(differ, old.window, new.window, scope, (old, new))
+            compare_condition(differ, old.condition, new.condition, scope)
+            compare_windows(differ, old.window, new.window, scope, (old, new))
         case m.ExpectHistory(), m.ExpectHistory():
-            history(differ, old, new, scope)
+            compare_history_checks(differ, old, new, scope)
         case m.ExpectMeasure(), m.ExpectMeasure():
-            measured(differ, old, new, scope)
+            compare_measure_checks(differ, old, new, scope)
         case m.ExpectNoLogLine(), m.ExpectNoLogLine():
-            log(differ, old, new, scope)
+            compare_log_checks(differ, old, new, scope)
         case m.ExpectReached(), m.ExpectReached():
-            reached(differ, old, new, scope)
+            compare_reached_checks(differ, old, new, scope)
         case m.ExpectSchema(), m.ExpectSchema() if differ.same(old.value, new.value, scope):
-            schemas = map(known, differ.forms(old.json_schema, new.json_schema, scope))
-            differ.add(shapes.verdict(*schemas), "expectation", "the schema", old, new, scope)
+            schemas = map(constant_of, differ.forms(old.json_schema, new.json_schema, scope))
+            differ.add(
+                shapes.compare_schemas(*schemas), "expectation", "the schema", old, new, scope
+            )
         case _:
             differ.add(DIFFERENT, "expectation", "the expectation", old, new, scope)
 
 
-def condition(
+def compare_condition(
     differ: Differ,
     old: m.Condition,
     new: m.Condition,
@@ -80,13 +85,13 @@ def condition(
 ) -> None:
     """Compare what must hold; `never` says of each side that it must not."""
     if isinstance(old, m.Ending) and isinstance(new, m.Ending):
-        calls.ending(differ, old, new, scope)
+        calls.compare_outcomes(differ, old, new, scope)
         return
     before, after = (
         ("not", form) if each else form
         for form, each in zip(differ.forms(old, new, scope), never, strict=True)
     )
-    verdict = accepted.verdict(before, after, differ.columns)
+    verdict = conditions.compare_conditions(before, after, differ.columns)
     kind = "condition" if verdict is DIFFERENT else "threshold"
     texts = None
     if never[0] != never[1]:
@@ -98,7 +103,7 @@ def condition(
     differ.add(verdict, kind, "the condition", old, new, scope, texts=texts)
 
 
-def window(
+def compare_windows(
     differ: Differ,
     old: m.Window | None,
     new: m.Window | None,
@@ -126,7 +131,9 @@ def window(
                texts=(shown[0], shown[1]), lines=lines, caveat=caveat)  # fmt: skip
 
 
-def history(differ: Differ, old: m.ExpectHistory, new: m.ExpectHistory, scope: Scope) -> None:
+def compare_history_checks(
+    differ: Differ, old: m.ExpectHistory, new: m.ExpectHistory, scope: Scope
+) -> None:
     if differ.same(old, new, scope):
         return
     steps: list[Verdict] = []
@@ -139,11 +146,11 @@ def history(differ: Differ, old: m.ExpectHistory, new: m.ExpectHistory, scope: S
         steps.append(step.mirrored if old.negated else step)
     if old.negated != new.negated or old.model != new.model:
         steps.append(DIFFERENT)
-    steps += narrowed(differ, old.workload, new.workload, scope)
-    parts = narrowed(differ, old.window, new.window, scope)
+    steps += compare_coverage(differ, old.workload, new.workload, scope)
+    parts = compare_coverage(differ, old.window, new.window, scope)
     steps += [each.mirrored if old.negated else each for each in parts]
     differ.add(
-        joined(steps) if steps else DIFFERENT,
+        combine_verdicts(steps) if steps else DIFFERENT,
         "expectation",
         "the property of the history",
         old,
@@ -153,42 +160,46 @@ def history(differ: Differ, old: m.ExpectHistory, new: m.ExpectHistory, scope: S
     )
 
 
-def log(differ: Differ, old: m.ExpectNoLogLine, new: m.ExpectNoLogLine, scope: Scope) -> None:
+def compare_log_checks(
+    differ: Differ, old: m.ExpectNoLogLine, new: m.ExpectNoLogLine, scope: Scope
+) -> None:
     """Compare which lines are forbidden: their pattern, whose they are, when they were written."""
-    window(differ, old.window, new.window, scope, (old, new))
-    steps = [*narrowed(differ, old.target, new.target, scope)]
+    compare_windows(differ, old.window, new.window, scope, (old, new))
+    steps = [*compare_coverage(differ, old.target, new.target, scope)]
     patterns = differ.forms(old.pattern, new.pattern, scope)
     before, after = (
         ("matches", ("line",), pattern, re.IGNORECASE if each.ignoring_case else 0)
         for pattern, each in zip(patterns, (old, new), strict=True)
     )
-    step = accepted.verdict(before, after)
+    step = conditions.compare_conditions(before, after)
     if step is not None:
         steps.append(step.mirrored)
     if not differ.same(old.excepted, new.excepted, scope):
-        steps.append(excepted(differ, old, new, scope))
-    verdict = joined(steps) if steps else None
+        steps.append(compare_exceptions(differ, old, new, scope))
+    verdict = combine_verdicts(steps) if steps else None
     texts = (differ.old.text(old.span), differ.new.text(new.span))
     differ.add(verdict, "expectation", "the lines that no log may hold", old, new, scope,
                texts=texts)  # fmt: skip
 
 
-def reached(differ: Differ, old: m.ExpectReached, new: m.ExpectReached, scope: Scope) -> None:
+def compare_reached_checks(
+    differ: Differ, old: m.ExpectReached, new: m.ExpectReached, scope: Scope
+) -> None:
     """Compare which state must be visited, by whom, and when: less of the run is harder."""
     steps: list[Verdict] = []
     if not differ.same(old.name, new.name, scope):
         steps.append(DIFFERENT)
-    steps += [step.mirrored for step in narrowed(differ, old.target, new.target, scope)]
+    steps += [step.mirrored for step in compare_coverage(differ, old.target, new.target, scope)]
     if not differ.same(old.window, new.window, scope):
         widened = WEAKER if new.window is None else STRONGER if old.window is None else DIFFERENT
         steps.append(widened)
     texts = (differ.old.text(old.span), differ.new.text(new.span))
-    verdict = joined(steps) if steps else None
+    verdict = combine_verdicts(steps) if steps else None
     differ.add(verdict, "expectation", "the state that must be reached", old, new, scope,
                texts=texts)  # fmt: skip
 
 
-def excepted(
+def compare_exceptions(
     differ: Differ, old: m.ExpectNoLogLine, new: m.ExpectNoLogLine, scope: Scope
 ) -> Verdict:
     """Judge the exceptions: one more is weaker, one less stronger."""
@@ -201,25 +212,29 @@ def excepted(
     return DIFFERENT if fewer == more else (STRONGER if fewer else WEAKER)
 
 
-def narrowed(differ: Differ, old: object, new: object, scope: Scope) -> list[Verdict]:
+def compare_coverage(differ: Differ, old: object, new: object, scope: Scope) -> list[Verdict]:
     """Judge what is looked at: all of something (None) or one of it."""
     if differ.same(old, new, scope):
         return []
     if old is None or new is None:
         return [WEAKER if old is None else STRONGER]
     if isinstance(old, m.Typed) and old.type in ("nodes", "cluster"):
-        return [orders.covered(*differ.forms(old, new, scope), differ.sizes) or DIFFERENT]
+        return [
+            strictness.compare_node_sets(*differ.forms(old, new, scope), differ.sizes) or DIFFERENT
+        ]
     return [DIFFERENT]
 
 
 # --- numbers ------------------------------------------------------------------------------------
 
 
-def measured(differ: Differ, old: m.ExpectMeasure, new: m.ExpectMeasure, scope: Scope) -> None:
+def compare_measure_checks(
+    differ: Differ, old: m.ExpectMeasure, new: m.ExpectMeasure, scope: Scope
+) -> None:
     before = len(differ.found)
     shown = measure_text(differ, new)
-    subject(differ, old, new, scope)
-    window(
+    compare_measures(differ, old, new, scope)
+    compare_windows(
         differ,
         old.measure.window,
         new.measure.window,
@@ -227,7 +242,7 @@ def measured(differ: Differ, old: m.ExpectMeasure, new: m.ExpectMeasure, scope: 
         (old, new),
         averaged=_averaged(old, new),
     )
-    verdict = limit(differ, old, new, scope)
+    verdict = compare_limits(differ, old, new, scope)
     texts = (limit_text(differ, old, 0), limit_text(differ, new, 1))
     values = (old.amount or old.value, new.amount or new.value)
     differ.add(verdict, "threshold", f"the limit of {shown}", *values, scope,
@@ -267,7 +282,9 @@ _COUNTS_MORE = {("goodput", "throughput"): WEAKER, ("throughput", "goodput"): ST
 _OUTLIERS = caveats.always("a mean and a percentile notice different outliers")
 
 
-def subject(differ: Differ, old: m.ExpectMeasure, new: m.ExpectMeasure, scope: Scope) -> None:
+def compare_measures(
+    differ: Differ, old: m.ExpectMeasure, new: m.ExpectMeasure, scope: Scope
+) -> None:
     """Compare what is measured: which percentile, of which operation, on which workload."""
     a, b = old.measure, new.measure
     lines = (old.span, new.span)
@@ -278,7 +295,7 @@ def subject(differ: Differ, old: m.ExpectMeasure, new: m.ExpectMeasure, scope: S
         differ.add(verdict, "expectation", "what is measured", a, b, scope,
                    texts=shown, lines=lines)  # fmt: skip
     if a.stat != b.stat and a.metric is None:
-        verdict = percentile(a.stat, b.stat)
+        verdict = compare_percentiles(a.stat, b.stat)
         if old.form in (">", ">="):
             verdict = verdict.mirrored
         if old.form != new.form:
@@ -296,23 +313,28 @@ def subject(differ: Differ, old: m.ExpectMeasure, new: m.ExpectMeasure, scope: S
             caveat=None if b.stat == "max" or "mean" not in (a.stat, b.stat) else _OUTLIERS,
         )
     looked = [
-        *narrowed(differ, a.of, b.of, scope),
-        *narrowed(differ, a.workload, b.workload, scope),
+        *compare_coverage(differ, a.of, b.of, scope),
+        *compare_coverage(differ, a.workload, b.workload, scope),
     ]
     if looked:
         shown = (differ.old.text(a.span), differ.new.text(b.span))
-        verdict = joined(looked)
+        verdict = combine_verdicts(looked)
         differ.add(verdict, "window", "what is measured", a, b, scope, texts=shown, lines=lines,
                    caveat=_DILUTED if _averaged(old, new) else None)  # fmt: skip
     metrics = ((a.stat, a.metric, a.labels), (b.stat, b.metric, b.labels))
     if a.metric is not None and not differ.same(*metrics, scope):
         shown = (differ.old.text(a.span), differ.new.text(b.span))
         named = differ.same(metrics[0][1:], metrics[1][1:], scope) and old.form == new.form
-        verdict = extreme(a.stat, b.stat, old.form) if named else _labelled(differ, old, new, scope)
+        verdict = (
+            compare_aggregates(a.stat, b.stat, old.form)
+            if named
+            else _compare_labels(differ, old, new, scope)
+        )
         differ.add(verdict, "expectation", "the metric", a, b, scope, texts=shown, lines=lines)
     if not differ.same(a.target, b.target, scope):
         verdict = (
-            orders.covered(*differ.forms(a.target, b.target, scope), differ.sizes) or DIFFERENT
+            strictness.compare_node_sets(*differ.forms(a.target, b.target, scope), differ.sizes)
+            or DIFFERENT
         )
         each = isinstance(b.target, m.Apply) and b.target.function == "each"
         differ.add(
@@ -327,13 +349,15 @@ def subject(differ: Differ, old: m.ExpectMeasure, new: m.ExpectMeasure, scope: S
         )
 
 
-def _labelled(differ: Differ, old: m.ExpectMeasure, new: m.ExpectMeasure, scope: Scope) -> Verdict:
+def _compare_labels(
+    differ: Differ, old: m.ExpectMeasure, new: m.ExpectMeasure, scope: Scope
+) -> Verdict:
     """Judge other labels: each one selects fewer series, whose sum stays below a limit sooner."""
     a, b = old.measure, new.measure
     if not differ.same((a.stat, a.metric), (b.stat, b.metric), scope) or old.form != new.form:
         return DIFFERENT
     forms = differ.forms(a.labels, b.labels, scope)
-    labels = [orders.field(form, "fields") if form else () for form in forms]
+    labels = [strictness.field(form, "fields") if form else () for form in forms]
     if None in labels or old.form not in ("<", "<=", ">", ">="):
         return DIFFERENT
     return by_set(labels[0], labels[1], WEAKER if old.form[0] == "<" else STRONGER) or DIFFERENT
@@ -343,7 +367,7 @@ _EXTREMES = ("min", "mean", "max")
 """What a metric comes to over time, the least first."""
 
 
-def extreme(old: str | None, new: str | None, form: str) -> Verdict:
+def compare_aggregates(old: str | None, new: str | None, form: str) -> Verdict:
     """Judge the step to another extreme: the mean stays below a limit where the maximum does."""
     if old not in _EXTREMES or new not in _EXTREMES or form not in ("<", "<=", ">", ">="):
         return DIFFERENT
@@ -351,7 +375,7 @@ def extreme(old: str | None, new: str | None, form: str) -> Verdict:
     return STRONGER if higher == (form in ("<", "<=")) else WEAKER
 
 
-def percentile(old: str | None, new: str | None) -> Verdict:
+def compare_percentiles(old: str | None, new: str | None) -> Verdict:
     """Judge the step to another percentile of which it must stay below something."""
     ranks = [rank(each) for each in (old, new)]
     if ranks[0] is None or ranks[1] is None:
@@ -367,25 +391,25 @@ def rank(stat: str | None) -> float | None:
     return float(stat[1:]) if stat and stat.startswith("p") else None
 
 
-def limit(
+def compare_limits(
     differ: Differ, old: m.ExpectMeasure, new: m.ExpectMeasure, scope: Scope
 ) -> Verdict | None:
     """Compare what a measure is held to."""
     values = differ.forms(old.value, new.value, scope)
     amounts = differ.forms(old.amount, new.amount, scope)
     if old.form == new.form and old.form in ("within", "baseline") and values[0] == values[1]:
-        return orders.amount(*amounts, WEAKER)
+        return strictness.compare_amounts(*amounts, WEAKER)
     what = (MEASURED, new.measure.type, new.measure.name)
-    sides = [compared(each.form, what, value, amount)
+    sides = [comparison_form(each.form, what, value, amount)
              for each, value, amount in zip((old, new), values, amounts, strict=True)]  # fmt: skip
-    return accepted.verdict(*sides) if all(sides) else DIFFERENT
+    return conditions.compare_conditions(*sides) if all(sides) else DIFFERENT
 
 
-def compared(op: str, what: Form, value: Form, amount: Form) -> Form:
+def comparison_form(op: str, what: Form, value: Form, amount: Form) -> Form:
     """Return the form of `what op value`, as `canon` writes comparisons; None where it has none."""
     match op:
         case "within":
-            middle, share = known(value), known(amount)
+            middle, share = constant_of(value), constant_of(amount)
             if middle is UNKNOWN or share is UNKNOWN:
                 return None
             away = share * abs(middle)

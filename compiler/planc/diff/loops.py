@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from planc import model as m
-from planc.diff import accepted, caveats, orders, shapes
-from planc.diff.blocks import block, loss
-from planc.diff.canon import Form
+from planc.diff import caveats, conditions, schemas, strictness
+from planc.diff.blocks import compare_blocks, removal_effect
+from planc.diff.boundary_values import RandomRange, constant_of, items
+from planc.diff.canonical_form import Form
 from planc.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Verdict, by_set, by_size
 from planc.diff.differ import Differ, Scope
-from planc.diff.values import Drawn, items, known
 
 
-def loop(differ: Differ, old: m.For, new: m.For, scope: Scope) -> None:
+def compare_loops(differ: Differ, old: m.For, new: m.For, scope: Scope) -> None:
     if old.largest != new.largest:
         # A search passes if one value holds, and a plain loop only if all do.
         verdict = WEAKER if new.largest else STRONGER
@@ -19,7 +19,7 @@ def loop(differ: Differ, old: m.For, new: m.For, scope: Scope) -> None:
     if old.generated and new.generated and old.generated.form == new.generated.form:
         counts = (old.generated.count, new.generated.count)
         differ.add(
-            orders.amount(*differ.forms(*counts, scope), STRONGER),
+            strictness.compare_amounts(*differ.forms(*counts, scope), STRONGER),
             "step",
             "how many values are tried",
             *counts,
@@ -30,7 +30,7 @@ def loop(differ: Differ, old: m.For, new: m.For, scope: Scope) -> None:
         differ.add(DIFFERENT, "step", "what values are tried", old, new, scope)
     _values(differ, old, new, scope)
     name = differ.fresh()
-    block(differ, old.body, new.body, scope.inner({old.name: name}, {new.name: name}))
+    compare_blocks(differ, old.body, new.body, scope.inner({old.name: name}, {new.name: name}))
 
 
 def _values(differ: Differ, old: m.For, new: m.For, scope: Scope) -> None:
@@ -41,16 +41,16 @@ def _values(differ: Differ, old: m.For, new: m.For, scope: Scope) -> None:
     forms = {each.generated.form if each.generated else None for each in (old, new)}
     if forms in ({"like"}, {"unlike"}):
         # A schema that accepts more makes more valid values, and fewer invalid ones.
-        wider = shapes.verdict(known(before), known(after)) or NEUTRAL
+        wider = schemas.compare_schemas(constant_of(before), constant_of(after)) or NEUTRAL
         verdict = wider.mirrored if forms == {"like"} else wider
         caveat = caveats.always("the same number of values covers more cases")
     elif forms != {None} or not (_matters(old.body) and _matters(new.body)):
         verdict = DIFFERENT
     elif old.largest and new.largest:
-        verdict = _searched(known(before), known(after))
+        verdict = _compare_searches(constant_of(before), constant_of(after))
         caveat = caveats.always("the search tries other values")
     else:
-        verdict = _gone_through(differ, before, after)
+        verdict = _compare_iterables(differ, before, after)
         if verdict is DIFFERENT and before[0] == after[0] == "ListOf":
             verdict = _replaced(differ, old, new, (items(before), items(after)), scope)
             caveat = caveats.always("the block is no longer tried with the former value")
@@ -62,14 +62,14 @@ def _values(differ: Differ, old: m.For, new: m.For, scope: Scope) -> None:
 def _matters(body: tuple[m.Statement, ...]) -> bool:
     """Return whether a block checks, injects or calls something."""
     called = any(isinstance(each, m.Invoke) for each in m.walk(body))
-    return called or any(loss(each)[1] is WEAKER for each in body)
+    return called or any(removal_effect(each)[1] is WEAKER for each in body)
 
 
-def _gone_through(differ: Differ, old: Form, new: Form) -> Verdict:
+def _compare_iterables(differ: Differ, old: Form, new: Form) -> Verdict:
     if old[0] == new[0] == "ListOf":
         verdict = by_set(items(old), items(new), STRONGER)
         return verdict or by_size(len(items(old)), len(items(new)), STRONGER) or DIFFERENT
-    return orders.covered(old, new, differ.sizes) or DIFFERENT
+    return strictness.compare_node_sets(old, new, differ.sizes) or DIFFERENT
 
 
 def _replaced(
@@ -98,20 +98,20 @@ def by_values(
     `shared` binds the names alike on both sides: a block that has changed itself is not judged.
     """
     alike = differ.old_canon.block(old, shared.old) == differ.new_canon.block(new, shared.new)
-    asked = differ.part()
+    trial = differ.part()
     for scope in bound if alike and len(bound) <= _MOST_VALUES else ():
-        block(asked, old, new, scope)
-    return DIFFERENT if asked.verdict is NEUTRAL else asked.verdict
+        compare_blocks(trial, old, new, scope)
+    return DIFFERENT if trial.verdict is NEUTRAL else trial.verdict
 
 
 _MOST_VALUES = 100
 
 
-def _searched(old: object, new: object) -> Verdict:
+def _compare_searches(old: object, new: object) -> Verdict:
     """Compare two searches: one passes if its smallest value holds, and tries larger ones too."""
     ends = []
     for values in (old, new):
-        listed = [values.low, values.high] if isinstance(values, Drawn) else values
+        listed = [values.low, values.high] if isinstance(values, RandomRange) else values
         if not isinstance(listed, list) or {type(each) for each in listed} - {int, float}:
             return DIFFERENT
         ends.append((min(listed, default=0), max(listed, default=0)))
@@ -119,8 +119,10 @@ def _searched(old: object, new: object) -> Verdict:
     return smallest or largest or DIFFERENT
 
 
-def when(differ: Differ, old: m.When, new: m.When, scope: Scope) -> None:
-    wider = accepted.verdict(*differ.forms(old.condition, new.condition, scope), differ.columns)
+def compare_conditionals(differ: Differ, old: m.When, new: m.When, scope: Scope) -> None:
+    wider = conditions.compare_conditions(
+        *differ.forms(old.condition, new.condition, scope), differ.columns
+    )
     if wider is not None:
         then, otherwise = (
             any(_matters(getattr(each, branch)) for each in (old, new))
@@ -130,5 +132,5 @@ def when(differ: Differ, old: m.When, new: m.When, scope: Scope) -> None:
         verdict = DIFFERENT if then == otherwise else wider.mirrored if then else wider
         differ.add(verdict, "condition", "when it is done", old.condition, new.condition, scope,
                    caveat=caveats.of_statements((*new.body, *new.otherwise)))  # fmt: skip
-    block(differ, old.body, new.body, scope)
-    block(differ, old.otherwise, new.otherwise, scope)
+    compare_blocks(differ, old.body, new.body, scope)
+    compare_blocks(differ, old.otherwise, new.otherwise, scope)

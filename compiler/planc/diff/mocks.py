@@ -7,15 +7,15 @@ that did not pass before. What else it says makes it a different one.
 from __future__ import annotations
 
 from planc import model as m
-from planc.diff import caveats, orders
-from planc.diff.canon import Form
-from planc.diff.change import DIFFERENT, STRONGER, Verdict, by_size, joined
+from planc.diff import caveats, strictness
+from planc.diff.canonical_form import Form
+from planc.diff.change import DIFFERENT, STRONGER, Verdict, by_size, combine_verdicts
 from planc.diff.differ import Differ, Scope
 
 _AT_ONCE: Form = ("=", "duration", 0)
 
 
-def routes(differ: Differ, old: m.Mock, new: m.Mock) -> None:
+def compare_mock_routes(differ: Differ, old: m.Mock, new: m.Mock) -> None:
     """Compare the routes of two stand-ins, each with what asks for the same."""
     sides = [
         {(each.method, canon.of(each.path, {})): each for each in part.routes}
@@ -24,13 +24,13 @@ def routes(differ: Differ, old: m.Mock, new: m.Mock) -> None:
     for key in sorted({*sides[0], *sides[1]}, key=repr):
         a, b = sides[0].get(key), sides[1].get(key)
         if not differ.same(a, b, Scope()):
-            verdict = _calmer(differ, a, b) if a and b else DIFFERENT
+            verdict = _compare_replies(differ, a, b) if a and b else DIFFERENT
             differ.add(
                 verdict, "mock", f"a route of `{new.name}`", a, b, caveat=caveats.expected_failure
             )
 
 
-def _calmer(differ: Differ, old: m.MockRoute, new: m.MockRoute) -> Verdict:
+def _compare_replies(differ: Differ, old: m.MockRoute, new: m.MockRoute) -> Verdict:
     fails = [[each for each in route.replies if _is_failure(each)] for route in (old, new)]
     answers = [[each for each in route.replies if not _is_failure(each)] for route in (old, new)]
     if len(answers[0]) != len(answers[1]):
@@ -41,9 +41,11 @@ def _calmer(differ: Differ, old: m.MockRoute, new: m.MockRoute) -> Verdict:
         if not differ.same(a.changed(after=None), b.changed(after=None), Scope()):
             return DIFFERENT
         delays = differ.forms(a.after, b.after, Scope())
-        steps.append(orders.amount(delays[0] or _AT_ONCE, delays[1] or _AT_ONCE, STRONGER))
+        steps.append(
+            strictness.compare_amounts(delays[0] or _AT_ONCE, delays[1] or _AT_ONCE, STRONGER)
+        )
     found = [each for each in steps if each]
-    return joined(found) if found else DIFFERENT
+    return combine_verdicts(found) if found else DIFFERENT
 
 
 def _is_failure(reply: m.MockReply) -> bool:

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.diff import declarations
-from planc.diff.blocks import block
+from planc.diff.blocks import compare_blocks
+from planc.diff.case_tables import compare_tables
 from planc.diff.change import (
     DIFFERENT,
     NEUTRAL,
@@ -15,7 +16,6 @@ from planc.diff.change import (
     by_size,
 )
 from planc.diff.differ import Differ, Scope
-from planc.diff.tables import tables
 from planc.vocabulary import BACKENDS, LATER_BACKENDS, SEVERITIES
 from planc_vocabulary.simulator import version_for
 
@@ -37,46 +37,50 @@ INTO_CI = frozenset(
 """Tags by which they are usually chosen for them."""
 
 
-def scenario(differ: Differ, old: m.Scenario, new: m.Scenario, severities: tuple[str, str]) -> None:
+def compare_scenario(
+    differ: Differ, old: m.Scenario, new: m.Scenario, severities: tuple[str, str]
+) -> None:
     """Compare two scenarios, whatever they are called; `severities` are those of their plans."""
-    claims(differ, old, new)
+    compare_claims(differ, old, new)
     if old.severity != new.severity:
-        severity(differ, old.severity or severities[0], new.severity or severities[1], (old, new))
-    limits(differ, old, new)
-    mortal(differ, old, new)
-    backends(differ, old, new)
-    scope = tables(differ, old, new)
-    own_clusters(differ, old, new, scope)
-    block(differ, old.body, new.body, scope)
+        compare_severities(
+            differ, old.severity or severities[0], new.severity or severities[1], (old, new)
+        )
+    compare_run_settings(differ, old, new)
+    compare_mortality(differ, old, new)
+    compare_backends(differ, old, new)
+    scope = compare_tables(differ, old, new)
+    compare_own_clusters(differ, old, new, scope)
+    compare_blocks(differ, old.body, new.body, scope)
 
 
-def claims(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
+def compare_claims(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
     for kind, subject in (("covers", "what it covers"), ("catches", "what it catches")):
         before, after = set(getattr(old, kind)), set(getattr(new, kind))
         if kind == "catches":
             renamed = {name: former for (_, name), former in differ.new.plants.items()}
             after = {renamed.get(each, each) for each in after}
-        words(differ, kind, subject, before - after, after - before, (old, new), WEAKER)
-    tags(differ, old.tags, new.tags, (old, new))
+        report_names(differ, kind, subject, before - after, after - before, (old, new), WEAKER)
+    compare_tags(differ, old.tags, new.tags, (old, new))
 
 
-def words(
+def report_names(
     differ: Differ,
     kind: str,
     subject: str,
-    gone: set[str],
-    come: set[str],
+    removed: set[str],
+    added: set[str],
     items: tuple[m.Item | None, m.Item | None],
     lost: Verdict,
 ) -> None:
     """Tell of words that are gone or new."""
-    for each in sorted(gone):
+    for each in sorted(removed):
         differ.add(lost, kind, subject, *items, texts=(f"`{each}`", ""))
-    for each in sorted(come):
+    for each in sorted(added):
         differ.add(lost.mirrored, kind, subject, *items, texts=("", f"`{each}`"))
 
 
-def tags(
+def compare_tags(
     differ: Differ,
     old: tuple[str, ...],
     new: tuple[str, ...],
@@ -89,10 +93,10 @@ def tags(
              if (each in known if known is not None else each not in OUT_OF_CI | INTO_CI)}
             for side in (old, new)
         )  # fmt: skip
-        words(differ, "tags", "its tags", before - after, after - before, items, lost)
+        report_names(differ, "tags", "its tags", before - after, after - before, items, lost)
 
 
-def severity(
+def compare_severities(
     differ: Differ,
     old: str,
     new: str,
@@ -102,7 +106,7 @@ def severity(
     differ.add(verdict, "severity", "the severity", *items, texts=(old, new))
 
 
-def limits(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
+def compare_run_settings(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
     if old.timeout != new.timeout:
         verdict = by_size(old.timeout or TIMEOUT, new.timeout or TIMEOUT, WEAKER) or NEUTRAL
         texts = (seconds(old.timeout), seconds(new.timeout))
@@ -110,10 +114,10 @@ def limits(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
     if old.seed != new.seed:
         texts = (text_of_seed(old.seed), text_of_seed(new.seed))
         differ.add(DIFFERENT, "seed", "the seed", old, new, texts=texts)
-    simulator(differ, old, new, (old, new))
+    compare_simulators(differ, old, new, (old, new))
 
 
-def simulator(
+def compare_simulators(
     differ: Differ,
     old: m.Scenario | m.Plan,
     new: m.Scenario | m.Plan,
@@ -127,7 +131,7 @@ def simulator(
         differ.add(verdict, "seed", "the simulator's version", *items, texts=(texts[0], texts[1]))
 
 
-def mortal(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
+def compare_mortality(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
     verdict = by_size(old.mortal, new.mortal, WEAKER)
     texts = tuple("they may" if each.mortal else "none may" for each in (old, new))
     subject = "whether nodes may end by themselves"
@@ -142,17 +146,17 @@ def text_of_seed(seed: int | None) -> str:
     return "that of the run" if seed is None else str(seed)
 
 
-def backends(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
+def compare_backends(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
     """Compare where it runs; a reason that reads differently changes nothing."""
     named = {name for each in (old, new) for name in named_backends(each)}
     before, after = (runs_on(each, {*BACKENDS, *LATER_BACKENDS, *named}) for each in (old, new))
     verdict: Verdict | None = by_set(before, after, STRONGER)
-    texts = (shown(before), shown(after))
+    texts = (format_backends(before), format_backends(after))
     if verdict is None and (set(old.only_on), dict(old.skip_on)) != (
         set(new.only_on),
         dict(new.skip_on),
     ):
-        verdict, texts = NEUTRAL, (said(old), said(new))
+        verdict, texts = NEUTRAL, (format_restrictions(old), format_restrictions(new))
     differ.add(verdict, "backends", "the backends that it runs on", old, new, texts=texts)
 
 
@@ -166,17 +170,17 @@ def named_backends(scenario: m.Scenario) -> set[str]:
     return {*scenario.only_on, *(name for name, _ in scenario.skip_on)}
 
 
-def shown(names: set[str]) -> str:
+def format_backends(names: set[str]) -> str:
     return ", ".join(sorted(names)) or "none at all"
 
 
-def said(scenario: m.Scenario) -> str:
+def format_restrictions(scenario: m.Scenario) -> str:
     parts = [f"only on {', '.join(scenario.only_on)}"] if scenario.only_on else []
     parts += [f'skip on {name} "{reason}"' for name, reason in scenario.skip_on]
     return "; ".join(parts) or "every backend"
 
 
-def own_clusters(differ: Differ, old: m.Scenario, new: m.Scenario, scope: Scope) -> None:
+def compare_own_clusters(differ: Differ, old: m.Scenario, new: m.Scenario, scope: Scope) -> None:
     """Compare the clusters of a scenario alone; `identity` has found out which are the same."""
     ids = {differ.old.identity(each.key): each for each in old.own_clusters}
     for each in new.own_clusters:

@@ -61,7 +61,7 @@ _NUMBERS: Mapping[str, Verdict] = {
     "stretch": STRONGER,
 }
 """What a greater number asks: more of the systems, or less."""
-_ASKED_BY_BEING_THERE = (*_NUMBERS, "weakening", "catalogue", "profile")
+_STRICTER_WHEN_SET = (*_NUMBERS, "weakening", "catalogue", "profile")
 _LISTS: Mapping[str, Verdict] = {"ignore": WEAKER, "select": STRONGER, "plugins": STRONGER}
 _NO_VERDICT = ("coverage", "processes", "phases")
 """How a run is done that is the same run."""
@@ -72,10 +72,12 @@ def compare(old: Settings, new: Settings) -> Iterator[Change]:
     for name in sorted({*old.values, *new.values}):
         a, b = old.values.get(name), new.values.get(name)
         if a != b or (name in old.values) != (name in new.values):
-            said = new.weaker.get(name)
-            fresh = said is not None and old.weaker.get(name) != said
+            declared = new.weaker.get(name)
+            fresh = declared is not None and old.weaker.get(name) != declared
             verdict = _change(name, old, new)
-            allowed = m.Allowed(span=new.span(f"weaker.{name}"), rule="weaker", reason=said or "")
+            allowed = m.Allowed(
+                span=new.span(f"weaker.{name}"), rule="weaker", reason=declared or ""
+            )
             yield Change(
                 verdict,
                 "settings",
@@ -90,7 +92,7 @@ def compare(old: Settings, new: Settings) -> Iterator[Change]:
 
     yield from _rows(old, new)
     for name in sorted(new.weaker):
-        if old.weaker.get(name) != new.weaker[name] and not _asks_less(name, old, new):
+        if old.weaker.get(name) != new.weaker[name] and not _is_weakened(name, old, new):
             subject = f"`weaker: {name}` of {CONFIG} accepts nothing: it asks no less"
             yield Change(NEUTRAL, "allow", subject, "", f'"{new.weaker[name]}"', None,
                          new.span(f"weaker.{name}"), CONFIG)  # fmt: skip
@@ -112,11 +114,11 @@ def _rows(old: Settings, new: Settings) -> Iterator[Change]:
             continue
         name, gone = f"{ROW}.{row}", spans[1] is None
         reason = new.weaker.get(name)
-        said = m.Allowed(span=new.span(f"weaker.{name}"), rule="weaker", reason=reason or "")
+        declared = m.Allowed(span=new.span(f"weaker.{name}"), rule="weaker", reason=reason or "")
         fresh = gone and reason is not None and old.weaker.get(name) != reason
         yield Change(WEAKER if gone else STRONGER, "covers", "a row of the catalogue",
                      row if gone else "", "" if gone else row, spans[0], spans[1], after.file,
-                     allowed=said if fresh else None)  # fmt: skip
+                     allowed=declared if fresh else None)  # fmt: skip
 
 
 def rows_lost(old: Settings, new: Settings) -> dict[str, str]:
@@ -125,7 +127,7 @@ def rows_lost(old: Settings, new: Settings) -> dict[str, str]:
     return {each.old: file for each in _rows(old, new) if each.counts}
 
 
-def _asks_less(name: str, old: Settings, new: Settings) -> bool:
+def _is_weakened(name: str, old: Settings, new: Settings) -> bool:
     if name.startswith(f"{ROW}."):
         row = name.removeprefix(f"{ROW}.")
         there = [row in side.catalogue.lines if side.catalogue else False for side in (old, new)]
@@ -139,16 +141,16 @@ def _change(name: str, old: Settings, new: Settings) -> Verdict:
         profile = name.split(".")[1]
         if all(any(each.startswith(f"profiles.{profile}.") for each in side.values)
                for side in (old, new)):  # fmt: skip
-            return _verdict(name, _in_force(name, old), _in_force(name, new))
+            return _verdict(name, _effective_value(name, old), _effective_value(name, new))
     return _verdict(name, old.values.get(name), new.values.get(name))
 
 
-def _in_force(name: str, said: Settings) -> Any:
-    if name in said.values:
-        return said.values[name]
+def _effective_value(name: str, declared: Settings) -> Any:
+    if name in declared.values:
+        return declared.values[name]
     match name.split("."):
         case ["profiles", _, "gates", gate]:
-            return said.values.get(f"gates.{gate}")
+            return declared.values.get(f"gates.{gate}")
         case ["profiles", _, "repeat" | "stretch"]:
             return 1
     return None
@@ -163,7 +165,7 @@ def _verdict(name: str, old: Any, new: Any) -> Verdict:
     if last in _LISTS:
         return _of_lists(last, old or [], new or [])
     if old is None or new is None:
-        asked = last in _ASKED_BY_BEING_THERE or name.startswith("profiles.")
+        asked = last in _STRICTER_WHEN_SET or name.startswith("profiles.")
         return DIFFERENT if not asked else STRONGER if old is None else WEAKER
     if last in _NUMBERS:
         return by_size(old, new, _NUMBERS[last]) or NEUTRAL

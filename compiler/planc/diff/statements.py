@@ -6,49 +6,60 @@ from collections.abc import Callable
 from typing import Any
 
 from planc import model as m
-from planc.diff import calls, caveats, expectations, loops, orders, troubles
-from planc.diff.blocks import block
-from planc.diff.canon import Form
-from planc.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Verdict, by_set, by_size, joined
+from planc.diff import calls, caveats, expectations, faults, loops, strictness
+from planc.diff.blocks import compare_blocks
+from planc.diff.canonical_form import Form
+from planc.diff.change import (
+    DIFFERENT,
+    NEUTRAL,
+    STRONGER,
+    WEAKER,
+    Verdict,
+    by_set,
+    by_size,
+    combine_verdicts,
+)
 from planc.diff.differ import Differ, Scope
-from planc.diff.pairing import pair
-from planc.diff.sides import Side
+from planc.diff.revisions import Revision
+from planc.diff.statement_pairing import pair
 
 
-def statement(differ: Differ, old: m.Statement, new: m.Statement, scope: Scope) -> None:
+def compare_statements(differ: Differ, old: m.Statement, new: m.Statement, scope: Scope) -> None:
     """Compare two statements that belong together; something is always found to tell."""
     before = len(differ.found)
     compare = _COMPARED.get(type(new))
     if compare is not None and compare is _COMPARED.get(type(old)):
         compare(differ, old, new, scope)
-    elif troubles.harmful(old):
+    elif faults.injects_fault(old):
         differ.add(DIFFERENT, "fault", "the fault", old, new, scope)
     nested = any(name in new.__dict__ for name in ("body", "choices"))
     if len(differ.found) == before and not nested and not differ.same(old, new, scope):
         differ.add(DIFFERENT, "step", "the step", old, new, scope)
 
 
-def run(differ: Differ, old: m.Run, new: m.Run, scope: Scope) -> None:
+def compare_runs(differ: Differ, old: m.Run, new: m.Run, scope: Scope) -> None:
     loads = [[side.identity(each.key) for each in part.workloads]
              for side, part in ((differ.old, old), (differ.new, new))]  # fmt: skip
     lines = (old.span, new.span)
     verdict = by_set(loads[0], loads[1], STRONGER)
     caveat: caveats.Caveat = caveats.other_load
     if verdict is DIFFERENT and len(old.workloads) == len(new.workloads) == 1:
-        verdict, caveat = exchanged(differ, old.workloads[0], new.workloads[0])
+        verdict, caveat = compare_replacement(differ, old.workloads[0], new.workloads[0])
     shown = [", ".join(each.name for each in part.workloads) for part in (old, new)]
     differ.add(verdict, "load", "the load", texts=(shown[0], shown[1]), lines=lines, caveat=caveat)
     if old.until is not None and new.until is not None:
-        verdict = orders.amount(*differ.forms(old.duration, new.duration, scope), WEAKER)
+        verdict = strictness.compare_amounts(
+            *differ.forms(old.duration, new.duration, scope), WEAKER
+        )
         differ.add(verdict, "window", "the time that it may take", old.duration, new.duration,
                    scope, lines=lines)  # fmt: skip
-        expectations.condition(differ, old.until, new.until, scope)
+        expectations.compare_condition(differ, old.until, new.until, scope)
     elif old.until is not new.until:
         # A run with `until` may be over before its faults and its load have shown anything.
         differ.add(WEAKER if new.until else STRONGER, "duration", "what ends the run", old, new,
                    scope, caveat=caveats.always("its condition is no longer required"))  # fmt: skip
     else:
-        _lasting(
+        _compare_amount(
             differ,
             "duration",
             "the run",
@@ -58,29 +69,31 @@ def run(differ: Differ, old: m.Run, new: m.Run, scope: Scope) -> None:
             lines,
             caveats.longer_load,
         )
-    rate(differ, old, new, scope)
+    compare_run_rates(differ, old, new, scope)
     _timeline(differ, old, new, scope)
 
 
-def rate(differ: Differ, old: m.Run, new: m.Run, scope: Scope) -> None:
+def compare_run_rates(differ: Differ, old: m.Run, new: m.Run, scope: Scope) -> None:
     """Compare the rates of a run: its own in the place of those of its workloads."""
     lines = (old.span, new.span)
     if (old.rate is None) == (new.rate is None):
-        _lasting(differ, "load", "the rate", old.rate, new.rate, scope, lines, caveats.heavier_load)
+        _compare_amount(
+            differ, "load", "the rate", old.rate, new.rate, scope, lines, caveats.heavier_load
+        )
         return
-    from planc.diff.declarations import faster
+    from planc.diff.declarations import compare_rates
 
     rates = [_rates(side, part) for side, part in ((differ.old, old), (differ.new, new))]
     paired = [(a, b) for a, b in zip(*rates, strict=False)]
-    steps = [faster(differ, a, b, scope) for a, b in paired]
+    steps = [compare_rates(differ, a, b, scope) for a, b in paired]
     texts = [", ".join(dict.fromkeys(side.text(each.span).removeprefix("rate ").strip() if each
                                      else "as fast as answers come" for each in held))
              for side, held in ((differ.old, rates[0]), (differ.new, rates[1]))]  # fmt: skip
-    differ.add(joined(each or NEUTRAL for each in steps), "load", "the rate", old, new, scope,
+    differ.add(combine_verdicts(each or NEUTRAL for each in steps), "load", "the rate", old, new, scope,
                texts=(texts[0], texts[1]), lines=lines, caveat=caveats.heavier_load)  # fmt: skip
 
 
-def _rates(side: Side, run: m.Run) -> list[m.Rate | None]:
+def _rates(side: Revision, run: m.Run) -> list[m.Rate | None]:
     """Return at which rate each workload of a run is driven."""
     if run.rate is not None:
         return [m.Rate(span=run.rate.span, start=run.rate)] * len(run.workloads)
@@ -88,19 +101,21 @@ def _rates(side: Side, run: m.Run) -> list[m.Rate | None]:
     return [each.rate if isinstance(each, m.Workload) else None for each in declared]
 
 
-def exchanged(differ: Differ, old: m.Reference, new: m.Reference) -> tuple[Verdict, caveats.Caveat]:
+def compare_replacement(
+    differ: Differ, old: m.Reference, new: m.Reference
+) -> tuple[Verdict, caveats.Caveat]:
     """Judge one declaration in the place of another by what they are."""
     from planc.diff.declarations import compare
 
     one, other = differ.old.declarations.get(old.key), differ.new.declarations.get(new.key)
     if one is None or other is None:
         return DIFFERENT, caveats.either()
-    asked = differ.part()
-    compare(asked, one, other)
-    return asked.verdict, asked.caveat
+    trial = differ.part()
+    compare(trial, one, other)
+    return trial.verdict, trial.caveat
 
 
-def _lasting(
+def _compare_amount(
     differ: Differ,
     kind: str,
     subject: str,
@@ -112,25 +127,27 @@ def _lasting(
 ) -> None:
     """Compare how long or how much something is that is stronger when it is more."""
     before, after = differ.forms(old, new, scope)
-    verdict = orders.amount(before, after, STRONGER)
+    verdict = strictness.compare_amounts(before, after, STRONGER)
     differ.add(verdict, kind, subject, old, new, scope, lines=lines, caveat=caveat)
 
 
-def over(differ: Differ, old: m.Over, new: m.Over, scope: Scope) -> None:
+def compare_over(differ: Differ, old: m.Over, new: m.Over, scope: Scope) -> None:
     lines, later = (old.span, new.span), caveats.later_steps(new)
-    _lasting(differ, "duration", "the timeline", old.duration, new.duration, scope, lines, later)
+    _compare_amount(
+        differ, "duration", "the timeline", old.duration, new.duration, scope, lines, later
+    )
     _timeline(differ, old, new, scope)
 
 
 def _timeline(differ: Differ, old: m.Run | m.Over, new: m.Run | m.Over, scope: Scope) -> None:
     differ.lengths = differ.forms(old.duration, new.duration, scope)
-    block(differ, old.body, new.body, scope)
+    compare_blocks(differ, old.body, new.body, scope)
 
 
-def at(differ: Differ, old: m.At, new: m.At, scope: Scope) -> None:
+def compare_at(differ: Differ, old: m.At, new: m.At, scope: Scope) -> None:
     if not differ.same(old.when, new.when, scope):
         whens = differ.forms(old.when, new.when, scope)
-        lasts = [troubles.longest(canon, each.body, env) for canon, each, env in (
+        lasts = [faults.longest(canon, each.body, env) for canon, each, env in (
             (differ.old_canon, old, scope.old), (differ.new_canon, new, scope.new))]  # fmt: skip
         before, after = map(_until_the_end, whens, lasts, differ.lengths)
         # A fault that is moved towards the end of its block is cut short there.
@@ -139,33 +156,39 @@ def at(differ: Differ, old: m.At, new: m.At, scope: Scope) -> None:
         differ.add(verdict, "fault-rhythm", "the moment", old.when, new.when, scope,
                    lines=(old.span, new.span),
                    caveat=caveats.always("less has happened before the fault"))  # fmt: skip
-    block(differ, old.body, new.body, scope)
+    compare_blocks(differ, old.body, new.body, scope)
 
 
 def _until_the_end(when: Form, lasts: float, length: Form) -> float:
     """Return how long a fault lasts before its block ends, as far as that is known."""
-    start, end = orders.numbers(when), orders.numbers(length)
+    start, end = strictness.numbers(when), strictness.numbers(length)
     return min(lasts, end[0] - start[0]) if start and end else lasts
 
 
-def step(differ: Differ, old: m.Invoke | m.Bind, new: m.Invoke | m.Bind, scope: Scope) -> None:
+def compare_steps(
+    differ: Differ, old: m.Invoke | m.Bind, new: m.Invoke | m.Bind, scope: Scope
+) -> None:
     if old.call is None or new.call is None:
         return
     if type(old) is not type(new):
         # A call whose result is named may end in any way.
         verdict = WEAKER if isinstance(new, m.Bind) else STRONGER
         differ.add(verdict, "step", "whether the call has to succeed", old, new, scope)
-    calls.call(differ, old.call, new.call, scope)
+    calls.compare_calls(differ, old.call, new.call, scope)
 
 
-def times(differ: Differ, old: m.RepeatTimes, new: m.RepeatTimes, scope: Scope) -> None:
-    _lasting(differ, "fault-rhythm", "how often it is repeated", old.times, new.times, scope,
+def compare_repeat_times(
+    differ: Differ, old: m.RepeatTimes, new: m.RepeatTimes, scope: Scope
+) -> None:
+    _compare_amount(differ, "fault-rhythm", "how often it is repeated", old.times, new.times, scope,
              (old.span, new.span), caveats.of_statements(new.body))  # fmt: skip
-    block(differ, old.body, new.body, scope)
+    compare_blocks(differ, old.body, new.body, scope)
 
 
-def every(differ: Differ, old: m.RepeatEvery, new: m.RepeatEvery, scope: Scope) -> None:
-    verdict = orders.amount(*differ.forms(old.every, new.every, scope), WEAKER)
+def compare_repeat_every(
+    differ: Differ, old: m.RepeatEvery, new: m.RepeatEvery, scope: Scope
+) -> None:
+    verdict = strictness.compare_amounts(*differ.forms(old.every, new.every, scope), WEAKER)
     differ.add(
         verdict,
         "fault-rhythm",
@@ -176,12 +199,12 @@ def every(differ: Differ, old: m.RepeatEvery, new: m.RepeatEvery, scope: Scope) 
         lines=(old.span, new.span),
         caveat=caveats.of_statements(new.body),
     )
-    block(differ, old.body, new.body, scope)
+    compare_blocks(differ, old.body, new.body, scope)
 
 
-def pick(differ: Differ, old: m.Pick, new: m.Pick, scope: Scope) -> None:
+def compare_picks(differ: Differ, old: m.Pick, new: m.Pick, scope: Scope) -> None:
     if not differ.same(old.count, new.count, scope):
-        _lasting(differ, "fault-rhythm", "how many are picked", old.count, new.count, scope,
+        _compare_amount(differ, "fault-rhythm", "how many are picked", old.count, new.count, scope,
                  (old.span, new.span), caveats.more_faults)  # fmt: skip
     forms = ([differ.old_canon.block(each.body, scope.old) for each in old.choices],
              [differ.new_canon.block(each.body, scope.new) for each in new.choices])  # fmt: skip
@@ -192,14 +215,18 @@ def pick(differ: Differ, old: m.Pick, new: m.Pick, scope: Scope) -> None:
             lines = (old.choices[i].span, new.choices[j].span)
             # More weight for a choice that does nothing leaves less to the faults.
             idle = not old.choices[i].body and not new.choices[j].body
-            verdict = orders.amount(*differ.forms(*weights, scope), WEAKER) if idle else DIFFERENT
+            verdict = (
+                strictness.compare_amounts(*differ.forms(*weights, scope), WEAKER)
+                if idle
+                else DIFFERENT
+            )
             differ.add(verdict, "fault-rhythm", "the weight", *weights, scope, lines=lines,
                        caveat=caveats.more_faults)  # fmt: skip
     for i, j in pairs.changed:
-        block(differ, old.choices[i].body, new.choices[j].body, scope)
-    for i in pairs.gone:
+        compare_blocks(differ, old.choices[i].body, new.choices[j].body, scope)
+    for i in pairs.removed:
         _choice(differ, old.choices[i], None)
-    for j in pairs.come:
+    for j in pairs.added:
         _choice(differ, None, new.choices[j])
 
 
@@ -207,69 +234,71 @@ def _choice(differ: Differ, old: m.Weighted | None, new: m.Weighted | None) -> N
     """Tell of a choice that is gone or new; one that does nothing leaves more to the others."""
     choice = old or new
     idle = choice is not None and not choice.body
-    verdict = WEAKER if troubles.harmful(choice) else STRONGER if idle else DIFFERENT
+    verdict = WEAKER if faults.injects_fault(choice) else STRONGER if idle else DIFFERENT
     caveat = caveats.more_faults if idle else caveats.always("the others are chosen less often")
     differ.add(verdict if old else verdict.mirrored, "fault", "one of the choices", old, new,
                caveat=caveat)  # fmt: skip
 
 
-def together(differ: Differ, old: m.Together, new: m.Together, scope: Scope) -> None:
-    asked = differ.part()
-    block(asked, old.body, new.body, scope)
-    differ.found += [each for each in asked.found if each.change.kind != "order"]
+def compare_together(differ: Differ, old: m.Together, new: m.Together, scope: Scope) -> None:
+    trial = differ.part()
+    compare_blocks(trial, old.body, new.body, scope)
+    differ.found += [each for each in trial.found if each.change.kind != "order"]
 
 
-def within(
+def compare_deadlines(
     differ: Differ,
     old: m.Eventually | m.WaitUntil,
     new: m.Eventually | m.WaitUntil,
     scope: Scope,
 ) -> None:
-    verdict = orders.amount(*differ.forms(old.within, new.within, scope), WEAKER)
+    verdict = strictness.compare_amounts(*differ.forms(old.within, new.within, scope), WEAKER)
     differ.add(verdict, "window", "the time that it may take", old.within, new.within, scope,
                lines=(old.span, new.span))  # fmt: skip
-    expectations.condition(differ, old.condition, new.condition, scope)
+    expectations.compare_condition(differ, old.condition, new.condition, scope)
 
 
-def stays(differ: Differ, old: m.Stays, new: m.Stays, scope: Scope) -> None:
-    _lasting(differ, "window", "how long it must hold", old.duration, new.duration, scope,
+def compare_stays(differ: Differ, old: m.Stays, new: m.Stays, scope: Scope) -> None:
+    _compare_amount(differ, "window", "how long it must hold", old.duration, new.duration, scope,
              (old.span, new.span), caveats.later_steps(new))  # fmt: skip
-    expectations.condition(differ, old.condition, new.condition, scope)
+    expectations.compare_condition(differ, old.condition, new.condition, scope)
 
 
-def holds(differ: Differ, old: m.Always | m.Never, new: m.Always | m.Never, scope: Scope) -> None:
+def compare_invariants(
+    differ: Differ, old: m.Always | m.Never, new: m.Always | m.Never, scope: Scope
+) -> None:
     """Compare what holds all the time; `never X` is `always not X`."""
     never = (isinstance(old, m.Never), isinstance(new, m.Never))
-    expectations.condition(differ, old.condition, new.condition, scope, never=never)
+    expectations.compare_condition(differ, old.condition, new.condition, scope, never=never)
 
 
-def expect(differ: Differ, old: m.Expect, new: m.Expect, scope: Scope) -> None:
-    expectations.expect(differ, old.expectation, new.expectation, scope)
+def compare_expect(differ: Differ, old: m.Expect, new: m.Expect, scope: Scope) -> None:
+    expectations.compare_expectations(differ, old.expectation, new.expectation, scope)
 
 
-def explore(differ: Differ, old: m.Explore, new: m.Explore, scope: Scope) -> None:
-    _lasting(differ, "load", "the steps", old.steps, new.steps, scope, (old.span, new.span))
+def compare_explore(differ: Differ, old: m.Explore, new: m.Explore, scope: Scope) -> None:
+    _compare_amount(differ, "load", "the steps", old.steps, new.steps, scope, (old.span, new.span))
 
 
 _COMPARED: dict[type[m.Statement], Callable[[Differ, Any, Any, Scope], None]] = {
-    m.Run: run,
-    m.Over: over,
-    m.At: at,
-    m.RepeatTimes: times,
-    m.RepeatEvery: every,
-    m.Pick: pick,
-    m.For: loops.loop,
-    m.When: loops.when,
-    m.Invoke: step,
-    m.Bind: step,
-    m.Together: together,
-    m.Eventually: within,
-    m.WaitUntil: within,
-    m.Stays: stays,
-    m.Always: holds,
-    m.Never: holds,
-    m.Expect: expect,
-    m.Explore: explore,
-    m.Trouble: troubles.trouble,
-    m.FaultUse: troubles.fault_use,
+    m.Run: compare_runs,
+    m.Over: compare_over,
+    m.At: compare_at,
+    m.RepeatTimes: compare_repeat_times,
+    m.RepeatEvery: compare_repeat_every,
+    m.Pick: compare_picks,
+    m.For: loops.compare_loops,
+    m.When: loops.compare_conditionals,
+    m.Invoke: compare_steps,
+    m.Bind: compare_steps,
+    m.Together: compare_together,
+    m.Eventually: compare_deadlines,
+    m.WaitUntil: compare_deadlines,
+    m.Stays: compare_stays,
+    m.Always: compare_invariants,
+    m.Never: compare_invariants,
+    m.Expect: compare_expect,
+    m.Explore: compare_explore,
+    m.Trouble: faults.compare_faults,
+    m.FaultUse: faults.compare_fault_uses,
 }

@@ -13,8 +13,8 @@ from planc import model as m
 from planc.lsp.project import Project
 from planc.lsp.values import Values
 from planc.lsp.view import Placed, View
+from planc.show.source_text import seconds
 from planc.show.timelines import Bar
-from planc.show.words import seconds
 
 Hint = tuple[int, str, str]
 """Offset, text, and what it means."""

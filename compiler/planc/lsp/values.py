@@ -13,8 +13,8 @@ from planc.analysis import Analyzer
 from planc.analysis.scenarios import scenario
 from planc.lsp.project import Project
 from planc.lsp.view import Placed, View
+from planc.show.source_text import SourceText, seconds, share
 from planc.show.timelines import Timeline, timeline
-from planc.show.words import Words, seconds, share
 from planc.syntax import nodes as n
 
 _UNITS: dict[str, Callable[[float], str]] = {
@@ -53,7 +53,7 @@ class Values:
             declarations=self.analyzer.written_out(self.symbols, (made,)),
             scenarios=(made,),
         )
-        words = Words({"": placed.piece.source})
+        words = SourceText({"": placed.piece.source})
         return made, timeline(plan, made, words)
 
 

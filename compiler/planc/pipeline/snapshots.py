@@ -20,7 +20,13 @@ from planc.config import CONFIG, FOLDERS, load_config
 from planc.config.catalogue import read_catalogue
 from planc.diagnostics import Severity
 from planc.diff import Snapshot
-from planc.diff.code import Place, files_of, mentioned, places, told_apart
+from planc.diff.code_references import (
+    CodeReference,
+    code_references,
+    files_of,
+    hash_references,
+    possible_references,
+)
 from planc.diff.settings import Settings
 from planc.pipeline.build import Build
 from planc.pipeline.discover import find_plans
@@ -60,8 +66,8 @@ def snapshots(
 def _with_code(old: Snapshot, new: Snapshot, sides: Sequence[Inputs]) -> tuple[Snapshot, Snapshot]:
     """Add the Python that the plans name, and what of the project it imports."""
     named = {place for side in (old, new) for plan in side.plans.values()
-             for place, _ in places(plan)}  # fmt: skip
-    before, after = told_apart((sides[0], sides[1]), named)
+             for place, _ in code_references(plan)}  # fmt: skip
+    before, after = hash_references((sides[0], sides[1]), named)
     return replace(old, code=before), replace(new, code=after)
 
 
@@ -181,10 +187,10 @@ def _reached(inputs: Inputs, paths: Iterable[str]) -> set[str]:
 
 def _with_other_code(old: Inputs, new: Inputs, paths: Iterable[str]) -> set[str]:
     """Return the plans and libraries that name Python which has changed."""
-    same: dict[Place, bool] = {}
+    same: dict[CodeReference, bool] = {}
     found = set()
     for path in paths:
-        for place in mentioned(new.data(path) or b"", posixpath.dirname(path)):
+        for place in possible_references(new.data(path) or b"", posixpath.dirname(path)):
             if place not in same:
                 same[place] = files_of(place, old) == files_of(place, new)
             if not same[place]:

@@ -6,7 +6,7 @@ What is drawn is what the model says will be done; nothing is run to find it out
 the same as prose.
 """
 
-from planc.show.pictures import Pictures, pictures_of
-from planc.show.words import Words
+from planc.show.diagram_model import Diagrams, build_diagrams
+from planc.show.source_text import SourceText
 
-__all__ = ["Pictures", "Words", "pictures_of"]
+__all__ = ["Diagrams", "SourceText", "build_diagrams"]

@@ -10,14 +10,14 @@ import re
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 
-from planc.show.pictures import Pictures, StateMachine, Topology
+from planc.show.diagram_model import Diagrams, StateMachine, Topology
 from planc.show.timelines import Bar, Timeline
 
-_INSTEAD = str.maketrans(
+_SAFE_CHARACTERS = str.maketrans(
     {":": "꞉", ";": ",", "#": "＃", '"': "'", "`": "'", "<": "‹", ">": "›",
      "{": "(", "}": ")", "[": "(", "]": ")", "\\": "/", "&": "＆"}
 )  # fmt: skip
-_BEGINS = re.compile(
+_GANTT_KEYWORD = re.compile(
     r"(call|click|href|title|section|dateformat|axisformat|tickinterval|todaymarker|inclusive|top|"
     r"includes|excludes|weekday|weekend|gantt|vert|acc|[0-9%])",
     re.IGNORECASE,
@@ -46,15 +46,15 @@ _LETTER = 6.3
 _TAGS = {"load": "active", "fault": "crit", "check": "done", "step": "active"}
 
 
-def render(pictures: Pictures) -> str:
+def render(diagrams: Diagrams) -> str:
     """Return a Markdown document: a heading and a diagram for everything there is."""
-    parts = [f"## {label(pictures.title)}", ""]
-    if pictures.clusters:
-        parts += ["### Clusters", "", *fenced(topologies(pictures.clusters))]
-    for each in pictures.timelines:
+    parts = [f"## {label(diagrams.title)}", ""]
+    if diagrams.clusters:
+        parts += ["### Clusters", "", *fenced(topologies(diagrams.clusters))]
+    for each in diagrams.timelines:
         parts += [f"### {label(each.title)}", ""]
         parts += fenced(gantt(each)) if each.bars else ["Nothing of it takes time.", ""]
-    for machine in pictures.machines:
+    for machine in diagrams.machines:
         parts += [f"### The machine {label(machine.name)}", "", *fenced(states(machine))]
     return "\n".join(parts)
 
@@ -65,7 +65,7 @@ def fenced(lines: list[str]) -> list[str]:
 
 def label(text: str) -> str:
     """Return a text that no diagram takes for more than text."""
-    shown = "".join(c if c.isprintable() else " " for c in text).translate(_INSTEAD)
+    shown = "".join(c if c.isprintable() else " " for c in text).translate(_SAFE_CHARACTERS)
     return " ".join(shown.split()) or "-"
 
 
@@ -149,9 +149,9 @@ def moment(milliseconds: int, *, days: bool = False) -> str:
 def task(bar: Bar, name: str, among: Sequence[Bar], *, days: bool = False) -> str:
     start, end = round(bar.start * 1000), round(bar.end * 1000)
     text = label(bar.label)
-    text = f"· {text}" if _BEGINS.match(text) else text
+    text = f"· {text}" if _GANTT_KEYWORD.match(text) else text
     text += "" if bar.certain else " (until done)"
-    text = _fitting(text, bar, among)
+    text = _fit_label(text, bar, among)
     begins = moment(start, days=days)
     if bar.is_moment:
         return f"    {text} :milestone, {name}, {begins}, 0ms"
@@ -159,7 +159,7 @@ def task(bar: Bar, name: str, among: Sequence[Bar], *, days: bool = False) -> st
     return f"    {text} :{_TAGS[bar.kind]}, {name}, {begins}, {ends}"
 
 
-def _fitting(text: str, bar: Bar, among: Sequence[Bar]) -> str:
+def _fit_label(text: str, bar: Bar, among: Sequence[Bar]) -> str:
     """Shorten what would run past an edge of the picture.
 
     Mermaid writes a label into its bar, else to the right of it, else to the left, whatever room

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from planc.show.canvas import WIDTH, Canvas, cut, wide
-from planc.show.pictures import Node, Pictures, StateMachine, Topology
+from planc.show.diagram_model import Diagrams, Node, StateMachine, Topology
+from planc.show.source_text import seconds
+from planc.show.svg_canvas import WIDTH, Canvas, text_width, truncate
 from planc.show.timelines import Bar, Timeline, span_text
-from planc.show.words import seconds
 
 _LEFT, _RIGHT = 24.0, WIDTH - 24.0
 _ROW = 22.0
@@ -17,11 +17,11 @@ _LABELS = 430.0
 """Where the scale of a timeline begins; its labels stand left of it."""
 
 
-def render(pictures: Sequence[Pictures]) -> str:
+def render(diagrams: Sequence[Diagrams]) -> str:
     canvas = Canvas()
-    for each in pictures:
+    for each in diagrams:
         canvas.y += 12
-        canvas.text(_LEFT, canvas.y, cut(each.title, WIDTH - 48, 8.5), "h")
+        canvas.text(_LEFT, canvas.y, truncate(each.title, WIDTH - 48, 8.5), "h")
         canvas.text(_LEFT, canvas.y + 18, each.path, "q m")
         canvas.y += 36
         for cluster in each.clusters:
@@ -30,7 +30,7 @@ def render(pictures: Sequence[Pictures]) -> str:
             scenario(canvas, timeline)
         for machine in each.machines:
             states(canvas, machine)
-    return canvas.svg(", ".join(each.title for each in pictures))
+    return canvas.svg(", ".join(each.title for each in diagrams))
 
 
 # --- clusters -----------------------------------------------------------------------------------
@@ -42,7 +42,7 @@ def topology(canvas: Canvas, cluster: Topology) -> None:
     left = 300.0 if cluster.loads else _LEFT
     network = f", network {cluster.network}" if cluster.network else ""
     head = f"{cluster.name}: {cluster.size}{network}"
-    canvas.text(left + 12, top + 20, cut(head, _RIGHT - left - 24, 7.2), "s")
+    canvas.text(left + 12, top + 20, truncate(head, _RIGHT - left - 24, 7.2), "s")
     bottom = top + 34
     zones = dict.fromkeys(node.zone for node in cluster.nodes)
     first = len(canvas.elements)
@@ -55,10 +55,12 @@ def topology(canvas: Canvas, cluster: Topology) -> None:
     for number, load in enumerate(cluster.loads):
         y = top + 8 + 40 * number
         canvas.box(_LEFT, y, 190, 34, "node")
-        canvas.text(_LEFT + 8, y + 14, cut(load.name, 176))
-        canvas.text(_LEFT + 8, y + 28, cut(load.pace, 176, 6.2), "q m")
+        canvas.text(_LEFT + 8, y + 14, truncate(load.name, 176))
+        canvas.text(_LEFT + 8, y + 28, truncate(load.pace, 176, 6.2), "q m")
         canvas.path(f"M{_LEFT + 190} {y + 17} L{left - 2} {y + 17}", arrow=True)
-        canvas.text((_LEFT + 190 + left) / 2, y + 12, cut(load.client, 80, 6.2), "q m", "middle")
+        canvas.text(
+            (_LEFT + 190 + left) / 2, y + 12, truncate(load.client, 80, 6.2), "q m", "middle"
+        )
     canvas.y = bottom + 20
 
 
@@ -72,8 +74,8 @@ def _nodes(canvas: Canvas, nodes: list[Node], zone: str, left: float, top: float
         x = left + 6 + (index % room) * (width + 8)
         y = top + inset + (index // room) * (height + 8)
         canvas.box(x, y, width, height, "spare" if node.spare else "node")
-        canvas.text(x + width / 2, y + 17, cut(node.name, width - 8), "s", "middle")
-        canvas.text(x + width / 2, y + 31, cut(node.service, width - 8, 6.2), "q m", "middle")
+        canvas.text(x + width / 2, y + 17, truncate(node.name, width - 8), "s", "middle")
+        canvas.text(x + width / 2, y + 31, truncate(node.service, width - 8, 6.2), "q m", "middle")
     bottom = top + inset + rows * (height + 8)
     if zone:
         across = min(len(nodes), room) * (width + 8) + 6
@@ -87,7 +89,7 @@ def _nodes(canvas: Canvas, nodes: list[Node], zone: str, left: float, top: float
 
 def scenario(canvas: Canvas, timeline: Timeline) -> None:
     """Draw one row for each bar, in the order of time, below a scale."""
-    canvas.text(_LEFT, canvas.y + 14, cut(timeline.title, WIDTH - 48, 7.2), "s")
+    canvas.text(_LEFT, canvas.y + 14, truncate(timeline.title, WIDTH - 48, 7.2), "s")
     canvas.y += 26
     if not timeline.bars:
         canvas.text(_LEFT, canvas.y + 10, "nothing of it takes time", "q")
@@ -110,7 +112,7 @@ def _row(canvas: Canvas, bar: Bar, length: float) -> None:
     y = canvas.y
     left, right = place(bar.start, length), place(bar.end, length)
     text = bar.label if bar.certain else f"{bar.label} (until done)"
-    canvas.text(_LEFT, y + 15, cut(text, _LABELS - _LEFT - 12, 6.7), "m")
+    canvas.text(_LEFT, y + 15, truncate(text, _LABELS - _LEFT - 12, 6.7), "m")
     tip = f"{span_text(bar.start, bar.end)}: {text} (line {bar.line})"
     if bar.is_moment:
         x = left
@@ -151,7 +153,7 @@ def states(canvas: Canvas, machine: StateMachine) -> None:
     top = canvas.y + 24 + depth
     for name, x in across.items():
         canvas.box(x, top, width, height, "node")
-        canvas.text(x + width / 2, top + 21, cut(name, width - 8), "", "middle")
+        canvas.text(x + width / 2, top + 21, truncate(name, width - 8), "", "middle")
     if machine.initial:
         x = across[machine.initial]
         canvas.path(f"M{x - 18:.1f} {top + height / 2} L{x - 2:.1f} {top + height / 2}", arrow=True)
@@ -176,7 +178,7 @@ def _edge(canvas: Canvas, source: float, target: float, top: float, label: str) 
     canvas.path(f"M{x1:.1f} {y:.1f} C{x1:.1f} {bend:.1f} {x2:.1f} {bend:.1f} {x2:.1f} {y:.1f}",
                 arrow=True)  # fmt: skip
     middle = y + (bend - y) * 0.75
-    half = wide(label, 6.2) / 2
+    half = text_width(label, 6.2) / 2
     canvas.elements.append(
         f'<rect x="{(x1 + x2) / 2 - half - 2:.1f}" y="{middle - 8:.1f}" '
         f'width="{2 * half + 4:.1f}" height="13" fill="#fff"/>'

@@ -2,22 +2,22 @@
 
 from __future__ import annotations
 
-from planc.show.pictures import Pictures, StateMachine, Topology
+from planc.show.diagram_model import Diagrams, StateMachine, Topology
+from planc.show.source_text import seconds
 from planc.show.timelines import Bar, Timeline, span_text
-from planc.show.words import seconds
 
 _WIDTH = 44
 """Columns of the scale."""
 _SIGNS = {"load": "=", "fault": "#", "check": "-", "step": "."}
 
 
-def render(pictures: Pictures) -> str:
-    lines = [f"{pictures.path}  {pictures.title}", ""]
-    for cluster in pictures.clusters:
+def render(diagrams: Diagrams) -> str:
+    lines = [f"{diagrams.path}  {diagrams.title}", ""]
+    for cluster in diagrams.clusters:
         lines += [*topology(cluster), ""]
-    for each in pictures.timelines:
+    for each in diagrams.timelines:
         lines += [*timeline(each), ""]
-    for machine in pictures.machines:
+    for machine in diagrams.machines:
         lines += [*states(machine), ""]
     return "\n".join(visible(line) for line in lines)
 
@@ -39,14 +39,14 @@ def topology(cluster: Topology) -> list[str]:
     return lines
 
 
-def timeline(made: Timeline) -> list[str]:
-    lines = [f'"{made.title}"']
-    if not made.bars:
+def timeline(result: Timeline) -> list[str]:
+    lines = [f'"{result.title}"']
+    if not result.bars:
         return [*lines, "  nothing of it takes time"]
-    length = made.length
-    end = seconds(length) if made.certain else f"about {seconds(length)}"
+    length = result.length
+    end = seconds(length) if result.certain else f"about {seconds(length)}"
     lines.append(f"  0{end:>{_WIDTH - 1}}")
-    for bar in sorted(made.bars, key=lambda bar: (bar.start, bar.end)):
+    for bar in sorted(result.bars, key=lambda bar: (bar.start, bar.end)):
         lines.append(f"  {scale(bar, length)}  {span_text(bar.start, bar.end)}  {bar.label}")
     return lines
 

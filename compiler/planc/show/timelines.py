@@ -11,12 +11,12 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 from planc import model as m
-from planc.show.words import Words, seconds
+from planc.show.source_text import SourceText, seconds
 
 Kind = Literal["load", "fault", "check", "step"]
 UNKNOWN = 2.0
 """Seconds that are drawn for what takes as long as it takes."""
-_MENDS = ("start", "resume")
+_HEALING = ("start", "resume")
 
 
 @dataclass(frozen=True)
@@ -51,20 +51,20 @@ class Timeline:
         return [bar for bar in self.bars if bar.kind == kind]
 
 
-def timeline(plan: m.Plan, scenario: m.Scenario, words: Words) -> Timeline:
+def timeline(plan: m.Plan, scenario: m.Scenario, words: SourceText) -> Timeline:
     """Lay out a scenario in time."""
-    made = Timeline(scenario.name, scenario.span.line)
-    walker = _Walker(plan, words, made)
+    result = Timeline(scenario.name, scenario.span.line)
+    walker = _TimelineBuilder(plan, words, result)
     end = walker.steps(scenario.body, 0.0)
     walker.finish(end)
-    return made
+    return result
 
 
-class _Walker:
-    def __init__(self, plan: m.Plan, words: Words, made: Timeline) -> None:
+class _TimelineBuilder:
+    def __init__(self, plan: m.Plan, words: SourceText, result: Timeline) -> None:
         self.plan = plan
         self.words = words
-        self.made = made
+        self.result = result
         self.open: list[tuple[str, m.Item, float]] = []
         """Rules that hold until the scenario's end."""
 
@@ -89,14 +89,14 @@ class _Walker:
     ) -> float:
         """Draw a bar and return where it ends; `None` is an end that nobody knows."""
         certain = end is not None
-        self.made.certain &= certain
+        self.result.certain &= certain
         until = end if end is not None else start + UNKNOWN
         text = label or self.words.of(part.span)
-        self.made.bars.append(Bar(kind, text, start, until, certain, part.span.line))
+        self.result.bars.append(Bar(kind, text, start, until, certain, part.span.line))
         return until
 
     def moment(self, kind: Kind, part: m.Item, at: float) -> float:
-        self.made.bars.append(Bar(kind, self.words.of(part.span), at, at, True, part.span.line))
+        self.result.bars.append(Bar(kind, self.words.of(part.span), at, at, True, part.span.line))
         return at
 
     # --- one after the other --------------------------------------------------------------------
@@ -112,7 +112,7 @@ class _Walker:
             case m.Run() | m.Over():
                 return self.run(part, now)
             case m.Trouble():
-                return self.trouble(part, now, until)
+                return self.fault_statement(part, now, until)
             case m.FaultUse():
                 return self.fault(part, now, until)
             case m.Wait(duration=duration):
@@ -189,8 +189,8 @@ class _Walker:
 
     # --- faults ---------------------------------------------------------------------------------
 
-    def trouble(self, part: m.Trouble, now: float, until: float | None) -> float:
-        if part.name in _MENDS:
+    def fault_statement(self, part: m.Trouble, now: float, until: float | None) -> float:
+        if part.name in _HEALING:
             return self.moment("step", part, now)
         length = self.number(part.duration)
         if length is not None:
@@ -206,10 +206,10 @@ class _Walker:
         declared = next((d for d in self.plan.declarations if d.key == part.key), None)
         if not isinstance(declared, m.Fault):
             return self.add("fault", part, now, None)
-        aside = Timeline("", 0)
-        inner = _Walker(self.plan, self.words, aside)
+        scratch = Timeline("", 0)
+        inner = _TimelineBuilder(self.plan, self.words, scratch)
         end = max(inner.steps(declared.body, now, until), now)
-        end = max([end, *(bar.end for bar in aside.bars)])
+        end = max([end, *(bar.end for bar in scratch.bars)])
         self.add("fault", part, now, end if end > now else None)
         return end if until is None else now
 
@@ -219,11 +219,11 @@ class _Walker:
 
     def picked(self, part: m.Pick, now: float, until: float | None) -> float:
         """Draw a choice as long as the longest of what may be picked."""
-        aside = Timeline("", 0)
-        inner = _Walker(self.plan, self.words, aside)
+        scratch = Timeline("", 0)
+        inner = _TimelineBuilder(self.plan, self.words, scratch)
         for each in part.choices:
             inner.steps(each.body, now, until)
-        end = max([now, *(bar.end for bar in aside.bars)])
+        end = max([now, *(bar.end for bar in scratch.bars)])
         label = f"{self.words.of(part.span).removesuffix(' ...')} of {len(part.choices)}"
         self.add("fault", part, now, end if end > now else None, label)
         return end if until is None else now

@@ -11,7 +11,7 @@ from planc.cli.project import Compiled, CompiledPlan, CompiledScenario, Project
 from planc_vocabulary.severities import SEVERITIES
 
 if TYPE_CHECKING:
-    from planc.cli.running.affected import Intended
+    from planc.impact.affected_scenarios import PlannedRun
 
 MARK = "::"
 _LISTED = 20
@@ -71,12 +71,12 @@ def at_least(severity: str) -> Wanted:
 
 
 def since(
-    project: Project, ref: str, selection: Selection, run: Intended | None = None
+    project: Project, ref: str, selection: Selection, run: PlannedRun | None = None
 ) -> Selection:
     """Keep what a change since a commit can affect, and say why, and what is left out."""
-    from planc.cli.running.affected import affected
+    from planc.impact.affected_scenarios import analyze_impact
 
-    found = affected(project, ref, selection.compiled.plans, run)
+    found = analyze_impact(project, ref, selection.compiled.plans, run)
     chosen = selection.scenarios()
     left_out = tuple(
         LeftOut(plan, each, found.why_not(plan.source, each.title))

@@ -12,7 +12,14 @@ from planc.cli.project import Compiled, Project, compiled, put_in_place, show
 from planc.cli.running.events import Outcome, Progress
 from planc.cli.running.selecting import Wanted
 from planc.cli.running.session import Ended, Session, Watcher, stopping
-from planc.cli.running.touched import Made, Stamps, differing, made, read_by, stamps
+from planc.impact.plan_fingerprints import (
+    PlanFingerprint,
+    Stamps,
+    fingerprint_plans,
+    input_files,
+    modified_files,
+    read_stamps,
+)
 
 PAUSE = 0.1
 """Seconds between two looks at the files."""
@@ -36,7 +43,7 @@ class Watch:
         self._read: set[str] = set()
         """What the plans were made of when they were last looked at."""
         self._seen: Stamps = {}
-        self._ran: dict[str, Made] = {}
+        self._ran: dict[str, PlanFingerprint] = {}
         """By plan: what its tests were when they last ran to their end."""
 
     def go_on(self, run: Run) -> None:
@@ -59,7 +66,7 @@ class Watch:
 
     def edited(self) -> bool:
         """Say whether something was written since the last turn began."""
-        return bool(differing(self._seen, self._look()))
+        return bool(modified_files(self._seen, self._look()))
 
     def carry_out(self, session: Session) -> Ended:
         """Run a session, and end it early when what it runs is no longer what is there."""
@@ -77,14 +84,17 @@ class Watch:
 
     def _turn(self, run: Run) -> None:
         result = self._project.generate(self._paths)
-        self._read = read_by(result)
-        self._seen = {**stamps(self._project.root, self._read - self._seen.keys()), **self._seen}
+        self._read = input_files(result)
+        self._seen = {
+            **read_stamps(self._project.root, self._read - self._seen.keys()),
+            **self._seen,
+        }
         if not result.has_errors:
             put_in_place(result)
         show(result, self._format)
         if result.has_errors:
             return
-        now = made(result)
+        now = fingerprint_plans(result)
         touched = {plan: each.changed(self._ran.get(plan)) for plan, each in now.items()}
         if not any(touched.values()):
             print("what was edited changes no scenario")
@@ -100,7 +110,7 @@ class Watch:
         except UsageError:
             # All of them are gone; they may come back, as when an editor replaces a file.
             plans = set()
-        return stamps(root, self._read | plans)
+        return read_stamps(root, self._read | plans)
 
     def _tell(self) -> None:
         if not self._over.is_set() and not self.edited():

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from planc.diff.versions import Version
+    from planc.diff.git_repository import BaseCommit
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,13 +28,13 @@ class Weakening:
 def weakened(root: Path, ref: str) -> Weakening:
     """Compare the work tree with where it left a git ref."""
     from planc.diff import Verdict, compare
-    from planc.diff.versions import VersionError
+    from planc.diff.git_repository import GitError
     from planc.pipeline.snapshots import snapshots
 
     try:
         with _former(root, ref) as (folder, version):
             found = compare(*snapshots(folder, str(root)))
-    except VersionError as error:
+    except GitError as error:
         return Weakening(trouble=error.message, help=[error.help] if error.help else [])
     broken = [each.path for each in found.broken]
     if broken:
@@ -57,22 +57,22 @@ def gone_rows(root: Path, ref: str | None) -> Mapping[str, str]:
     is nothing to know.
     """
     from planc.config import ConfigError
+    from planc.diff.git_repository import GitError
     from planc.diff.settings import rows_lost
-    from planc.diff.versions import VersionError
     from planc.pipeline.snapshots import settings_of
 
     try:
         with _former(root, ref) as (folder, version):
             lost = rows_lost(settings_of(folder), settings_of(str(root)))
             return {row: f"{file} at {version.name}" for row, file in lost.items()}
-    except (VersionError, ConfigError):
+    except (GitError, ConfigError):
         return {}
 
 
 @contextmanager
-def _former(root: Path, ref: str | None) -> Iterator[tuple[str, Version]]:
+def _former(root: Path, ref: str | None) -> Iterator[tuple[str, BaseCommit]]:
     """Bring an earlier version into a folder; raises VersionError."""
-    from planc.diff.versions import Repository
+    from planc.diff.git_repository import Repository
 
     repository = Repository(root)
     with tempfile.TemporaryDirectory(prefix="planc-gate-") as folder:

@@ -21,7 +21,7 @@ from planc.cli.parser import Parser, one_of
 from planc.cli.paths import SUFFIX
 from planc.cli.project import Project
 from planc.diff.change import Verdict
-from planc.diff.render import FORMATS, Context, render
+from planc.diff.render import FORMATS, RenderContext, render
 
 if TYPE_CHECKING:
     from planc.diff import Comparison, Snapshot
@@ -59,7 +59,7 @@ def _failed(comparison: Comparison, failing: frozenset[str]) -> bool:
     return any(each.allowed is None and each.verdict in failing for each in comparison.changes)
 
 
-def _compared(options: argparse.Namespace) -> tuple[Comparison, Context]:
+def _compared(options: argparse.Namespace) -> tuple[Comparison, RenderContext]:
     paths, against = options.paths, options.against
     if against is None:
         if len(paths) != 2:
@@ -77,11 +77,11 @@ def _compared(options: argparse.Namespace) -> tuple[Comparison, Context]:
 
 def _is_commit(name: str) -> bool:
     """Say whether git knows a commit of this name, which comes before a folder of this name."""
-    from planc.diff.versions import Repository, VersionError
+    from planc.diff.git_repository import GitError, Repository
 
     try:
         Repository(Project.find().root).version(name)
-    except VersionError:
+    except GitError:
         return False
     return True
 
@@ -91,9 +91,9 @@ def _is_commit(name: str) -> bool:
 
 def _history(
     against: str, paths: Sequence[str], options: argparse.Namespace
-) -> tuple[Comparison, Context]:
+) -> tuple[Comparison, RenderContext]:
     from planc.diff import compare
-    from planc.diff.versions import Repository, VersionError
+    from planc.diff.git_repository import GitError, Repository
 
     project = Project.of(paths)
     with tempfile.TemporaryDirectory(prefix="planc-diff-") as folder:
@@ -101,7 +101,7 @@ def _history(
             repository = Repository(project.root)
             version = repository.version(against)
             repository.extract(version, Path(folder))
-        except VersionError as error:
+        except GitError as error:
             raise UsageError(error.message, error.help) from error
         old, new = _read(folder, str(project.root))
         comparison = compare(old, new)
@@ -129,7 +129,9 @@ def _inside(project: Project, old: str, path: str) -> str:
 # --- two files, two folders ---------------------------------------------------------------------
 
 
-def _twins(old_path: str, new_path: str, options: argparse.Namespace) -> tuple[Comparison, Context]:
+def _twins(
+    old_path: str, new_path: str, options: argparse.Namespace
+) -> tuple[Comparison, RenderContext]:
     from planc.diff import compare
 
     for path in (old_path, new_path):
@@ -182,8 +184,8 @@ def _context(
     options: argparse.Namespace,
     against: str,
     notes: tuple[str, ...] = (),
-) -> Context:
-    return Context(
+) -> RenderContext:
+    return RenderContext(
         against=against,
         failing=options.fail_on,
         notes=notes,

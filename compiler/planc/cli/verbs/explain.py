@@ -44,15 +44,15 @@ def main(arguments: Sequence[str]) -> int:
 
 
 def _plan(path: str) -> int:
-    from planc.show.sentences import explain
-    from planc.show.words import Words
+    from planc.show.plan_prose import explain
+    from planc.show.source_text import SourceText
 
     found = resolved(Project.of([path]), [path])
     if found is None:
         return FINDINGS
     if not found.plans:
         raise UsageError(f"`{path}` is a library", "name a plan that uses it")
-    words = Words(found.sources)
+    words = SourceText(found.sources)
     _print("\n".join(explain(plan, words) for plan in found.plans.values()))
     return CLEAN
 

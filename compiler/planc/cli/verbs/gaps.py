@@ -11,16 +11,16 @@ from pathlib import Path
 from planc.cli import CLEAN
 from planc.cli.console import rich_console
 from planc.cli.errors import UsageError
-from planc.cli.gaps.finding import Gap, gaps
-from planc.cli.gaps.reading import Readings, read, unmeasured
 from planc.cli.parser import Parser, one_of, whole_number
 from planc.cli.project import CompiledPlan, Project, compiled, key_of
 from planc.cli.rows import Row, catalogue, covered
 from planc.cli.running.gate import percent
 from planc.cli.running.place import shown
-from planc.cli.sources.footprints import Footprint, footprints
-from planc.cli.sources.kinds import Kind, is_of_tests, kind_of, outermost
-from planc.cli.sources.tree import Tree
+from planc.impact.file_kinds import FileKind, is_in_test_folder, kind_of, top_folder
+from planc.impact.gaps.coverage_reader import ProjectCoverage, read_coverage, unmeasured_scenarios
+from planc.impact.gaps.uncovered_code import Gap, find_gaps
+from planc.impact.scenario_dependencies import Dependencies, find_dependencies
+from planc.impact.work_tree import WorkTree
 from planc_vocabulary import limits
 
 FORMATS = ("text", "json")
@@ -43,26 +43,28 @@ def main(arguments: Sequence[str]) -> int:
     )
     options = parser.read(arguments)
     project = Project.find()
-    tree, reports = Tree(project), project.reports(options.reports)
+    tree, reports = WorkTree(project), project.reports(options.reports)
     result = project.check([])
     plans = compiled(result).plans
     said = catalogue(project)
     rows = None if said is None else covered(plans, said)
-    readings = read(tree, reports, dict.fromkeys(key_of(plan.path) for plan in result.plans))
+    readings = read_coverage(
+        tree, reports, dict.fromkeys(key_of(plan.path) for plan in result.plans)
+    )
     if not readings.files:
         if rows and options.format == "text":
             _show_rows(rows, options.most)
         raise UsageError(
             f"{shown(reports)} says nothing of code that was run", f"measure it: {_MEASURE}"
         )
-    prints = footprints(tree, tree.paths, [plan.source for plan in plans])
-    sources = _sources(tree, readings, prints, posixpath.normpath(project.config.plans))
+    by_scenario = find_dependencies(tree, tree.paths, [plan.source for plan in plans])
+    sources = _sources(tree, readings, by_scenario, posixpath.normpath(project.config.plans))
     languages = {posixpath.splitext(path)[1] for path in readings.files}
     judged = [path for path in sources if path.endswith(tuple(languages))]
-    found = gaps(tree, judged, readings.files, tree.commits())
+    found = find_gaps(tree, judged, readings.files, tree.commits())
     notes = [
         *([_MISTAKES] if result.has_errors else []),
-        *_of_scenarios(reports, plans, prints),
+        *_of_scenarios(reports, plans, by_scenario),
         *_of_files(tree, readings, sorted({*sources} - {*judged})),
     ]
     if options.format == "json":
@@ -78,7 +80,10 @@ def main(arguments: Sequence[str]) -> int:
 
 
 def _sources(
-    tree: Tree, readings: Readings, prints: Mapping[tuple[str, str], Footprint], plans: str
+    tree: WorkTree,
+    readings: ProjectCoverage,
+    by_scenario: Mapping[tuple[str, str], Dependencies],
+    plans: str,
 ) -> list[str]:
     """Return the code of the systems: not their tests, nor the Python of the plans themselves.
 
@@ -87,9 +92,9 @@ def _sources(
     ran = {
         path for path, each in readings.files.items() if any(any(e.lines.values()) for e in each)
     }
-    nodes = ran.union(*(each.nodes.files for each in prints.values()))
-    helpers = set[str]().union(*(each.helpers.files for each in prints.values()))
-    beside = {outermost(path) for path in nodes if path.startswith("../")}
+    nodes = ran.union(*(each.nodes.files for each in by_scenario.values()))
+    helpers = set[str]().union(*(each.helpers.files for each in by_scenario.values()))
+    beside = {top_folder(path) for path in nodes if path.startswith("../")}
 
     def is_source(path: str) -> bool:
         if not path.endswith(tuple(_HOW)) or (tree.root / path).is_symlink():
@@ -99,18 +104,20 @@ def _sources(
             return path in readings.files or not path.startswith(f"{plans}/")
         hidden = any(part.startswith(".") or part == "vendor" for part in path.split("/")[:-1]
                      if part != "..")  # fmt: skip
-        foreign = path.startswith("../") and outermost(path) not in beside
-        other = hidden or foreign or path in helpers or is_of_tests(path)
-        return not other and kind_of(path) in (Kind.PYTHON, Kind.GO)
+        foreign = path.startswith("../") and top_folder(path) not in beside
+        other = hidden or foreign or path in helpers or is_in_test_folder(path)
+        return not other and kind_of(path) in (FileKind.PYTHON, FileKind.GO)
 
     return list(filter(is_source, tree.paths))
 
 
 def _of_scenarios(
-    reports: Path, plans: Sequence[CompiledPlan], prints: Mapping[tuple[str, str], Footprint]
+    reports: Path,
+    plans: Sequence[CompiledPlan],
+    by_scenario: Mapping[tuple[str, str], Dependencies],
 ) -> Iterator[str]:
-    own = {key for key, each in prints.items() if each.nodes.files or each.go or each.program}
-    missing = [f"{plan.source}:{each.line}" for plan, each in unmeasured(reports, plans)
+    own = {key for key, each in by_scenario.items() if each.nodes.files or each.go or each.program}
+    missing = [f"{plan.source}:{each.line}" for plan, each in unmeasured_scenarios(reports, plans)
                if (plan.source, each.title) in own]  # fmt: skip
     if missing:
         yield (
@@ -119,7 +126,7 @@ def _of_scenarios(
         )
 
 
-def _of_files(tree: Tree, readings: Readings, unjudged: Sequence[str]) -> Iterator[str]:
+def _of_files(tree: WorkTree, readings: ProjectCoverage, unjudged: Sequence[str]) -> Iterator[str]:
     if readings.stale:
         yield f"edited since it was measured: {_some(sorted(readings.stale))}; again: {_MEASURE}"
     for suffix, (language, how) in _HOW.items():
@@ -136,7 +143,7 @@ def _some(names: Sequence[str]) -> str:
     return ", ".join(names[:_NAMED]) + more
 
 
-def _show_code(readings: Readings, found: Sequence[Gap], most: int) -> None:
+def _show_code(readings: ProjectCoverage, found: Sequence[Gap], most: int) -> None:
     from rich.table import Table
     from rich.text import Text
 

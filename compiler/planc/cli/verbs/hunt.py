@@ -13,20 +13,20 @@ from typing import TYPE_CHECKING
 
 from planc.cli import CANNOT_RUN
 from planc.cli.errors import UsageError, suggestion
-from planc.cli.hunting import account
-from planc.cli.hunting.corpus import Corpus
-from planc.cli.hunting.display import Display
-from planc.cli.hunting.finds import Finds
-from planc.cli.hunting.reading import starts_of
-from planc.cli.hunting.search import Hunt, Score, Tries
-from planc.cli.hunting.starts import Start
-from planc.cli.hunting.trying import trying_here
-from planc.cli.hunting.tuning import ranges
+from planc.cli.hunt_progress import Display
 from planc.cli.machine import require
 from planc.cli.parser import Parser, limited, whole_number
 from planc.cli.project import Project
 from planc.cli.running.session import stopping
 from planc.files import write_whole
+from planc.hunt import summary
+from planc.hunt.base_scenario import Start
+from planc.hunt.corpus import Corpus
+from planc.hunt.executor import trying_here
+from planc.hunt.findings import Finds
+from planc.hunt.parameter_variation import ranges
+from planc.hunt.scenario_loader import starts_of
+from planc.hunt.search import Hunt, Score, Tries
 from planc.vocabulary.units import UNITS
 from planc_vocabulary import limits
 from planc_vocabulary.plants import OnePlant
@@ -74,9 +74,9 @@ def main(arguments: Sequence[str]) -> int:
         print(f"{corpus.hunts} hunts in {options.corpus}: {corpus.runs} runs, "
               f"{corpus.simulated / 3600:.1f} h simulated")  # fmt: skip
     page = project.reports(None) / "hunt.md"
-    write_whole(page, "\n".join([*account.page(score, visited, starts, command), ""]))
-    print(*account.lines(score, visited, starts), f"visited: {os.path.relpath(page)}", sep="\n")
-    return account.status(score)
+    write_whole(page, "\n".join([*summary.page(score, visited, starts, command), ""]))
+    print(*summary.lines(score, visited, starts), f"visited: {os.path.relpath(page)}", sep="\n")
+    return summary.status(score)
 
 
 def _new_seed(known: Collection[int]) -> int:
@@ -94,7 +94,7 @@ def _go(options: argparse.Namespace, project: Project, made: Callable[[Tries], H
         # Real servers need cores of their own.
         workers = max(1, (os.cpu_count() or 1) // (1 if options.on == "sim" else 2))
         if options.dask is not None:
-            from planc.cli.hunting.remote import Scattered
+            from planc.hunt.dask_executor import Scattered
 
             trying = far = stack.enter_context(
                 closing(Scattered(project, options.dask, options.on))

@@ -50,7 +50,7 @@ def main(arguments: Sequence[str]) -> int:
         if options.controls:
             return try_controls(project, compiled, backends, options, folder / CONTROLS)
         if options.source:
-            from planc.cli.altering.trying import try_changes
+            from planc.mutation.source.mutant_runner import try_changes
 
             options.on = backends[0]
             return try_changes(project, compiled, options, folder)

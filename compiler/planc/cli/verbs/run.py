@@ -44,8 +44,8 @@ if TYPE_CHECKING:
     import argparse
 
     from planc.cli.running.events import Outcome
-    from planc.cli.sources.measured import Manner
     from planc.config.schema import Gates
+    from planc.impact.line_coverage_store import RunConditions
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -116,7 +116,7 @@ def main(arguments: Sequence[str]) -> int:
         if options.plant:
             verdicts.show_missed(options.plant.replace(",", "` or `"), ended.outcomes)
         if options.shrink and not ended.interrupted:
-            from planc.cli.hunting.again import make_smaller
+            from planc.hunt.shrink_run import make_smaller
 
             make_smaller(project, ended.outcomes, settings, f"planc run {shlex.join(own)}")
         return pass_gates(
@@ -155,15 +155,15 @@ def _remembering(
 ) -> contextlib.AbstractContextManager[list[Outcome]]:
     if not options.coverage or place.aside:
         return contextlib.nullcontext([])
-    from planc.cli.sources.measured import remembering
+    from planc.impact.line_coverage_store import record_measurements
 
-    return remembering(project, place.folder, _manner(options), compiled.plans)
+    return record_measurements(project, place.folder, _manner(options), compiled.plans)
 
 
-def _manner(options: argparse.Namespace) -> Manner:
-    from planc.cli.sources.measured import Manner
+def _manner(options: argparse.Namespace) -> RunConditions:
+    from planc.impact.line_coverage_store import RunConditions
 
-    return Manner(
+    return RunConditions(
         options.on, options.seed, options.repeat, options.stretch, options.plant, options.simulator
     )
 
@@ -262,9 +262,9 @@ def _selected(options: argparse.Namespace, project: Project, compiled: Compiled)
                 "`severity` stands in a plan's head or in a scenario",
             )
     if options.changed_since:
-        from planc.cli.running.affected import Intended
+        from planc.impact.affected_scenarios import PlannedRun
 
-        run = Intended(project.reports(options.reports), _manner(options), options.profile)
+        run = PlannedRun(project.reports(options.reports), _manner(options), options.profile)
         found = since(project, options.changed_since, found, run)
     return found
 

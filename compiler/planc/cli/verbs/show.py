@@ -10,7 +10,7 @@ from planc.cli import CLEAN, FINDINGS
 from planc.cli.errors import UsageError, suggestion
 from planc.cli.parser import Parser, one_of
 from planc.cli.project import Project, resolved
-from planc.show import Pictures, Words, pictures_of
+from planc.show import Diagrams, SourceText, build_diagrams
 
 if TYPE_CHECKING:
     from planc.model import Plan
@@ -34,7 +34,7 @@ def main(arguments: Sequence[str]) -> int:
     if found is None:
         return FINDINGS
     plans = chosen(list(found.plans.values()), options.scenario)
-    pictures = [pictures_of(plan, Words(found.sources)) for plan in plans]
+    pictures = [build_diagrams(plan, SourceText(found.sources)) for plan in plans]
     sys.stdout.write(_drawn(pictures, options.format))
     return CLEAN
 
@@ -57,7 +57,7 @@ def chosen(plans: list[Plan], title: str | None) -> list[Plan]:
     return kept
 
 
-def _drawn(pictures: list[Pictures], output_format: str) -> str:
+def _drawn(pictures: list[Diagrams], output_format: str) -> str:
     from planc.show import mermaid, svg, text
 
     if output_format == "svg":

@@ -14,7 +14,7 @@ FORMATS = ("text", "markdown", "json", "github", "gitlab", "sarif")
 
 
 @dataclass(frozen=True)
-class Context:
+class RenderContext:
     """What a rendering has to know beside the comparison."""
 
     against: str = "the previous plans"
@@ -28,10 +28,10 @@ class Context:
     color: bool = False
 
 
-Renderer = Callable[[Comparison, Context], str]
+Renderer = Callable[[Comparison, RenderContext], str]
 
 
-def render(comparison: Comparison, output_format: str, context: Context) -> str:
+def render(comparison: Comparison, output_format: str, context: RenderContext) -> str:
     """Return the comparison in one of `FORMATS`."""
     if output_format not in FORMATS:
         raise ValueError(f"unknown output format {output_format!r}")

@@ -11,11 +11,11 @@ from typing import Any
 
 from planc.diff.change import Change, Verdict
 from planc.diff.compare import Comparison
-from planc.diff.render import Context
+from planc.diff.render import RenderContext
 from planc.source import Span
 
 
-def render(comparison: Comparison, context: Context) -> str:
+def render(comparison: Comparison, context: RenderContext) -> str:
     document = {
         "version": 1,
         "against": context.against,

@@ -12,8 +12,8 @@ import re
 
 from planc.diff.change import Change, Verdict
 from planc.diff.compare import Comparison
-from planc.diff.render import Context
-from planc.diff.render.words import by_plan, places, reach, summary
+from planc.diff.render import RenderContext
+from planc.diff.render.shared_text import by_plan, format_affected, format_lines, summary
 
 _LONGEST = 60_000
 _UNFOLDED = 5
@@ -34,7 +34,7 @@ MARK = "<!-- planc diff -->"
 """By which the next run finds its own comment."""
 
 
-def render(comparison: Comparison, context: Context) -> str:
+def render(comparison: Comparison, context: RenderContext) -> str:
     head = [MARK, "### What has changed in the plans", ""]
     plans = by_plan(comparison)
     spread = f" in {len(plans)} files" if len(plans) > 1 else ""
@@ -72,7 +72,7 @@ def _plan(comparison: Comparison, plan: str, changes: list[Change], unfolded: bo
 
 
 def _row(change: Change) -> str:
-    words = [worded(change.subject)]
+    words = [escape_message(change.subject)]
     if change.old and change.old == change.new:
         words[0] += f": {code(change.new)}"
     elif change.old and change.new:
@@ -82,7 +82,7 @@ def _row(change: Change) -> str:
         words[0] += f": {gone} {code(change.old or change.new)}"
     if change.scenario is not None:
         words.insert(0, f"*{escape(change.scenario)}*")
-    if reached := reach(change, all=True):
+    if reached := format_affected(change, all=True):
         words.append(escape(reached))
     if change.allowed is not None:
         words.append(f"allowed: “{escape(change.allowed.reason)}”")
@@ -91,7 +91,7 @@ def _row(change: Change) -> str:
 
 def _lines(change: Change) -> str:
     """Return the lines of both sides, once where they are the same."""
-    old, new = places(change).split(" -> ")
+    old, new = format_lines(change).split(" -> ")
     if old == new:
         return escape(new)
     before, after = ("–" if each == "-" else escape(each) for each in (old, new))
@@ -101,7 +101,7 @@ def _lines(change: Change) -> str:
 def _broken(comparison: Comparison) -> list[str]:
     rows = [
         f"- {code(each.path)} has errors in its {each.side} form: "
-        f"{worded(each.diagnostics[0].message)} (line {each.diagnostics[0].span.line})"
+        f"{escape_message(each.diagnostics[0].message)} (line {each.diagnostics[0].span.line})"
         for each in comparison.broken
     ]
     return ["\n".join(["Not compared:", "", *rows, ""])] if rows else []
@@ -123,7 +123,7 @@ def _escaped(text: str) -> str:
     return _SPECIAL.sub(r"\\\1", text).replace("\\<", "&lt;").replace("\\&", "&amp;")
 
 
-def worded(text: str) -> str:
+def escape_message(text: str) -> str:
     """Return one of planc's own sentences; what it has in back quotes is code."""
     parts = plain(text).split("`")
     if len(parts) % 2 == 0:

@@ -9,8 +9,8 @@ from __future__ import annotations
 
 from planc.diff.change import Change, Verdict
 from planc.diff.compare import Comparison
-from planc.diff.render import Context
-from planc.diff.render.words import by_plan, places, reach, summary
+from planc.diff.render import RenderContext
+from planc.diff.render.shared_text import by_plan, format_affected, format_lines, summary
 
 _COLORS = {
     Verdict.WEAKER: "\x1b[1;31m",
@@ -21,7 +21,7 @@ _COLORS = {
 _BOLD, _RESET = "\x1b[1m", "\x1b[0m"
 
 
-def render(comparison: Comparison, context: Context) -> str:
+def render(comparison: Comparison, context: RenderContext) -> str:
     lines: list[str] = []
     titles = dict(comparison.titles)
     for plan, changes in by_plan(comparison).items():
@@ -34,9 +34,9 @@ def render(comparison: Comparison, context: Context) -> str:
     return "\n".join(lines) + "\n"
 
 
-def _plan(changes: list[Change], context: Context) -> list[str]:
+def _plan(changes: list[Change], context: RenderContext) -> list[str]:
     """Lay out the changes of a plan: what stands alone first, then scenario by scenario."""
-    width = max(len(places(each)) for each in changes)
+    width = max(len(format_lines(each)) for each in changes)
     lines = []
     for scenario in dict.fromkeys([None, *(each.scenario for each in changes)]):
         rows = [each for each in changes if each.scenario == scenario]
@@ -49,18 +49,18 @@ def _plan(changes: list[Change], context: Context) -> list[str]:
     return lines
 
 
-def _change(change: Change, indent: str, width: int, context: Context) -> list[str]:
+def _change(change: Change, indent: str, width: int, context: RenderContext) -> list[str]:
     verdict = _paint(f"{change.verdict:<9}", _COLORS[change.verdict], context)
-    lines = [f"{indent}{verdict}  {places(change):<{width}}  {change.text}"]
+    lines = [f"{indent}{verdict}  {format_lines(change):<{width}}  {change.text}"]
     further = " " * (len(indent) + 9 + 2 + width + 2)
-    if words := reach(change):
+    if words := format_affected(change):
         lines.append(f"{further}{words}")
     if change.allowed is not None:
         lines.append(f'{further}allowed: "{change.allowed.reason}"')
     return lines
 
 
-def _broken(comparison: Comparison, context: Context) -> str:
+def _broken(comparison: Comparison, context: RenderContext) -> str:
     """Say what could not be compared, and why."""
     from planc.diagnostics import Diagnostics
     from planc.diagnostics.render import render as show
@@ -76,5 +76,5 @@ def _broken(comparison: Comparison, context: Context) -> str:
     return "\n".join(parts)
 
 
-def _paint(text: str, color: str, context: Context) -> str:
+def _paint(text: str, color: str, context: RenderContext) -> str:
     return f"{color}{text}{_RESET}" if context.color else text

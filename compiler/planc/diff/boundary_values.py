@@ -1,0 +1,148 @@
+"""The values of a measured thing that two conditions may tell apart.
+
+Between two constants that something is compared with every value is judged alike, so that one of
+them speaks for all; texts are chosen by `texts`.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from itertools import pairwise
+from typing import Any
+
+from planc.diff import regex_samples
+from planc.diff.canonical_form import Form
+
+UNKNOWN: Any = object()
+"""Stands for a value that only a run can tell."""
+MEASURED = "what is measured"
+"""Head of the form that stands for a measure of the run; its type follows."""
+_TEXT_FUNCTIONS = ("lower", "upper", "text", "decode", "log", "file", "str", "url", "endpoint")
+
+
+@dataclass
+class Comparands:
+    """What one measured thing is compared with."""
+
+    constants: list[Any] = field(default_factory=list)
+    patterns: list[str] = field(default_factory=list)
+    parts: list[Any] = field(default_factory=list)
+    """What is looked for in it."""
+
+
+@dataclass(frozen=True)
+class RandomRange:
+    """A value that is drawn anew each time, between two."""
+
+    low: float
+    high: float
+
+
+# --- constants ------------------------------------------------------------------------------------
+
+
+def constant_of(form: Form) -> Any:
+    """Return the value of a form that is one."""
+    match form:
+        case ("=", _, value):
+            return value
+        case ("Interval", *rows):
+            return _drawn(
+                *(constant_of(dict(rows)[name]) for name in ("low", "high")), spread=False
+            )
+        case ("Spread", *rows):
+            return _drawn(
+                *(constant_of(dict(rows)[name]) for name in ("center", "spread")), spread=True
+            )
+        case ("ListOf", *_):
+            found = [constant_of(each) for each in items(form)]
+            return UNKNOWN if any(each is UNKNOWN for each in found) else found
+        case ("RecordOf", *rows):
+            fields = {name: constant_of(value) for name, value in dict(rows)["fields"]}
+            return UNKNOWN if any(each is UNKNOWN for each in fields.values()) else fields
+    return UNKNOWN
+
+
+def _drawn(a: Any, b: Any, *, spread: bool) -> Any:
+    if not _is_number(a) or not _is_number(b):
+        return UNKNOWN
+    return RandomRange(a - b, a + b) if spread else RandomRange(a, b)
+
+
+def items(form: Form) -> tuple[Form, ...]:
+    return tuple(dict(form[1:])["items"])
+
+
+def _is_number(value: Any) -> bool:
+    return isinstance(value, int | float) and not isinstance(value, bool)
+
+
+# --- the values that make a difference ------------------------------------------------------------
+
+
+def boundary_values(form: Form, seen: Comparands) -> list[Any]:
+    """Return the values of a measured thing that conditions may tell apart."""
+    constants = [end for each in seen.constants for end in _ends(each)]
+    numbers = {each for each in constants if _is_number(each)}
+    found: list[Any] = list(_numeric_boundaries(numbers, *_range(form))) if numbers else []
+    others = [each for each in constants if not _is_number(each)]
+    words = [each for each in others if isinstance(each, str)]
+    parts = [each for each in seen.parts if isinstance(each, str)]
+    if words or parts or seen.patterns or None in others:
+        found += regex_samples.examples(seen.patterns, [*words, *parts])
+    if seen.parts and not _is_text(form):
+        found += [[], list(seen.parts), *([each] for each in seen.parts)]
+    found += [each for each in others if not isinstance(each, str)]
+    if any(isinstance(each, bool) for each in others):
+        found += [True, False, *([] if _is_condition(form) else [None])]
+    return list({(type(each), repr(each)): each for each in found}.values())
+
+
+def _ends(value: Any) -> tuple[Any, ...]:
+    return (value.low, value.high) if isinstance(value, RandomRange) else (value,)
+
+
+def _numeric_boundaries(
+    numbers: set[float], low: float, high: float, whole: bool
+) -> Iterator[float]:
+    """Yield the numbers, and one on each side of them and between any two, as far as there are."""
+    points = sorted(numbers)
+    steps = [points[0] - 1, *points, points[-1] + 1]
+    between = [(a + b) / 2 for a, b in pairwise(steps)]
+    if whole:
+        near = {math.floor(each) + step for each in points for step in (-1, 0, 1, 2)}
+        steps, between = sorted(near), []
+    yield from sorted({each for each in (*steps, *between, low, high)
+                       if low <= each <= high and math.isfinite(each)})  # fmt: skip
+
+
+def _range(form: Form) -> tuple[float, float, bool]:
+    """Return between what a measured thing can lie, and whether it is a whole number."""
+    match form:
+        case ("apart", *_):
+            return (-1, 1, True)
+        case ("apply", "count" | "len", *_):
+            return (0, math.inf, True)
+        case ("Member", *rows) if dict(rows).get("field") == "status":
+            return (0, math.inf, True)
+        case (str() as head, "percent", _) if head == MEASURED:
+            return (0, 1, False)
+        case (str() as head, "duration" | "rate", _) if head == MEASURED:
+            return (0, math.inf, False)
+    return (-math.inf, math.inf, False)
+
+
+def _is_text(form: Form) -> bool:
+    match form:
+        case ("Member", *rows):
+            return bool(dict(rows).get("field") == "text")
+        case ("apply", function, *_):
+            return function in _TEXT_FUNCTIONS
+    return bool(form[0] in ("template", "line"))
+
+
+def _is_condition(form: Form) -> bool:
+    """Say whether a form stands for a condition that is taken as a whole."""
+    return bool(form and form[0] in ("matches", "in"))

@@ -1,0 +1,82 @@
+"""The Python behind plans compared: a model, a client or a service that is another one now.
+
+What such a change does to verdicts nobody can tell without running it: it is always *different*.
+"""
+
+from __future__ import annotations
+
+import posixpath
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+
+from planc import model as m
+from planc.diff.change import DIFFERENT, Change, ScenarioRef
+from planc.diff.code_references import CodeReference, code_references
+from planc.diff.declaration_usage import DeclarationUsage
+from planc.diff.revisions import Revision
+
+_SHOWN = 3
+
+
+@dataclass
+class _Use:
+    """Where code is named first, and whom it reaches."""
+
+    item: m.Item
+    reached: set[ScenarioRef] = field(default_factory=set)
+
+
+def compare(
+    old: Revision, new: Revision, reach: DeclarationUsage, files: Mapping[str, str]
+) -> Iterator[Change]:
+    """Yield a change for each name of which the code has changed.
+
+    `files` leads from previous paths of plans and libraries to present ones.
+    """
+    former = {present: previous for previous, present in files.items()}
+    before, after = _uses(old, None), _uses(new, reach)
+    for place, use in after.items():
+        path = use.item.span.path
+        previous = place._replace(folder=posixpath.dirname(former.get(path, path)))
+        sides = (_inside(old, previous), _inside(new, place))
+        if previous not in before or not all(sides) or sides[0] == sides[1]:
+            continue
+        both = {*sides[0]} & {*sides[1]}
+        changed = sorted(path for path in both if sides[0][path] != sides[1][path])
+        # Where nothing else has changed, a module of the same name is found elsewhere.
+        changed = changed or sorted({*sides[0]} ^ {*sides[1]})
+        reached = sorted(use.reached, key=lambda each: (each.plan, each.scenario))
+        yield Change(DIFFERENT, "python", _subject(place, changed), "", "", None, use.item.span,
+                     path, reaches=tuple(reached))  # fmt: skip
+
+
+def _uses(side: Revision, reach: DeclarationUsage | None) -> dict[CodeReference, _Use]:
+    found: dict[CodeReference, _Use] = {}
+    for declared in side.declarations.values():
+        for place, item in code_references(declared):
+            use = found.setdefault(place, _Use(item))
+            use.reached |= set(reach.of(declared.key)) if reach else set()
+    for plan in side.snapshot.plans.values():
+        for scenario in plan.scenarios:
+            for place, item in code_references(scenario):
+                found.setdefault(place, _Use(item)).reached.add(
+                    ScenarioRef(plan.path, scenario.name)
+                )
+    return found
+
+
+def _inside(side: Revision, place: CodeReference) -> dict[str, str]:
+    """Return the files behind a name as seen from the folder it is named in."""
+    code = side.snapshot.code.get(place, {})
+    if place.copied:
+        return dict(code)
+    return {posixpath.relpath(path, place.folder or "."): each for path, each in code.items()}
+
+
+def _subject(place: CodeReference, changed: list[str]) -> str:
+    if place.copied:
+        return f"the file {place.name}"
+    paths = [posixpath.normpath(posixpath.join(place.folder, each)) for each in changed]
+    shown = ", ".join(paths[:_SHOWN])
+    more = f" and {len(changed) - _SHOWN} more" if len(changed) > _SHOWN else ""
+    return f"the code of `{place.name}` ({shown}{more})"

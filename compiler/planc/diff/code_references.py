@@ -1,0 +1,257 @@
+"""The Python that plans name: services, clients, models, checks, status functions, and what of the
+project they import. Beside it, the files of the project that nodes get a copy of.
+
+It is read as text and never run. Two versions of a file are the same if they are the same program:
+comments and formatting do not count.
+"""
+
+from __future__ import annotations
+
+import ast
+import posixpath
+import re
+import warnings
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from functools import lru_cache
+from hashlib import blake2b
+from typing import NamedTuple, Protocol
+from urllib.parse import unquote
+
+from planc import model as m
+from planc.model.base import Part
+
+SUFFIX = ".py"
+_NAMED = re.compile(rb'"([A-Za-z_][\w.]*):[\w.]+"')
+_SCRIPT = re.compile(r"[\w./-]+\.py\b")
+_RUN_AS_MAIN = re.compile(r"(?<![\w-])-m\s+(\w[\w.]*)")
+_ENTRY = re.compile(r"(?<![\w.])([^\W\d][\w.]*):[^\W\d]")
+_COPIED = re.compile(rb'\bfile\s*"[^"\n]*"\s*from\s*"([^"\n]+)"')
+_SCHEMA = re.compile(rb'\bschema_file\s*\(\s*"([^"#\n]+)')
+_REFERRED = re.compile(rb"""\$ref["']?\s*:\s*["']?([^\s"'#,}:]+)(?![^\s"'#,}])""")
+_IMPORT = re.compile(
+    rb"^[ \t]*(?:from[ \t]+([.\w]+)[ \t]+import[ \t]+(\([^)]*\)|[^\n#;]+)|import[ \t]+([^\n#;]+))",
+    re.MULTILINE,
+)
+_SYSTEMS = "systems"
+"""The folder beside plans in which their systems' modules are looked for, too."""
+_SOURCE = "src"
+"""Where a project keeps packages that are installed from it."""
+
+
+class CodeReference(NamedTuple):
+    """A module (`package.module`) or a script (`tools/server.py`), and where it is named."""
+
+    folder: str
+    name: str
+    copied: bool = False
+    """Whether it is a file that nodes get as it is; its name is its path from the root."""
+
+
+class Files(Protocol):
+    """The files of one side; paths are relative to its root."""
+
+    def data(self, path: str) -> bytes | None: ...
+
+    def hash(self, path: str) -> str: ...
+
+
+Code = Mapping[CodeReference, Mapping[str, str]]
+"""What is named -> its files, and those it imports, each with what tells versions apart."""
+
+
+# --- what names code ------------------------------------------------------------------------------
+
+
+def code_references(part: Part) -> Iterator[tuple[CodeReference, m.Item]]:
+    """Yield the code that a part of a plan names, with the item that does."""
+    for item in m.walk(part):
+        folder = posixpath.dirname(item.span.path) if isinstance(item, m.Item) else ""
+        if isinstance(item, m.Service):
+            yield from ((CodeReference(folder, path, copied=True), item) for _, path in item.copies)
+        match item:
+            case m.Service(python=str() as named) | m.Client(python=str() as named):
+                yield CodeReference(item.folder, _module(named)), item
+            case m.PythonCall(reference=named):
+                yield CodeReference(folder, _module(named)), item
+            case (
+                m.For(generated=m.Generated(form="python"), values=m.Constant(value=str() as named))
+                | m.Values(form="python", described=m.Constant(value=str() as named))
+            ):
+                yield CodeReference(folder, _module(named)), item
+            case m.ExpectHistory(model=str() as named) if ":" in named:
+                yield CodeReference(folder, _module(named)), item
+            case m.Constant(value=str() as text):
+                yield from ((CodeReference(folder, each), item) for each in _SCRIPT.findall(text))
+            case m.Template(parts=parts):
+                texts = [each for each in parts if isinstance(each, str)]
+                yield from ((CodeReference(folder, each), item) for text in texts
+                            for each in _SCRIPT.findall(text))  # fmt: skip
+
+
+def _module(reference: str) -> str:
+    return reference.partition(":")[0]
+
+
+def programs_in_command(command: str) -> list[str]:
+    """Return the scripts and modules that a command may run: `a.py`, `-m a.b`, `a.b:app`."""
+    mains = [f"{each}.__main__" for each in _RUN_AS_MAIN.findall(command)]
+    return [*_SCRIPT.findall(command), *mains, *_ENTRY.findall(command)]
+
+
+def possible_references(data: bytes, folder: str) -> set[CodeReference]:
+    """Return what the text of a plan seems to name: rather too much than too little."""
+    modules = {each.decode() for each in _NAMED.findall(data)}
+    scripts = programs_in_command(data.decode("utf-8", "replace"))
+    copies = {CodeReference(folder, path, copied=True) for path in included_files(data, folder)}
+    return {CodeReference(folder, each) for each in (*modules, *scripts)} | copies
+
+
+def included_files(data: bytes, folder: str) -> set[str]:
+    """Return where in the project the files may lie that the text of a plan seems to take in."""
+    names = [
+        each.decode("utf-8", "replace") for each in (*_COPIED.findall(data), *_SCHEMA.findall(data))
+    ]
+    paths = {posixpath.normpath(posixpath.join(at, name)) for name in names for at in (folder, "")}
+    return {path for path in paths if not path.startswith(("/", "../"))}
+
+
+def with_schema_refs(paths: Iterable[str], read: Callable[[str], bytes | None]) -> set[str]:
+    """Return files, and the files that the `$ref`s of schemas in them seem to name."""
+    found: set[str] = set()
+    waiting = list(paths)
+    while waiting:
+        path = waiting.pop()
+        if path in found or path.startswith(("/", "../")):
+            continue
+        found.add(path)
+        text = read(path) if path.endswith((".json", ".yaml", ".yml")) else None
+        for name in _REFERRED.findall(text or b""):
+            relative = unquote(name.decode("utf-8", "replace"))
+            waiting.append(posixpath.normpath(posixpath.join(posixpath.dirname(path), relative)))
+    return found
+
+
+# --- which files it is ----------------------------------------------------------------------------
+
+
+def files_of(place: CodeReference, files: Files) -> dict[str, str]:
+    """Return the files behind a name, with those of the project that they import, by hash."""
+    if place.copied:
+        return {path: files.hash(path) for path in with_schema_refs([place.name], files.data)}
+    found: dict[str, str] = {}
+    near = (place.folder, posixpath.join(place.folder, _SYSTEMS), "", _SOURCE)
+    waiting = _resolve(place.name, near, files)
+    while waiting:
+        path = waiting.pop()
+        if path not in found:
+            found[path] = files.hash(path)
+            for name, folders in imports(files.data(path) or b"", path):
+                waiting += _resolve(name, folders, files)
+    return found
+
+
+def _resolve(name: str, folders: Iterable[str], files: Files) -> list[str]:
+    """Return the files of a module, or a script, in the first folder that has it."""
+    for folder in dict.fromkeys(folders):
+        there = [path for path in paths_of(name, folder) if files.data(path) is not None]
+        if there:
+            return there
+    return []
+
+
+def paths_of(name: str, folder: str) -> Iterator[str]:
+    """Yield where a name may lie in a folder; a package runs before what is in it."""
+    if name.endswith(SUFFIX):
+        yield posixpath.normpath(posixpath.join(folder, name))
+        return
+    parts = name.split(".")
+    for end in range(1, len(parts) + 1):
+        module = posixpath.join(folder, *parts[:end])
+        yield posixpath.join(module, "__init__.py")
+        yield module + SUFFIX
+
+
+def parts_of(name: str) -> list[str]:
+    """Return what files and folders of a name are called, without suffixes."""
+    return name.removesuffix(SUFFIX).replace("/", ".").split(".")
+
+
+def imports(data: bytes, path: str) -> Iterator[tuple[str, Sequence[str]]]:
+    """Yield what a file may import, each with the folders in which it is looked for."""
+    for name, folders in imports_as_written(data, path):
+        yield (name[1:], folders) if name.startswith(".") else (name, (*folders, _SOURCE))
+
+
+def imports_as_written(data: bytes, path: str) -> Iterator[tuple[str, Sequence[str]]]:
+    """Yield a file's imports with the folders around it; a relative one keeps one of its dots.
+
+    What is imported from a module may be a module itself.
+    """
+    above = [posixpath.dirname(path)]
+    while above[-1]:
+        above.append(posixpath.dirname(above[-1]))
+    for dots, module, name in _imported(data):
+        whole = ".".join(filter(None, (module, name)))
+        yield (f".{whole}", above[dots - 1 : dots]) if dots else (whole, above)
+
+
+@lru_cache(maxsize=4096)
+def _imported(data: bytes) -> tuple[tuple[int, str, str], ...]:
+    """Return the dots, the module and the name of each import."""
+    found = []
+    if (tree := parse_python(data)) is None:
+        # It may be written for a later Python than this one.
+        for source, names, plain in _IMPORT.findall(data):
+            module = source.decode().lstrip(".")
+            found += [(len(source) - len(module), module, name) for name in _names(plain or names)]
+        return tuple(found)
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Import):
+            found += [(0, "", each.name) for each in node.names]
+        elif isinstance(node, ast.ImportFrom):
+            found += [(node.level, node.module or "", each.name.strip("*")) for each in node.names]
+    return tuple(found)
+
+
+def parse_python(source: bytes | str) -> ast.Module | None:
+    """Return a program's tree; None where it is none."""
+    try:
+        with warnings.catch_warnings(action="ignore"):
+            return ast.parse(source)
+    except (SyntaxError, ValueError, RecursionError, MemoryError):
+        return None
+
+
+def _names(listed: bytes) -> Iterator[str]:
+    for each in listed.decode("utf-8", "replace").strip("() \t\r\n").split(","):
+        name = each.partition("#")[0].strip().partition(" ")[0]
+        if name:
+            yield "" if name == "*" else name
+
+
+# --- what tells versions apart --------------------------------------------------------------------
+
+
+def semantic_hash(data: bytes) -> str:
+    """Return the same for two versions that are the same program."""
+    try:
+        text = ast.dump(tree) if (tree := parse_python(data)) else ""
+    except RecursionError:
+        text = ""
+    if not text:
+        return blake2b(data).hexdigest()
+    return blake2b(text.encode("utf-8", "surrogatepass")).hexdigest()
+
+
+def hash_references(
+    sides: tuple[Files, Files], wanted: Iterable[CodeReference]
+) -> tuple[Code, Code]:
+    """Return the files behind names on both sides; of those that differ it is the meaning."""
+    both: tuple[dict[CodeReference, dict[str, str]], dict[CodeReference, dict[str, str]]] = ({}, {})
+    for place in wanted:
+        old, new = (files_of(place, side) for side in sides)
+        for path in {*old} & {*new}:
+            if old[path] != new[path] and path.endswith(SUFFIX):
+                old[path], new[path] = (semantic_hash(side.data(path) or b"") for side in sides)
+        both[0][place], both[1][place] = old, new
+    return both

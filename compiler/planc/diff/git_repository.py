@@ -1,0 +1,257 @@
+"""The plans of an earlier commit, out of git's own store.
+
+Only objects are read (`ls-tree`, `cat-file`): the work tree, the index and HEAD stay as they are,
+no hook, filter, pager or text conversion runs, nothing is fetched. What a plan of a fork names is
+neither run nor imported, because nothing but its text ever leaves the store.
+"""
+
+from __future__ import annotations
+
+import os
+import posixpath
+import subprocess
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from pathlib import Path, PurePosixPath
+
+from planc.config import CONFIGS, ConfigError, load_config
+from planc.diff.code_references import SUFFIX as PYTHON
+from planc.diff.code_references import (
+    imports,
+    included_files,
+    parts_of,
+    possible_references,
+    with_schema_refs,
+)
+
+SUFFIX = ".plan"
+_LINK, _FILES = "120000", ("100644", "100755")
+_QUIET = {
+    "GIT_OPTIONAL_LOCKS": "0",
+    "GIT_TERMINAL_PROMPT": "0",
+    "GIT_NO_LAZY_FETCH": "1",
+    "GIT_NO_REPLACE_OBJECTS": "1",
+    "GIT_ALLOW_PROTOCOL": "none",
+    "LC_ALL": "C",
+}
+_SAFE = ("-c", "core.fsmonitor=false", "-c", "core.hooksPath=/dev/null", "--no-pager")
+
+
+class GitError(Exception):
+    """A version cannot be read; the message and the way out are for the user."""
+
+    def __init__(self, message: str, help: str = "") -> None:
+        super().__init__(message)
+        self.message = message
+        self.help = help
+
+
+@dataclass(frozen=True)
+class BaseCommit:
+    """A commit to compare with."""
+
+    name: str
+    """As the user said it."""
+    commit: str
+    note: str = ""
+    """What the user should know about the choice of the commit."""
+    present: bool = False
+    """Whether it is the commit that the work tree is at."""
+
+
+class Repository:
+    """The repository around a project; paths are relative to the project's root."""
+
+    def __init__(self, root: Path) -> None:
+        self.root = root
+        if self._query("rev-parse", "--is-inside-work-tree") is None:
+            raise GitError(
+                f"`{root}` lies in no git repository that can be read",
+                self._ownership_fix() or "compare two folders instead: planc diff OLD NEW",
+            )
+
+    # --- which commit ---------------------------------------------------------------------------
+
+    def version(self, name: str) -> BaseCommit:
+        """Find what is to be compared with: where this line of work left `name`.
+
+        What came to `name` since then is not this work's doing; raises VersionError.
+        """
+        commit = self._commit(name)
+        head = self._query("rev-parse", "--verify", "--quiet", "HEAD^{commit}")
+        base = self._query("merge-base", commit, head) if head else None
+        if base is not None:
+            return BaseCommit(name, base, present=base == head)
+        note = f"`{name}` and this work have no commit in common: compared with `{name}` as it is"
+        if self.shallow:
+            note += "; the clone is shallow: fetch more of it (git fetch --unshallow)"
+        return BaseCommit(name, commit, note)
+
+    def trunk(self, asked: str | None = None) -> str:
+        """Return the branch that others work from; raises VersionError where none is known."""
+        names = [f"origin/{asked}"] if asked else []
+        for name in (*names, "origin/HEAD", "origin/main", "main", "origin/master", "master"):
+            if self._query("rev-parse", "--verify", "--quiet", f"{name}^{{commit}}"):
+                return name
+        raise GitError("no branch is known that others work from")
+
+    @property
+    def shallow(self) -> bool:
+        return self._query("rev-parse", "--is-shallow-repository") == "true"
+
+    def _commit(self, name: str) -> str:
+        if not name or name.startswith("-") or any(c in name for c in "\0\n\r"):
+            raise GitError(f"`{name}` is no name of a commit", "name a branch, tag or commit")
+        asked = ("--verify", "--quiet", "--end-of-options", f"{name}^{{commit}}")
+        found = self._query("rev-parse", *asked)
+        if found is not None:
+            return found
+        help = "see `git branch -a` and `git tag`"
+        if self.shallow:
+            help = "the clone is shallow: fetch it first (in CI: fetch-depth: 0, GIT_DEPTH: 0)"
+        elif self._query("rev-parse", "--verify", "--quiet", f"refs/remotes/origin/{name}"):
+            help = f"did you mean `origin/{name}`?"
+        raise GitError(f"there is no commit `{name}`", help)
+
+    # --- its files ------------------------------------------------------------------------------
+
+    def extract(self, version: BaseCommit, folder: Path) -> None:
+        """Write the plans of a commit, planc.yaml, and what they name below an empty folder."""
+        blobs: dict[str, str] = {}
+        links: dict[str, str] = {}
+        others: dict[str, str] = {}
+        for mode, kind, name, path in self._tree(version.commit):
+            if kind == "blob" and (path.endswith(SUFFIX) or path in CONFIGS):
+                (links if mode == _LINK else blobs)[path] = name
+            elif kind == "blob" and mode in _FILES:
+                others[path] = name
+        wanted = sorted({*blobs.values(), *links.values()})
+        data = dict(zip(wanted, self._contents(wanted), strict=True))
+        for path, name in blobs.items():
+            _write(folder, path, data[name])
+        for path, name in links.items():
+            target = _target(path, data[name])
+            if target in blobs:
+                _write(folder, path, data[blobs[target]])
+        code = {path: name for path, name in others.items() if path.endswith(PYTHON)}
+        for path, held in self._code(code, {path: data[name] for path, name in blobs.items()}):
+            _write(folder, path, held)
+        given = {each for path, name in blobs.items()
+                 for each in included_files(data[name], posixpath.dirname(path))}  # fmt: skip
+        given = with_schema_refs(
+            given, lambda it: self.content(others[it]) if it in others else None
+        )
+        for path in given & {*others}:
+            _write(folder, path, self.content(others[path]))
+        if (rows := _catalogue(folder)) in others:
+            _write(folder, rows, next(self._contents([others[rows]])))
+
+    def content(self, blob: str) -> bytes:
+        return next(self._contents([blob]))
+
+    def _code(
+        self, there: Mapping[str, str], plans: Mapping[str, bytes]
+    ) -> Iterator[tuple[str, bytes]]:
+        """Yield the Python files that plans may mean, and those that these may import.
+
+        A large project has many others: files are chosen by the last part of their names.
+        """
+        by_name: dict[str, list[str]] = {}
+        for path in there:
+            inner = path.removesuffix("/__init__.py").removesuffix(PYTHON)
+            by_name.setdefault(inner.rpartition("/")[2], []).append(path)
+        words = {part for path, data in plans.items() for place in possible_references(data, "")
+                 for part in parts_of(place.name)}  # fmt: skip
+        done: set[str] = set()
+        while fresh := words - done:
+            done |= fresh
+            chosen = [path for word in sorted(fresh) for path in by_name.get(word, ())]
+            words = set()
+            for path, data in zip(chosen, self._contents([there[e] for e in chosen]), strict=True):
+                yield path, data
+                words |= {part for name, _ in imports(data, path) for part in parts_of(name)}
+
+    def _tree(self, commit: str) -> Iterator[tuple[str, str, str, str]]:
+        for row in self._read("ls-tree", "-r", "-z", commit).split(b"\0"):
+            head, tab, path = row.partition(b"\t")
+            if tab:
+                mode, kind, name = head.decode("ascii").split()
+                yield mode, kind, name, os.fsdecode(path)
+
+    def _contents(self, names: list[str]) -> Iterator[bytes]:
+        """Yield the contents of blobs."""
+        request = "".join(f"{name}\n" for name in names).encode("ascii")
+        rest = memoryview(self._read("cat-file", "--batch", input=request))
+        for name in names:
+            end = bytes(rest[:200]).index(b"\n")
+            head = bytes(rest[:end]).decode("ascii").split()
+            if len(head) != 3:
+                raise GitError(
+                    f"the object {name} is missing from the repository",
+                    "the clone is partial: fetch what is missing (git fetch --refetch)",
+                )
+            size = int(head[2])
+            yield bytes(rest[end + 1 : end + 1 + size])
+            rest = rest[end + 1 + size + 1 :]
+
+    # --- git ------------------------------------------------------------------------------------
+
+    def _read(self, *arguments: str, input: bytes = b"") -> bytes:
+        done = self._run(arguments, input)
+        if done.returncode:
+            reason = done.stderr.decode("utf-8", "replace").strip().splitlines()
+            raise GitError(f"git cannot read the plans: {(reason or ['no reason given'])[-1]}")
+        return done.stdout
+
+    def _query(self, *arguments: str) -> str | None:
+        """Return git's answer in one line; None when it has none."""
+        done = self._run(arguments)
+        return done.stdout.decode("utf-8", "replace").strip() if done.returncode == 0 else None
+
+    def _run(
+        self, arguments: tuple[str, ...], input: bytes = b""
+    ) -> subprocess.CompletedProcess[bytes]:
+        command = ["git", *_SAFE, *arguments]
+        environment = {k: v for k, v in os.environ.items() if k not in _REDIRECTING} | _QUIET
+        try:
+            return subprocess.run(
+                command, cwd=self.root, env=environment, input=input, capture_output=True
+            )
+        except FileNotFoundError:
+            raise GitError(
+                "git is not installed", "compare two folders instead: planc diff OLD NEW"
+            ) from None
+
+    def _ownership_fix(self) -> str:
+        done = self._run(("rev-parse", "--is-inside-work-tree"))
+        text = done.stderr.decode("utf-8", "replace")
+        if "dubious ownership" in text:
+            trust = f"git config --global --add safe.directory {self.root}"
+            return f"it belongs to somebody else: {trust}"
+        return ""
+
+
+_REDIRECTING = ("GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_EXTERNAL_DIFF", "GIT_PREFIX")
+"""What a hook that calls planc would make git look at instead of the project."""
+
+
+def _write(folder: Path, path: str, data: bytes) -> None:
+    place = folder / path
+    if ".." in PurePosixPath(path).parts:
+        return
+    place.parent.mkdir(parents=True, exist_ok=True)
+    place.write_bytes(data)
+
+
+def _catalogue(folder: Path) -> str:
+    """Return the file that planc.yaml names as the project's catalogue; "" without one."""
+    try:
+        return load_config(folder).catalogue or ""
+    except ConfigError:
+        return ""
+
+
+def _target(path: str, data: bytes) -> str:
+    """Return where a symbolic link leads, if it stays inside."""
+    joined = os.path.normpath(os.path.join(os.path.dirname(path), os.fsdecode(data)))
+    return joined.replace(os.sep, "/")

@@ -1,0 +1,161 @@
+"""Which of two values or sets of nodes asks more: what a verdict is made of.
+
+All functions take canonical forms (`canon`), return the verdict of the step from the first to the
+second, and None when they are the same. Exchanging the arguments mirrors the verdict.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from planc.diff.canonical_form import Form
+from planc.diff.change import DIFFERENT, STRONGER, Verdict, by_set, by_size, combine_verdicts
+
+
+def field(form: Form, name: str) -> Form:
+    """Return a field of a part that was taken field by field."""
+    return next((row[1] for row in form[1:] if row[0] == name), None)
+
+
+# --- amounts ------------------------------------------------------------------------------------
+
+
+def numbers(form: Form) -> tuple[float, ...] | None:
+    """Return what is known of a number: its middle or both ends, and how far it strays."""
+    match form:
+        case ("=", _, bool()):
+            return None
+        case ("=", _, int() | float() as value):
+            return (value, value, 0.0)
+        case ("Interval", *_):
+            low, high = numbers(field(form, "low")), numbers(field(form, "high"))
+            return (low[0], high[1], 0.0) if low and high else None
+        case ("Spread", *_):
+            center, spread = numbers(field(form, "center")), numbers(field(form, "spread"))
+            return (center[0], center[0], spread[0]) if center and spread else None
+    return None
+
+
+def compare_amounts(old: Form, new: Form, more: Verdict) -> Verdict | None:
+    """Compare two amounts of which a larger one is `more`; what cannot be compared is different."""
+    if old == new:
+        return None
+    before, after = numbers(old), numbers(new)
+    if before is None or after is None:
+        return DIFFERENT
+    steps = (by_size(x, y, more) for x, y in zip(before, after, strict=True))
+    return combine_verdicts(step for step in steps if step is not None)
+
+
+def compare_offsets(old: Form, new: Form, more: Verdict) -> Verdict | None:
+    """Compare two amounts that count by how far they are from nothing; a turn is different."""
+    before, after = numbers(old), numbers(new)
+    if old != new and before and after and before[0] * after[0] > 0:
+        return by_size(abs(before[0]), abs(after[0]), more)
+    return None if old == new else DIFFERENT
+
+
+# --- nodes --------------------------------------------------------------------------------------
+
+_MANY = 1000.0
+"""Nodes of a cluster whose size is not known: large enough that shares of it differ."""
+
+Sizes = Mapping[Any, int]
+"""How many nodes a cluster has, by its identity."""
+
+
+def compare_targets(old: Form, new: Form, sizes: tuple[Sizes, Sizes]) -> Verdict | None:
+    """Compare whom a fault hits: more nodes, or the leader for certain, is stronger."""
+    if old == new:
+        return None
+    named = (_named(old), _named(new))
+    if named[0] is not None and named[1] is not None:
+        return by_set(named[0], named[1], STRONGER)
+    before, after = _hit(old, sizes[0]), _hit(new, sizes[1])
+    if before is None or after is None or before == after:
+        return DIFFERENT
+    steps = [by_size(x, y, STRONGER) for x, y in zip(before, after, strict=True)]
+    return combine_verdicts(each for each in steps if each)
+
+
+ONE_NODE: Form = ("node", None, None)
+"""Any single node."""
+
+
+def compare_node_sets(old: Form, new: Form, sizes: tuple[Sizes, Sizes]) -> Verdict | None:
+    """Compare which nodes are looked at: a part of the former ones is weaker."""
+    if old == new:
+        return None
+    named = (_named(old), _named(new))
+    if named[0] is not None and named[1] is not None and ONE_NODE not in (old, new):
+        return by_set(named[0], named[1], STRONGER)
+    hits = (_hit(old, sizes[0]), _hit(new, sizes[1]))
+    if hits[0] is None or hits[1] is None:
+        return DIFFERENT
+    # Nodes that are down are not among the running ones.
+    counts = [hit[1] - (0.5 if form[:2] == ("apply", "running") else 0)
+              for hit, form in zip(filter(None, hits), (old, new), strict=True)]  # fmt: skip
+    return by_size(counts[0], counts[1], STRONGER) or DIFFERENT
+
+
+def _named(form: Form) -> tuple[Form, ...] | None:
+    match form:
+        case ("node", *_):
+            return (form,)
+        case ("apply", "group", _, members) if all(each[0] == "node" for each in members):
+            return tuple(members)
+        case ("ListOf", *_) if all(each[0] == "node" for each in field(form, "items")):
+            return tuple(field(form, "items"))
+    return None
+
+
+def _hit(form: Form, sizes: Sizes) -> tuple[float, float] | None:
+    """Return how surely the leader is hit (0 never, 1 perhaps, 2 surely), and how many are hit."""
+    match form:
+        case ("ref", identity):
+            return (2.0, float(sizes.get(identity, _MANY)))
+        case ("node", *_):
+            return (1.0, 1.0)
+        case ("ListOf", *_) if (listed := _named(form)) is not None:
+            return (1.0, float(len(set(listed))))
+        case ("apply", "any_of", _, (count, population)):
+            known, among = numbers(count), _hit(population, sizes)
+            if known is None or among is None:
+                return None
+            every = known[0] >= among[1]
+            return among if every else (min(among[0], 1.0), float(known[0]))
+        case ("apply", str() as function, _, arguments):
+            among = _hit(arguments[-1], sizes) if arguments else None
+            return _of_function(function, arguments, among, sizes)
+    return None
+
+
+def _of_function(
+    function: str, arguments: tuple[Form, ...], among: tuple[float, float] | None, sizes: Sizes
+) -> tuple[float, float] | None:
+    if among is None:
+        return None
+    size = among[1]
+    match function:
+        case "leader" | "leaders":
+            return (2.0, 1.0)
+        case "first" | "last":
+            return (1.0, 1.0)
+        case "followers":
+            return (0.0, size - 1)
+        case "minority":
+            return (1.0, float((size - 1) // 2))
+        case "majority":
+            return (1.0, float(size // 2 + 1))
+        case "nodes" | "each" | "running":
+            return among
+        case "zone":
+            return (1.0, size / 2)
+        case "group":
+            hits = [_hit(each, sizes) for each in arguments]
+            known = [each for each in hits if each]
+            if len(known) < len(hits):
+                return None
+            return (max(each[0] for each in known), sum(each[1] for each in known))
+    return None

@@ -1,0 +1,175 @@
+"""Which scenarios a change can affect: `planc run --changed-since REF`.
+
+Plans and libraries are compared by what they mean, as `planc diff` does. Every other file that has
+changed is held against what each scenario can reach. Coverage only ever takes a scenario out where
+it is known to be of that scenario, whole, and still true. Where in doubt a scenario is affected.
+"""
+
+from __future__ import annotations
+
+import posixpath
+import tempfile
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from planc.cli.errors import UsageError
+from planc.cli.project import CompiledPlan, Project
+from planc.cli.running.coverage import lines_covered
+from planc.config import ConfigError
+from planc.diff import Change, Verdict, compare
+from planc.diff.git_repository import BaseCommit, GitError, Repository
+from planc.impact.changed_files import ChangedFiles
+from planc.impact.file_kinds import is_below
+from planc.impact.line_coverage_store import RunConditions, load_measurements
+from planc.impact.scenario_dependencies import find_dependencies
+from planc.impact.work_tree import WorkTree
+from planc.pipeline.snapshots import snapshots
+
+_NO_CHANGED_DEPENDENCY = "nothing has changed that it is made of or can read"
+_NOT_RUN = "its nodes ran none of the lines that have changed"
+
+
+@dataclass(frozen=True)
+class PlannedRun:
+    """The run that scenarios are chosen for."""
+
+    reports: Path
+    conditions: RunConditions | None = None
+    profile: str | None = None
+
+
+@dataclass
+class Impact:
+    """Why each scenario has to run again: the first reason that was found."""
+
+    scenarios: dict[tuple[str, str], str] = field(default_factory=dict)
+    """By plan and title."""
+    plans: dict[str, str] = field(default_factory=dict)
+    """Of those whose scenarios have to run all."""
+    all: str = ""
+    excluded_by_coverage: set[tuple[str, str]] = field(default_factory=set)
+    """Those that can reach a changed file, and run nothing of what has changed in it."""
+    unmeasured: set[tuple[str, str]] = field(default_factory=set)
+    """Those that a measurement might have spared."""
+    idle: list[str] = field(default_factory=list)
+    """Files that have changed, and that no scenario can reach."""
+    note: str = ""
+    """What the user should know about the commit."""
+
+    def why(self, plan: str, title: str) -> str:
+        """Return the reason; empty where nothing can have changed."""
+        return self.all or self.plans.get(plan) or self.scenarios.get((plan, title), "")
+
+    def why_not(self, plan: str, title: str) -> str:
+        return _NOT_RUN if (plan, title) in self.excluded_by_coverage else _NO_CHANGED_DEPENDENCY
+
+
+def analyze_impact(
+    project: Project, ref: str, plans: Sequence[CompiledPlan], run: PlannedRun | None = None
+) -> Impact:
+    """Compare the work tree with where it left a commit; raises UsageError."""
+    run = run or PlannedRun(project.reports(None))
+    tree = WorkTree(project)
+    try:
+        repository = Repository(tree.root)
+        version = repository.version(ref)
+        before = tree.at(version.commit)
+        changes = ChangedFiles(tree, before, tree.now(), [project.config.catalogue or ""])
+        found = Impact(note=version.note)
+        edited = _by_files(found, tree, changes, {*before, *tree.paths}, plans, run)
+        _by_plans(found, repository, version, edited, run.profile)
+    except GitError as error:
+        help = error.help if "planc diff" not in error.help else "leave out `--changed-since`"
+        raise UsageError(error.message, help) from error
+    for plan in edited:
+        if not is_below(plan, posixpath.normpath(project.config.plans)):
+            found.plans.setdefault(plan, f"{plan} or one of its libraries, outside of the plans")
+    return found
+
+
+def _by_plans(
+    found: Impact,
+    repository: Repository,
+    version: BaseCommit,
+    edited: Collection[str],
+    profile: str | None,
+) -> None:
+    """Add what has changed in meaning; `edited` are the plans whose text or libraries have."""
+    with tempfile.TemporaryDirectory(prefix="planc-since-") as folder:
+        repository.extract(version, Path(folder))
+        try:
+            compared = compare(*snapshots(folder, str(repository.root)))
+        except ConfigError:
+            found.all = "planc.yaml had mistakes"
+            return
+    found.plans |= {each.path: f"{each.path} had mistakes" for each in compared.broken}
+    for change in compared.changes:
+        if change.verdict is Verdict.NEUTRAL:
+            continue
+        why = f"{change.span.path}:{change.span.line}  {change.text}"
+        if change.kind == "settings":
+            found.all = found.all or (why if _is_of_this_run(change, profile) else "")
+        elif change.scenario is not None:
+            found.scenarios.setdefault((change.plan, change.scenario), why)
+        elif change.kind == "scenario" and change.new:
+            found.scenarios.setdefault((change.plan, change.new[1:-1]), why)
+        elif change.reaches or change.kind == "python":
+            for each in change.reaches:
+                # Its files are judged one by one, but an edited plan may mean other files now.
+                if change.kind != "python" or each.plan in edited:
+                    found.scenarios.setdefault((each.plan, each.scenario), why)
+        else:
+            found.plans.setdefault(change.plan, why)
+
+
+def _is_of_this_run(setting: Change, profile: str | None) -> bool:
+    """Say whether a setting changes how scenarios run, or what they are held to."""
+    first, _, rest = setting.subject.strip("`").partition(".")
+    if first == "profiles":
+        return profile is not None and f"{rest}.".startswith(f"{profile}.")
+    return first in ("backend", "backends", "gates")
+
+
+def _by_files(
+    found: Impact,
+    tree: WorkTree,
+    changes: ChangedFiles,
+    paths: Collection[str],
+    plans: Sequence[CompiledPlan],
+    run: PlannedRun,
+) -> set[str]:
+    """Add whom changed files reach; return the plans that were edited, or whose libraries were."""
+    if not changes.all:
+        return set()
+    by_scenario = find_dependencies(tree, paths, [plan.source for plan in plans])
+    changes.index_names(by_scenario.values())
+    measurements = load_measurements(run.reports)
+    reached: set[str] = set()
+    for plan in plans:
+        covered = lines_covered([run.reports / plan.key / "coverage.xml"]).files
+        seen = {tree.name(name) for name, lines in covered.items() if any(lines.values())}
+        for scenario in plan.scenarios:
+            key = (plan.source, scenario.title)
+            if (dependencies := by_scenario.get(key)) is None:
+                found.scenarios[key] = f"{plan.source}, of which nobody knows what it runs"
+                continue
+            measured = measurements.get(f"{plan.source}::{scenario.test}")
+            ran = measured.lines if measured else seen
+            reasons = {path: why for path in changes.files
+                       if (why := changes.reason(path, dependencies, ran))}  # fmt: skip
+            reached.update(reasons)
+            if reasons and measured and changes.is_current(measured, dependencies, run.conditions):
+                lines = (changes.reason_by_lines(path, dependencies, measured) for path in reasons)
+                if why := next(filter(None, lines), ""):
+                    found.scenarios[key] = why
+                else:
+                    found.excluded_by_coverage.add(key)
+            elif reasons:
+                found.scenarios[key] = next(iter(reasons.values()))
+                if dependencies.nodes.files.issuperset(reasons):
+                    found.unmeasured.add(key)
+    found.idle = [path for path in changes.files if path not in reached]
+    return {
+        plan for (plan, _), each in by_scenario.items() if not each.plans.isdisjoint(changes.all)
+    }

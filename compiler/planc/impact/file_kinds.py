@@ -1,0 +1,71 @@
+"""What a file is for, by its name."""
+
+from __future__ import annotations
+
+import posixpath
+from enum import Enum, auto
+from fnmatch import fnmatchcase
+
+from planc.config import CONFIGS
+
+
+class FileKind(Enum):
+    PLAN = auto()
+    """Plans, libraries and planc.yaml: they are compared by their meaning."""
+    SETUP = auto()
+    """It says what is installed, or how pytest runs."""
+    AUXILIARY = auto()
+    """For readers, tools and other tests: no system needs it, unless it says so."""
+    PYTHON = auto()
+    GO = auto()
+    DATA = auto()
+    """All else: any program may read it, or be built from it."""
+
+
+_NAMES = {
+    FileKind.PLAN: ("*.plan", *CONFIGS),
+    FileKind.SETUP: (
+        "*requirements*.txt", "*requirements*.in", "constraints*.txt", "pyproject.toml", "setup.py",
+        "setup.cfg", "Pipfile", "Pipfile.lock", "poetry.lock", "pdm.lock", "uv.lock", "pixi.*",
+        "pylock*.toml", "environment.y*ml", ".python-version", ".tool-versions", "conftest.py",
+        "pytest.ini", ".pytest.ini", "pytest.toml", "tox.ini", "sitecustomize.py",
+    ),
+    FileKind.AUXILIARY: (
+        "*.md", "*.rst", "*.adoc", "README", "README.txt", "LICENSE*", "CODEOWNERS", "mkdocs.yml",
+        ".gitignore", ".gitattributes", ".editorconfig", ".pre-commit-config.yaml", ".DS_Store",
+        "*.swp", "*~", "test_*.py", "*_test.py", "*_test.go", "noxfile.py",
+    ),
+    FileKind.PYTHON: ("*.py",),
+    FileKind.GO: ("*.go", "go.mod", "go.sum", "go.work", "go.work.sum"),
+}  # fmt: skip
+_AUXILIARY_FOLDERS = frozenset({"docs", "doc", ".idea", ".vscode"})
+
+
+def kind_of(path: str) -> FileKind:
+    folder, name = posixpath.split(path)
+    if posixpath.basename(folder) == "requirements" and name.endswith((".txt", ".in")):
+        return FileKind.SETUP
+    fitting = (kind for kind, names in _NAMES.items() if any(fnmatchcase(name, e) for e in names))
+    found = next(fitting, FileKind.DATA)
+    first = posixpath.basename(top_folder(path))
+    return (
+        FileKind.AUXILIARY if found is not FileKind.PLAN and first in _AUXILIARY_FOLDERS else found
+    )
+
+
+def is_in_test_folder(path: str) -> bool:
+    """Say whether a file lies where other tests keep what they need."""
+    return bool({"tests", "test", "testdata"} & {*path.split("/")[:-1]})
+
+
+def top_folder(path: str) -> str:
+    """Return the first folder that a file lies in, in the project or beside it."""
+    parts = path.split("/")[:-1]
+    return "/".join(parts[: parts.count("..") + 1])
+
+
+def is_below(path: str, folder: str) -> bool:
+    """Say whether a file lies in a folder, however deep; both are seen from the project's root."""
+    if set(folder.split("/")) <= {"", ".", ".."}:  # The root, or a folder above it.
+        return path.split("/").count("..") <= folder.split("/").count("..")
+    return path.startswith(f"{folder}/")

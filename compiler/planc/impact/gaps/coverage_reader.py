@@ -1,0 +1,124 @@
+"""What the reports know of the code that ran: which lines, of which version, in which scenarios."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import cache, partial
+from pathlib import Path
+
+from planc.cli.project import CompiledPlan, CompiledScenario
+from planc.cli.running.coverage import lines_covered
+from planc.impact.gaps import go_coverage
+from planc.impact.line_coverage_store import read_coverage_data
+from planc.impact.work_tree import WorkTree
+from planc_vocabulary.blobs import blob
+
+
+@dataclass(frozen=True)
+class FileCoverage:
+    """One file in one measurement."""
+
+    lines: Mapping[int, bool]
+    source: bytes | None
+    """The file as it was measured; None where that version is lost."""
+    was_called: Callable[[int], bool] = lambda line: True
+    """Whether the function that begins in a line was entered."""
+
+
+@dataclass
+class ProjectCoverage:
+    files: dict[str, list[FileCoverage]] = field(default_factory=dict)
+    stale: set[str] = field(default_factory=set)
+    """Files that are not what they were when they were measured."""
+
+    def lines(self) -> list[bool]:
+        """Return for each line of the files that are as they were measured whether it ran."""
+        found: dict[tuple[str, int], bool] = {}
+        for path in self.files.keys() - self.stale:
+            for coverage in self.files[path]:
+                for line, ran in coverage.lines.items():
+                    found[path, line] = ran or found.get((path, line), False)
+        return list(found.values())
+
+
+def read_coverage(tree: WorkTree, reports: Path, keys: Iterable[str]) -> ProjectCoverage:
+    """Return what the last runs of some plans have measured; raises UsageError."""
+    found, there, version = ProjectCoverage(), set(tree.paths), cache(tree.version)
+    folders = [reports / key for key in keys]
+    for folder in folders:
+        blobs = _record(folder / "coverage/sources.json")
+        entered = cache(partial(_entered, folder))
+        for name, lines in lines_covered([folder / "coverage.xml"]).files.items():
+            path = _project_path(tree, there, name, blobs.get(name))
+            if path is None:
+                continue
+            now = tree.data(path) or b""
+            source = version(path, blobs[name]) if name in blobs else now
+            if source != now:
+                found.stale.add(path)
+            coverage = FileCoverage(lines, source, partial(_was_called, entered, name))
+            found.files.setdefault(path, []).append(coverage)
+    measured = [each for folder in folders for each in go_coverage.folders_in(folder)]
+    written = min((each.stat().st_mtime for each in measured), default=0.0)
+    for name, lines in go_coverage.lines_of_go(tree, measured).items():
+        if (path := tree.name(name)) in there:
+            found.files[path] = [FileCoverage(lines, tree.data(path))]
+            # Go does not say of which version a program was built.
+            if Path(name).stat().st_mtime > written:
+                found.stale.add(path)
+    return found
+
+
+def unmeasured_scenarios(
+    reports: Path, plans: Sequence[CompiledPlan]
+) -> Iterator[tuple[CompiledPlan, CompiledScenario]]:
+    """Yield the scenarios of which, or of some of whose cases, no coverage is there."""
+    for plan in plans:
+        cases: dict[str, set[str]] = {}
+        for file in (reports / plan.key).glob("scenarios/*/summary.json"):
+            said = _record(file)
+            if any(file.parent.glob("coverage/.coverage.*")) or any(
+                file.parent.glob("coverage/go/*")
+            ):
+                test = str(said.get("test")).partition("[")[0]
+                cases.setdefault(test, set()).add(str(said.get("params")))
+        for each in plan.scenarios:
+            if len(cases.get(each.test, ())) < max(each.cases, 1):
+                yield plan, each
+
+
+def _project_path(tree: WorkTree, there: set[str], name: str, measured: str | None) -> str | None:
+    """Return which file of the project was measured, also where that lay elsewhere then."""
+    if (path := tree.name(name)) in there:
+        return path
+    if not path.startswith("../"):
+        return None
+    parts = Path(name).parts
+    for start in range(1, len(parts)):
+        path = "/".join(parts[start:])
+        if path in there and (start < len(parts) - 1 or blob(tree.data(path) or b"") == measured):
+            return path
+    return None
+
+
+def _record(path: Path) -> dict[str, str]:
+    try:
+        return dict(json.loads(path.read_text(encoding="utf-8")))
+    except (OSError, ValueError, TypeError):
+        return {}
+
+
+def _entered(folder: Path) -> dict[str, set[int]]:
+    """Return the lines where functions begin that were entered: coverage counts them negative."""
+    found: dict[str, set[int]] = {}
+    for data in read_coverage_data(folder.glob("scenarios/*")):
+        for name in data.measured_files() if data and data.has_arcs() else ():
+            arcs = (data.arcs(name) if data else None) or ()
+            found.setdefault(name, set()).update(-end for arc in arcs for end in arc if end < 0)
+    return found
+
+
+def _was_called(entered: Callable[[], Mapping[str, set[int]]], name: str, line: int) -> bool:
+    return line in entered().get(name, (line,))

@@ -1,0 +1,80 @@
+"""The functions of a source file, by their lines. Files are read as text and never run."""
+
+from __future__ import annotations
+
+import ast
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from planc.diff.code_references import parse_python
+
+_GO_FUNCTION = re.compile(r"func\s+(?:\(\s*(?:\w+\s+)?\*?([\w.]+)[^)]*\)\s*)?(\w+)")
+_GO_NO_CODE = re.compile(
+    r'`[^`]*`|"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])*\'|//[^\n]*|/\*.*?\*/', re.DOTALL
+)
+_Function = ast.FunctionDef | ast.AsyncFunctionDef
+
+
+@dataclass(frozen=True)
+class Function:
+    name: str
+    """With the class or the function that it belongs to: `Store.write`."""
+    first: int
+    """The first line of its body."""
+    last: int
+    text: str = ""
+    """What tells two versions of it apart."""
+    begins: int = 0
+    """Where its body stands in the line of its `def`, which every import runs: its first line."""
+
+
+def find_functions(path: str, source: str | bytes) -> list[Function]:
+    """Return the functions of a file in Python or Go, outer ones first; none of a broken file."""
+    if path.endswith(".go"):
+        return list(_of_go(source if isinstance(source, str) else source.decode(errors="replace")))
+    tree = parse_python(source)
+    lines = (source.encode() if isinstance(source, str) else source).splitlines()
+    try:
+        return list(_of_python(tree, "", lines)) if tree else []
+    except RecursionError:
+        return []
+
+
+def _of_python(node: ast.AST, within: str, lines: list[bytes]) -> Iterator[Function]:
+    for each in ast.iter_child_nodes(node):
+        if isinstance(each, _Function) and not _only_declares(each):
+            body = each.body[0]
+            shared = lines[body.lineno - 1][: body.col_offset].strip()
+            begins = min(part.lineno for part in (each, *each.decorator_list)) if shared else 0
+            last = each.end_lineno or each.lineno
+            yield Function(within + each.name, body.lineno, last, ast.dump(each), begins)
+        inner = f"{within}{each.name}." if isinstance(each, _Function | ast.ClassDef) else within
+        yield from _of_python(each, inner, lines)
+
+
+def _only_declares(function: _Function) -> bool:
+    """Say whether there is nothing to run: a protocol, an overload, an abstract method."""
+    names = {ast.unparse(each).rpartition(".")[2] for each in function.decorator_list}
+    idle = (ast.Pass, ast.Raise) if "abstractmethod" in names else ()
+    return all(is_docstring(each) or isinstance(each, idle) for each in function.body)
+
+
+def is_docstring(statement: ast.stmt) -> bool:
+    """Say whether a statement is a docstring, or `...`."""
+    return isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
+
+
+def _of_go(text: str) -> Iterator[Function]:
+    """Yield functions as gofmt leaves them: what begins in the first column ends there."""
+    code = _GO_NO_CODE.sub(lambda found: "\n" * found[0].count("\n") + " ", text)
+    name, first = "", 0
+    for number, line in enumerate(code.split("\n"), 1):
+        if found := _GO_FUNCTION.match(line):
+            name, first = ".".join(filter(None, found.groups())), number
+            if line.rstrip().endswith("}"):
+                yield Function(name, number, number)
+                name = ""
+        elif name and line.rstrip() == "}":
+            yield Function(name, first + 1, number - 1)
+            name = ""

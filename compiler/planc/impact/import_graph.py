@@ -1,0 +1,176 @@
+"""The Python of a project that a module can come to run: rather too much than too little.
+
+Where modules are looked for is decided when they run, by `pythonpath`, by PYTHONPATH, by what is
+installed. So a name that is not found nearby stands for every module of that name, in any folder.
+"""
+
+from __future__ import annotations
+
+import ast
+import posixpath
+import re
+import sys
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+
+from planc.diff.code_references import (
+    SUFFIX,
+    imports_as_written,
+    parse_python,
+    paths_of,
+    programs_in_command,
+)
+from planc.impact.work_tree import WorkTree
+
+_DOTTED = re.compile(r"\w+(\.\w+)+")
+_WORD = re.compile(r"[\w.*-]+")
+_BY_NAME = frozenset({"import_module", "__import__", "run_module"})
+"""Functions that load the module whose name they are given."""
+_LOADING = frozenset({
+    "spec_from_file_location", "SourceFileLoader", "module_from_spec", "run_path", "resolve_name",
+    "iter_modules", "walk_packages", "entry_points", "import_string", "exec", "eval",
+    "django", "celery", "alembic", "pluggy", "stevedore", "hydra",
+})  # fmt: skip
+"""Functions and packages that load modules which no `import` names."""
+_LISTING = frozenset({"listdir", "scandir", "iterdir", "glob", "rglob", "walk"})
+_STARTING = re.compile(
+    r"subprocess|create_subprocess_\w+|subprocess_(exec|shell)|system|popen|exec[lv]p?e?"
+    r"|posix_spawnp?|fork|multiprocessing|ProcessPoolExecutor|ctypes|cffi"
+)
+"""Those that start programs, or call into them."""
+
+
+@dataclass(frozen=True)
+class ImportClosure:
+    """Some Python with all that it imports."""
+
+    files: frozenset[str] = frozenset()
+    words: frozenset[str] = frozenset()
+    """Those of its texts: among them are the names of the files that it reads."""
+    loads: str = ""
+    """One of the files, if it loads modules whose names are only known when it runs."""
+    starts: str = ""
+    """One of the files, if it starts programs."""
+    lists: bool = False
+    """Whether it looks into folders, and so comes to files of which it has no name."""
+
+
+@dataclass(frozen=True)
+class _Module:
+    imports: tuple[tuple[str, Sequence[str]], ...]
+    words: frozenset[str]
+    loads: bool
+    starts: bool
+    lists: bool
+
+
+def words_of(texts: Iterable[str]) -> frozenset[str]:
+    return frozenset(word for text in texts for word in _WORD.findall(text))
+
+
+class ImportGraph:
+    """The Python files among `paths`; those that are gone are still found by who imports them."""
+
+    def __init__(self, tree: WorkTree, paths: Iterable[str]) -> None:
+        self._tree = tree
+        self._paths = {path for path in paths if path.endswith(SUFFIX)}
+        self._read: dict[str, _Module] = {}
+        self._imports: dict[tuple[str, tuple[str, ...]], set[str]] = {}
+        self._codes: dict[tuple[frozenset[str], tuple[str, ...]], ImportClosure] = {}
+        self._folders: dict[str, set[str]] = {}
+        """By a name: the folders that hold a module, or a folder with modules, of that name."""
+        for path in self._paths:
+            parts = path.removesuffix(SUFFIX).split("/")
+            for depth, part in enumerate(parts):
+                self._folders.setdefault(part, set()).add("/".join(parts[:depth]))
+
+    def find(self, name: str, near: Sequence[str]) -> frozenset[str]:
+        """Return the files of a module or of a script, with the packages around it."""
+        if name.endswith(SUFFIX):
+            tail = "/" + re.sub(r"^[./]*/", "", name)
+            found = self._in(name, near)
+            return found or frozenset(path for path in self._paths if f"/{path}".endswith(tail))
+        top = name.partition(".")[0]
+        found = self._in(name, near)
+        searched = [each for each in near if not self._is_package(each)]
+        if top in sys.stdlib_module_names or self._in(top, searched):
+            return found
+        others = [each for each in self._folders.get(top, ()) if not self._is_package(each)]
+        return found | self._in(name, others)
+
+    def code(self, files: Iterable[str], near: Sequence[str]) -> ImportClosure:
+        """Return files with all that they import; `near` is where the runtime looks first."""
+        key = (frozenset(files), tuple(near))
+        if key not in self._codes:
+            found: dict[str, _Module] = {}
+            waiting = list(key[0])
+            while waiting:
+                if (path := waiting.pop()) not in found:
+                    found[path] = self._module(path)
+                    if (path, key[1]) not in self._imports:
+                        self._imports[path, key[1]] = set(self._imported(path, near))
+                    waiting += self._imports[path, key[1]]
+            self._codes[key] = ImportClosure(
+                frozenset(found),
+                frozenset().union(*(each.words for each in found.values())),
+                min((path for path, each in found.items() if each.loads), default=""),
+                min((path for path, each in found.items() if each.starts), default=""),
+                any(each.lists for each in found.values()),
+            )
+        return self._codes[key]
+
+    def _imported(self, path: str, near: Sequence[str]) -> Iterator[str]:
+        yield self._tree.name(self._tree.root / path)  # What it is a link to.
+        for name, folders in self._module(path).imports:
+            if name.startswith("."):
+                yield from self._in(name[1:] or "__init__", folders)
+            else:
+                yield from self.find(name, [*folders, *near])
+
+    def _in(self, name: str, folders: Iterable[str]) -> frozenset[str]:
+        return frozenset(path for folder in folders for path in paths_of(name, folder)
+                         if path in self._paths)  # fmt: skip
+
+    def _is_package(self, folder: str) -> bool:
+        return posixpath.join(folder, "__init__.py") in self._paths
+
+    def _module(self, path: str) -> _Module:
+        if path not in self._read:
+            self._read[path] = _module(self._tree.data(path) or b"", path)
+        return self._read[path]
+
+
+def _module(data: bytes, path: str) -> _Module:
+    here = [posixpath.dirname(path)]
+    found = list(imports_as_written(data, path))
+    tree = parse_python(data)
+    nodes = list(ast.walk(tree)) if tree else []
+    docstrings = {node.value for node in nodes if isinstance(node, ast.Expr)}
+    texts = [node.value for node in nodes if isinstance(node, ast.Constant)
+             and isinstance(node.value, str) and node not in docstrings]  # fmt: skip
+    used = {part for name, _ in found for part in name.split(".")} - _BY_NAME
+    used |= {each.name for node in nodes if isinstance(node, ast.ImportFrom)
+             for each in node.names if each.asname}  # fmt: skip
+    for node in nodes:
+        match node:
+            case ast.Call(func=ast.Name(id=name) | ast.Attribute(attr=name), args=given):
+                match given:
+                    case [ast.Constant(value=str(text)), *_] if (
+                        name in _BY_NAME and text.partition(".")[0]
+                    ):
+                        found += [(text, here), (f"{text}.__main__", here)]
+                    case _:
+                        used.add(name)
+    for text in texts:
+        found += [(name, here) for name in programs_in_command(text)]
+        found += [(text, here)] if _DOTTED.fullmatch(text) else []
+    if "__all__" in (node.id for node in nodes if isinstance(node, ast.Name)):
+        # `from package import *` loads the modules that stand in it.
+        found += [(f".{text}", here) for text in texts if text.isidentifier()]
+    return _Module(
+        tuple(found),
+        words_of(texts),
+        loads=bool(used & (_LOADING | _BY_NAME)),
+        starts=any(map(_STARTING.fullmatch, used)),
+        lists=bool(used & _LISTING),
+    )

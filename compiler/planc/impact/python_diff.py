@@ -1,0 +1,142 @@
+"""Whether two versions of a Python file differ in anything that a run came to.
+
+Statements are compared, not lines: one that spans several lines is measured by some of them only,
+and a comment moves all that follows. A block that was never entered may change as it likes.
+"""
+
+from __future__ import annotations
+
+import ast
+import warnings
+from collections.abc import Collection, Iterator, Sequence
+
+from planc.diff.code_references import parse_python
+
+_BLOCKS = ("body", "orelse", "finalbody")
+_CLAUSES = ("handlers", "cases")
+_Function = ast.FunctionDef | ast.AsyncFunctionDef
+
+
+def first_executed_difference(measured: bytes, other: bytes, ran: Collection[int]) -> int | None:
+    """Return the first line of the measured version where a run of the other one would part.
+
+    None where both do the same in a run that went through the lines `ran`.
+    """
+    old, new = parse_python(measured), parse_python(other)
+    if old is None or new is None or not _compiles(other):
+        return 1
+    first = next(filter(_is_traceable, old.body), None)
+    if first is None or first.lineno not in ran:
+        return 1  # It was imported before anybody measured: what ran then is not known.
+    try:
+        return next(_in_block(old.body, new.body, frozenset(ran), 1), None)
+    except RecursionError:
+        return 1
+
+
+def _compiles(source: bytes) -> bool:
+    """Say whether Python takes it: an `await` outside of `async def` ends every import."""
+    try:
+        with warnings.catch_warnings(action="ignore"):
+            compile(source, "", "exec", dont_inherit=True)
+    except (SyntaxError, ValueError, RecursionError):
+        return False
+    return True
+
+
+def _in_block(
+    old: Sequence[ast.stmt], new: Sequence[ast.stmt], ran: frozenset[int], head: int
+) -> Iterator[int]:
+    """Yield where two blocks part; `head` is the line of what they belong to, which did run."""
+    at = 0
+    while at < min(len(old), len(new)) and _head(old[at]) == _head(new[at]):
+        if _has_run(old[at], ran):
+            yield from _in_statement(old[at], new[at], ran)
+        at += 1
+    if at == len(old) == len(new):
+        return
+    rest = [each for each in old[at:] if _is_traceable(each)]
+    before = [each for each in old[:at] if _is_traceable(each)]
+    if not rest and not before:
+        yield head
+    yield from (each.lineno for each in rest or before[-1:] if _has_run(each, ran))
+
+
+def _in_statement(old: ast.AST, new: ast.AST, ran: frozenset[int]) -> Iterator[int]:
+    line = old.pattern.lineno if isinstance(old, ast.match_case) else getattr(old, "lineno", 1)
+    if isinstance(old, _Function) and isinstance(new, _Function) and _scope_differs(old, new):
+        # Whoever calls a generator runs none of its lines.
+        called = any(_has_run(each, ran) for each in old.body)
+        if called or _yields(old) != _yields(new):
+            yield line
+    for name in _BLOCKS:
+        yield from _in_block(getattr(old, name, ()), getattr(new, name, ()), ran, line)
+    for name in _CLAUSES:
+        for one, other in zip(getattr(old, name, ()), getattr(new, name, ()), strict=True):
+            yield from _in_statement(one, other, ran)
+
+
+def _head(node: ast.AST) -> list[object]:
+    """Return what a statement is without the blocks in it."""
+    found: list[object] = [type(node)]
+    for name, value in ast.iter_fields(node):
+        parts = value if isinstance(value, list) else [value]
+        if name in _CLAUSES:
+            found.append([_head(each) for each in parts])
+        elif name not in _BLOCKS:
+            found.append([ast.dump(e) if isinstance(e, ast.AST) else e for e in parts])
+    if isinstance(node, _Function):
+        found.append(ast.get_docstring(node, clean=False))
+    return found
+
+
+def _has_run(statement: ast.stmt, ran: frozenset[int]) -> bool:
+    return not ran.isdisjoint(range(statement.lineno, (statement.end_lineno or 0) + 1))
+
+
+def _is_traceable(statement: ast.stmt) -> bool:
+    match statement:
+        case ast.Global() | ast.Nonlocal() | ast.Pass() | ast.AnnAssign(value=None):
+            return False
+        case ast.Expr(value=ast.Constant()):
+            return False
+    return True
+
+
+def _scope_differs(old: _Function, new: _Function) -> bool:
+    """Say whether a statement counts without being run: `yield`, or one that makes a name local."""
+    names = [{node.id for node in ast.walk(each) if isinstance(node, ast.Name)}
+             for each in (old, new)]  # fmt: skip
+    rebound = (_local_names(old) ^ _local_names(new)) & names[0] & names[1]
+    return bool(rebound) or _yields(old) != _yields(new)
+
+
+def _yields(function: _Function) -> bool:
+    return any(isinstance(node, ast.Yield | ast.YieldFrom) for node in _nodes_in_scope(function))
+
+
+def _local_names(function: _Function) -> set[str]:
+    """Return the names that are a function's own."""
+    found, foreign = set(), set()
+    for node in _nodes_in_scope(function):
+        match node:
+            case ast.Global(names=names) | ast.Nonlocal(names=names):
+                foreign.update(names)
+            case ast.Name(id=name, ctx=ast.Store() | ast.Del()) | ast.arg(arg=name):
+                found.add(name)
+            case ast.alias():
+                found.add(node.asname or node.name.partition(".")[0])
+            case _ if isinstance(given := getattr(node, "name", None), str):
+                found.add(given)
+    return found - foreign
+
+
+def _nodes_in_scope(node: ast.AST) -> Iterator[ast.AST]:
+    """Yield what a function is made of, without the insides of what has names of its own."""
+    scopes = (_Function, ast.Lambda, ast.ClassDef)
+    for each in ast.iter_child_nodes(node):
+        yield each
+        if isinstance(each, ast.comprehension):
+            yield from (inner for part in (each.iter, *each.ifs) for inner in _nodes_in_scope(part))
+        elif not isinstance(each, scopes):
+            yield from _nodes_in_scope(each)

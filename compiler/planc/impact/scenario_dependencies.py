@@ -1,0 +1,145 @@
+"""What each scenario can reach of the project's files, going by its plan and by their text."""
+
+from __future__ import annotations
+
+import posixpath
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+
+from planc import model as m
+from planc.diff.code_references import SUFFIX, code_references, programs_in_command
+from planc.diff.declaration_usage import DeclarationUsage
+from planc.diff.revisions import Revision
+from planc.impact.import_graph import ImportClosure, ImportGraph, words_of
+from planc.impact.work_tree import WorkTree
+from planc.model.base import Part
+from planc.pipeline.snapshots import snapshot
+
+_SHELL = re.compile(r"(^|[\s/])(ba|da|z)?sh\s|\.sh\b|\bmake\b")
+
+
+@dataclass(frozen=True)
+class Dependencies:
+    plans: frozenset[str]
+    """Its plan, and the libraries of that."""
+    nodes: ImportClosure
+    """What its nodes run."""
+    helpers: ImportClosure
+    """Clients, checks, steps, commands around the nodes: nobody measures which lines they run."""
+    copies: frozenset[str]
+    words: frozenset[str]
+    """Those of all texts, in the plan and in the code."""
+    go: frozenset[str]
+    """The folders of the Go modules that its programs are built from."""
+    program: str
+    """What runs a program of which nobody knows what it is made of, if anything does."""
+    mortal: bool
+    """Whether nodes may end by themselves, without saving what they ran."""
+
+    @property
+    def files(self) -> frozenset[str]:
+        return self.nodes.files | self.helpers.files
+
+
+def find_dependencies(
+    tree: WorkTree, paths: Iterable[str], plans: Iterable[str]
+) -> dict[tuple[str, str], Dependencies]:
+    """Return the footprints of the scenarios of some plans, by plan and title, among `paths`."""
+    paths = list(paths)
+    side = Revision(snapshot(str(tree.root), plans))
+    reach, modules = DeclarationUsage(side), ImportGraph(tree, paths)
+    go = {posixpath.dirname(path) for path in paths if posixpath.basename(path) == "go.mod"}
+    found = {}
+    for plan in side.snapshot.plans.values():
+        for scenario in plan.scenarios:
+            named = (*m.references(scenario), *scenario.clusters, *scenario.mocks)
+            keys = sorted({key for each in named for key in reach.closure(each)})
+            used = [side.declarations[key] for key in keys if key in side.declarations]
+            found[plan.path, scenario.name] = _dependencies_of(plan, scenario, used, modules, go)
+    return found
+
+
+def _dependencies_of(
+    plan: m.Plan, scenario: m.Scenario, used: Sequence[Part], modules: ImportGraph, go: set[str]
+) -> Dependencies:
+    near = sorted({"", *map(posixpath.dirname, (plan.path, *plan.uses))})
+    services = [each for each in used if isinstance(each, m.Service)]
+    around = [each for each in (scenario, *used) if not isinstance(each, m.Service)]
+    around += [each.changed(command=None, python=None) for each in services]
+
+    def files(names: Iterable[str]) -> set[str]:
+        return {path for name in names for path in modules.find(name, near)}
+
+    nodes = files(each.python.partition(":")[0] for each in services if each.python)
+    built: set[str] = set()
+    programs = [f"`{text.strip()}`" for text in _commands(around) if _SHELL.search(text)]
+    for service in services:
+        command = " ".join(_strings(service.command))
+        own = files(programs_in_command(command))
+        if own:  # `flask --app shop`, and the like.
+            nodes |= own | files(words_of([command]))
+        if service.command is None or (
+            (own or _is_installed(service)) and not _SHELL.search(command)
+        ):
+            continue
+        if not _SHELL.search(command) and (module := _go_module(service, go)) is not None:
+            built.add(module)
+        else:
+            programs.append(f"the command of `{service.name}`")
+
+    named = [place for part in around for place, _ in code_references(part)]
+    copies = frozenset(place.name for place in named if place.copied)
+    texts = [text for part in around for text in _strings(part)]
+    helpers = files(place.name for place in named if not place.copied)
+    helpers |= files(name for text in texts for name in programs_in_command(text))
+    helpers |= {path for path in copies if path.endswith(SUFFIX)}
+    both = modules.code(nodes, near), modules.code(helpers, near)
+    texts += [text for each in services for text in _strings(each.command)]
+    texts += [source.name for each in services for need in each.needs for source in need.sources]
+    return Dependencies(
+        frozenset((plan.path, *plan.uses)),
+        *both,
+        copies,
+        words_of(texts) | both[0].words | both[1].words,
+        frozenset(built),
+        next(filter(None, (*programs, *(each.starts for each in both))), ""),
+        scenario.mortal or any(each.mortal for each in services),
+    )
+
+
+def _strings(part: Part | None) -> Iterator[str]:
+    for item in m.walk(part):
+        match item:
+            case m.Constant(value=str() as text):
+                yield text
+            case m.Template(parts=parts):
+                yield from (each for each in parts if isinstance(each, str))
+
+
+def _commands(parts: Iterable[Part]) -> Iterator[str]:
+    """Yield the commands that are run beside the nodes."""
+    for item in m.walk(tuple(parts)):
+        match item:
+            case m.ExecCall(command=command) | m.Service(setup=command) if command is not None:
+                yield " ".join(_strings(command))
+
+
+def _is_installed(service: m.Service) -> bool:
+    """Say whether a service's programs come from wheels or packages, and not from the project."""
+    sources = [
+        source.form for need in service.needs if need.form == "binary" for source in need.sources
+    ]
+    return bool(sources) and "path" not in sources
+
+
+def _go_module(service: m.Service, modules: set[str]) -> str | None:
+    """Return the Go module in which a service's binary lies, unless that is the whole project."""
+    for source in (
+        source for need in service.needs for source in need.sources if source.form == "path"
+    ):
+        folder = posixpath.normpath(posixpath.join(service.folder, source.name))
+        while folder := posixpath.dirname(folder).rstrip("/"):
+            if folder in modules:
+                return folder
+    return None

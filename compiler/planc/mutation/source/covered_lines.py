@@ -1,0 +1,60 @@
+"""Which lines of the services' own code ran."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from pathlib import Path
+
+from planc import model as m
+from planc.cache import Inputs
+from planc.cli.project import Compiled
+from planc.cli.running.coverage import lines_covered
+from planc.cli.running.session import Settings
+from planc.diff.code_references import SUFFIX, code_references, files_of
+from planc.pipeline.outputs import generated_from
+from planc.pipeline.snapshots import snapshot
+
+CoveredLines = Mapping[str, Mapping[str, set[int]]]
+"""By a plan's key, the lines of each file that its nodes ran."""
+
+
+def read_covered_lines(compiled: Compiled, settings: Settings) -> CoveredLines:
+    """Return what a measured run has left of the Python below its root."""
+    found: dict[str, dict[str, set[int]]] = {}
+    root = settings.root.resolve()
+    for plan in compiled.plans:
+        found[plan.key] = {}
+        for name, lines in lines_covered(
+            [settings.reports / plan.key / "coverage.xml"]
+        ).files.items():
+            path, hit = (root / name).resolve(), {line for line in lines if lines[line]}
+            if hit and path.is_relative_to(root) and not _is_test_code(path):
+                found[plan.key][str(path.relative_to(root))] = hit
+    return found
+
+
+def _is_test_code(path: Path) -> bool:
+    return (
+        path.suffix != SUFFIX or path.name == "conftest.py" or generated_from(str(path)) is not None
+    )
+
+
+def files_in(ran: CoveredLines) -> set[str]:
+    return {path for files in ran.values() for path in files}
+
+
+def helper_files(compiled: Compiled, root: Path) -> set[str]:
+    """Return the plans' own clients, checks and models: a simulation measures them with the nodes.
+
+    That a scenario fails once its check is broken says nothing about the service.
+    """
+    inputs, services, others = Inputs(str(root)), set[str](), set[str]()
+    for plan in snapshot(str(root), [each.source for each in compiled.plans]).plans.values():
+        for place, item in code_references(plan):
+            files = files_of(place, inputs)
+            if isinstance(item, m.Service):
+                services.update(files)
+            else:
+                own = f"/{place.name.replace('.', '/')}{SUFFIX}"
+                others.update(path for path in files if f"/{path}".endswith(own))
+    return others - services

@@ -1,0 +1,183 @@
+"""Small changes of a program, of the kind that people make by mistake.
+
+A change replaces a piece of one line, so that all others stay where they are. Nothing is run here.
+"""
+
+from __future__ import annotations
+
+import ast
+import io
+import re
+import tokenize
+from collections.abc import Container, Iterator
+from dataclasses import dataclass
+from itertools import pairwise
+from random import Random
+
+_OPERATORS: dict[type[ast.AST], tuple[str, str]] = {
+    ast.Lt: ("<", "<="),
+    ast.LtE: ("<=", "<"),
+    ast.Gt: (">", ">="),
+    ast.GtE: (">=", ">"),
+    ast.Eq: ("==", "!="),
+    ast.NotEq: ("!=", "=="),
+    ast.In: ("in", "not in"),
+    ast.NotIn: ("not in", "in"),
+    ast.Is: ("is", "is not"),
+    ast.IsNot: ("is not", "is"),
+    ast.And: ("and", "or"),
+    ast.Or: ("or", "and"),
+    ast.Add: ("+", "-"),
+    ast.Sub: ("-", "+"),
+}
+_LOGGING_CALL = re.compile(
+    r"print|log|(logging|warnings)\..*"
+    r"|(.*[._])?(log|logger)\.(debug|info|warn|warning|error|exception|critical)",
+    re.IGNORECASE,
+)
+"""What only tells: without it a service is no worse."""
+
+
+@dataclass(frozen=True)
+class Mutant:
+    path: str
+    """Relative to the project's root."""
+    line: int
+    before: str
+    """The line as it is, without its indentation."""
+    after: str
+    first: int
+    last: int
+    """The columns that are replaced, in bytes of UTF-8."""
+    by: str
+    statement: int
+    """The line at which its statement begins: of that one it is known whether it ran."""
+
+    def applied(self, source: bytes) -> bytes:
+        encoding, lines = _in_utf8(source)
+        old = lines[self.line - 1]
+        lines[self.line - 1] = old[: self.first] + self.by.encode() + old[self.last :]
+        return b"".join(lines).decode().encode(encoding)
+
+
+def generate_mutants(path: str, source: bytes, ran: Container[int]) -> list[Mutant]:
+    """Return all small changes of the lines that ran; none where the file cannot be read."""
+    try:
+        _, lines = _in_utf8(source)
+        tree = ast.parse(source)
+    except (SyntaxError, ValueError, RecursionError):
+        return []
+    found = []
+    for statement, node in _mutable_nodes(tree, 0):
+        for line, first, last, by in _replacements(node, lines) if statement in ran else ():
+            text = lines[line - 1]
+            after = text[:first] + by.encode() + text[last:]
+            before, now = (each.decode("utf-8", "replace").strip() for each in (text, after))
+            found.append(Mutant(path, line, before, now, first, last, by, statement))
+    return found
+
+
+def _in_utf8(source: bytes) -> tuple[str, list[bytes]]:
+    """Return the encoding of a program, and its lines as `ast` counts their columns."""
+    encoding, _ = tokenize.detect_encoding(io.BytesIO(source).readline)
+    return encoding, source.decode(encoding).encode().splitlines(keepends=True)
+
+
+def _mutable_nodes(node: ast.AST, statement: int) -> Iterator[tuple[int, ast.AST]]:
+    """Yield what can be changed to some effect, each with the first line of its statement."""
+    # Before Python 3.12 columns within an f-string are not to be trusted.
+    if isinstance(node, ast.JoinedStr) or (isinstance(node, ast.Expr) and _is_logging(node.value)):
+        return
+    if isinstance(node, ast.stmt):
+        statement = node.lineno
+    yield statement, node
+    for field, inner in ast.iter_fields(node):
+        if field not in ("annotation", "returns"):
+            for each in inner if isinstance(inner, list) else [inner]:
+                yield from _mutable_nodes(each, statement) if isinstance(each, ast.AST) else ()
+
+
+def sample_mutants(found: list[Mutant], most: int, seed: int) -> list[Mutant]:
+    """Return some of many changes, of as many lines as there are, always the same ones."""
+    random, lines = Random(seed), dict[tuple[str, int], list[Mutant]]()
+    for each in found:
+        lines.setdefault((each.path, each.line), []).append(each)
+    rows = list(lines.values())
+    random.shuffle(rows)
+    for row in rows:
+        random.shuffle(row)
+    chosen: list[Mutant] = []
+    while rows and len(chosen) < most:
+        chosen += [row.pop() for row in rows[: most - len(chosen)]]
+        rows = [row for row in rows if row]
+    return sorted(chosen, key=lambda each: (each.path, each.line, each.first))
+
+
+Replacement = tuple[int, int, int, str]
+"""A line, its first and last column to replace, and by what."""
+
+
+def _replacements(node: ast.AST, lines: list[bytes]) -> Iterator[Replacement]:
+    match node:
+        case ast.Compare(left=left, ops=ops, comparators=others):
+            sides = [left, *others]
+            for operator, one, other in zip(ops, sides, others, strict=False):
+                yield from _replace_operator(operator, one, other, lines)
+        case ast.BoolOp(op=operator, values=values):
+            for one, other in pairwise(values):
+                yield from _replace_operator(operator, one, other, lines)
+        case ast.BinOp(op=ast.Add() | ast.Sub() as operator, left=left, right=right):
+            if not _is_string(left) and not _is_string(right):
+                yield from _replace_operator(operator, left, right, lines)
+        case ast.Constant(value=bool() as value):
+            yield from _replace_node(node, str(not value), lines)
+        case ast.Constant(value=int() as value):
+            yield from _replace_node(node, str(value + 1), lines)
+        case ast.Expr(value=ast.Call() | ast.Await()):
+            yield from _replace_node(node, "pass", lines)
+        case ast.Return(value=ast.expr() as value) if not _is_none(value):
+            yield from _replace_node(value, "None", lines)
+        case ast.If(test=test) | ast.While(test=test):
+            text = lines[test.lineno - 1][test.col_offset : test.end_col_offset]
+            yield from _replace_node(test, f"not ({text.decode('utf-8', 'replace')})", lines)
+
+
+def _replace_operator(
+    operator: ast.AST, one: ast.expr, other: ast.expr, lines: list[bytes]
+) -> Iterator[Replacement]:
+    words = _OPERATORS.get(type(operator))
+    if words is None or one.end_lineno != other.lineno or one.end_col_offset is None:
+        return
+    old, new = words
+    text = lines[other.lineno - 1][one.end_col_offset : other.col_offset]
+    if found := re.search(rb"\s+".join(map(re.escape, old.encode().split())), text):
+        yield (
+            other.lineno,
+            one.end_col_offset + found.start(),
+            one.end_col_offset + found.end(),
+            new,
+        )
+
+
+def _replace_node(node: ast.expr | ast.stmt, by: str, lines: list[bytes]) -> Iterator[Replacement]:
+    if node.end_lineno == node.lineno and node.end_col_offset is not None:
+        # `if(x):` and `return[x]` have no space of their own.
+        joined = lines[node.lineno - 1][: node.col_offset][-1:].isalpha()
+        yield node.lineno, node.col_offset, node.end_col_offset, " " * joined + by
+
+
+def _is_logging(called: ast.expr) -> bool:
+    call = called.value if isinstance(called, ast.Await) else called
+    return (
+        isinstance(call, ast.Call) and _LOGGING_CALL.fullmatch(ast.unparse(call.func)) is not None
+    )
+
+
+def _is_string(value: ast.expr) -> bool:
+    return isinstance(value, ast.JoinedStr) or (
+        isinstance(value, ast.Constant) and isinstance(value.value, str | bytes)
+    )
+
+
+def _is_none(value: ast.expr) -> bool:
+    return isinstance(value, ast.Constant) and value.value is None

@@ -1,0 +1,43 @@
+"""What the compiler has understood of the operations that a plan's loads do."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from planc import model as m
+from planc.show.source_text import join_words
+from planc_vocabulary import VERBS, read_meaning
+
+
+def explain_operations(plan: m.Plan) -> Iterator[str]:
+    """Yield a line for each operation of the clients that the plan's workloads use."""
+    declared = {each.key: each for each in plan.declarations}
+    clients = {w.client.key: None for w in declared.values() if isinstance(w, m.Workload)}
+    for key in clients:
+        client = declared.get(key)
+        if isinstance(client, m.Client):
+            yield from (_operation(client, each) for each in client.operations)
+
+
+def _operation(client: m.Client, operation: m.Operation) -> str:
+    meaning = read_meaning(operation.means)
+    verb = VERBS.get(meaning.verb)
+    does = f"{meaning.verb}: {verb.meaning}" if verb else "nothing that the checkers know"
+    pairs = zip(operation.parameters, meaning.roles, strict=True)
+    parts = [f"`{name}` is {_noun(role)}" for name, role in pairs]
+    called = f"{client.name}.{operation.name}({', '.join(operation.parameters)})"
+    return f"- `{called}`: {does}{'; ' if parts else ''}{join_words(parts)}"
+
+
+def _noun(role: str) -> str:
+    return {
+        "part": "the rest of its address",
+        "client": "who asks",
+        "other": "something that no checker looks at",
+        "number": "the value, a whole number",
+        "old": "the value expected",
+        "new": "the value written instead",
+        "target": "the key where it goes",
+        "sequence": "the client's running number",
+        "ttl": "the seconds it lasts",
+    }.get(role, f"the {role}")

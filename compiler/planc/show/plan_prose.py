@@ -1,0 +1,150 @@
+"""A plan in plain sentences: a paragraph for each scenario, as one engineer would tell another.
+
+Every number and every name is the plan's own; where the language already reads as English, its own
+words are used. Nothing is left out but addresses and how calls are written.
+"""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.show.operation_prose import explain_operations
+from planc.show.source_text import SourceText, join_words, seconds
+from planc.show.statement_prose import StatementDescriber
+
+
+def explain(plan: m.Plan, words: SourceText) -> str:
+    """Return a plan as Markdown."""
+    return _PlanDescriber(plan, words).plan_text()
+
+
+class _PlanDescriber(StatementDescriber):
+    def plan_text(self) -> str:
+        plan = self.plan
+        parts = [f"# {plan.title}", ""]
+        if plan.about:
+            parts += [plan.about, ""]
+        parts += [self.header(), ""]
+        if shared_declarations := self.shared_declarations():
+            parts += [shared_declarations, ""]
+        if operations := list(explain_operations(plan)):
+            parts += ["What its loads and checkers take the operations for:", "", *operations, ""]
+        if faults := self.faults():
+            parts += ["Its own faults:", "", *faults, ""]
+        for each in plan.scenarios:
+            parts += [f"## {each.name}", "", self.scenario(each), ""]
+        return "\n".join(parts)
+
+    def header(self) -> str:
+        plan = self.plan
+        owner = f" Owner: {plan.owner}." if plan.owner else ""
+        number = len(plan.scenarios)
+        tests = f"{number} scenario{'s' * (number != 1)}"
+        return f"This plan has {tests}; a failure would be of {plan.severity} severity.{owner}"
+
+    # --- what there is --------------------------------------------------------------------------
+
+    def shared_declarations(self) -> str:
+        """Tell of clusters, load and stand-ins, which all scenarios share."""
+        description: list[str] = []
+        for each in self.plan.declarations:
+            match each:
+                case m.Cluster():
+                    description.append(self.cluster(each))
+                case m.Workload():
+                    description.append(self.workload(each))
+                case m.Mock():
+                    description.append(f"The mock `{each.name}` stands in for a service.")
+        return " ".join(description)
+
+    def faults(self) -> list[str]:
+        """Tell once what each declared fault is made of."""
+        description = []
+        for each in self.plan.declarations:
+            if isinstance(each, m.Fault):
+                name = each.name.replace("_", " ")
+                of = f" of {join_words(list(each.parameters))}" if each.parameters else ""
+                description.append(f"- *{name}*{of}: {self.block(each.body)}")
+        return description
+
+    def cluster(self, cluster: m.Cluster) -> str:
+        members = []
+        for each in cluster.members:
+            count = self.text(each.count)
+            where = f" in zone {each.zone}" if each.zone else ""
+            spare = "spare " if each.spare else ""
+            noun = "node" if count == "1" else "nodes"
+            members.append(f"{count} {spare}{noun} of `{each.service.name}`{where}")
+        description = f"The cluster `{cluster.name}` has {join_words(members)}"
+        if cluster.links is not None:
+            links = cluster.links
+            jitter = f" give or take {seconds(links.jitter)}" if links.jitter else ""
+            loss = f" and loses {links.loss * 100:.6g}% of the packets" if links.loss else ""
+            description += (
+                f"; its network takes {seconds(links.delay)}{jitter}{loss} also on good days"
+            )
+        keys = dict.fromkeys(each.service.key for each in cluster.members if not each.spare)
+        for owner in (*map(self.plan.declaration, keys), cluster):
+            if isinstance(owner, m.Service | m.Cluster) and owner.after_ready:
+                description += (
+                    f". When it is ready: {self.block(owner.after_ready.body).rstrip('.')}"
+                )
+        return f"{description}."
+
+    def workload(self, load: m.Workload) -> str:
+        clients = self.text(load.clients) if load.clients else "one"
+        noun = "client" if clients in ("1", "one") else "clients"
+        who = f"`{load.name}` is {clients} {noun} of `{load.cluster.name}`"
+        if load.rate is None:
+            pace = "each of which waits for its answer before it asks again"
+        elif load.rate.end is None:
+            pace = f"asking at {self.text(load.rate.start)} whether or not answers come"
+        else:
+            pace = (f"asking at {self.text(load.rate.start)}, rising to "
+                    f"{self.text(load.rate.end)}, whether or not answers come")  # fmt: skip
+        mix = [f"{share * 100:.6g}% {name}" for name, share in load.mix]
+        description = f"{who}, {pace}{': ' + join_words(mix) if mix else ''}."
+        if load.values is None or load.values.described is None:
+            return description
+        return f"{description} It writes {self.generated(load.values.form, load.values.described)}."
+
+    # --- scenarios ------------------------------------------------------------------------------
+
+    def scenario(self, scenario: m.Scenario) -> str:
+        description = [
+            *self.conditions(scenario),
+            *self.statements(scenario.body),
+            *self.claims(scenario),
+        ]
+        return " ".join(description)
+
+    def conditions(self, scenario: m.Scenario) -> list[str]:
+        description = []
+        if scenario.cases is not None:
+            rows = len(scenario.cases.rows)
+            columns = join_words([f"`{each}`" for each in scenario.cases.columns])
+            description.append(f"Once for each of the {rows} rows of a table of {columns}:")
+        for loop in scenario.loops:
+            description.append(f"For each `{loop.name}` of {self.text(loop.values)}:")
+        for own in scenario.own_clusters:
+            description.append(self.cluster(own))
+        if scenario.only_on:
+            description.append(f"This runs only on {join_words(list(scenario.only_on))}.")
+        if scenario.mortal:
+            description.append("Its nodes may end by themselves.")
+        for backend, reason in scenario.skip_on:
+            description.append(f"It is skipped on {backend}{f': {reason}' if reason else ''}.")
+        return description
+
+    def claims(self, scenario: m.Scenario) -> list[str]:
+        description = []
+        if scenario.timeout is not None:
+            description.append(f"All of it must be done within {seconds(scenario.timeout)}.")
+        if scenario.covers:
+            description.append(f"This covers {join_words(list(scenario.covers))}.")
+        if scenario.catches:
+            plants = {plant.name: plant.sentence for each in self.declared.values()
+                      if isinstance(each, m.Service) for plant in each.plants}  # fmt: skip
+            bugs = [f"`{each}` ({plants[each]})" if each in plants else f"`{each}`"
+                    for each in scenario.catches]  # fmt: skip
+            description.append(f"It would catch a system with the bug {join_words(bugs, 'or')}.")
+        return description

@@ -1,0 +1,146 @@
+"""planc hunt --dask: the project travels to workers that are like this machine."""
+
+from __future__ import annotations
+
+import json
+import sys
+from concurrent.futures import Future
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+from tests.cli.conftest import Planc
+
+from planc.cli.errors import UsageError
+from planc.cli.project import Project
+from planc.cli.running import afar
+from planc.hunt import dask_executor
+from planc.hunt.dask_executor import Scattered
+from planc.hunt.plan_printer import Case
+from planc.hunt.scenario_loader import starts_of
+from planc.hunt.schedule import Strike
+
+HERE = ".".join(map(str, sys.version_info[:2]))
+
+
+class Killed(Exception):
+    """As Dask says that several workers died of a task."""
+
+
+class Workers:
+    """A client of Dask whose workers are this process."""
+
+    def __init__(self, versions: dict[str, str], *, deadly: bool = False) -> None:
+        self.versions, self.deadly = versions, deadly
+
+    def __call__(self, address: str, **options: Any) -> Workers:
+        if address == "nowhere":
+            raise OSError("nobody listens")
+        return self
+
+    def run(self, function: Any, *arguments: str, on_error: str = "raise") -> dict[str, str]:
+        return {worker: self.versions[worker] if arguments else HERE for worker in self.versions}
+
+    def submit(self, function: Any, *arguments: Any, **options: Any) -> Future[Any]:
+        done: Future[Any] = Future()
+        try:
+            if self.deadly:
+                raise Killed
+            done.set_result(
+                function(*(a.result() if isinstance(a, Future) else a for a in arguments))
+            )
+        except Exception as error:
+            done.set_exception(error)
+        return done
+
+    def wait_for_workers(self, count: int, timeout: float) -> None:
+        if not self.versions:
+            raise TimeoutError
+
+    def close(self) -> None: ...
+
+
+@pytest.fixture
+def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, planc: Planc) -> Project:
+    monkeypatch.chdir(tmp_path)
+    assert planc("init").status == 0
+    assert planc("compile").status == 0
+    (tmp_path / ".secret").write_text("stays here")
+    monkeypatch.setattr(afar, "_KNOWN", {})
+    return Project.find()
+
+
+def scattered(project: Project, monkeypatch: pytest.MonkeyPatch, client: Workers) -> Scattered:
+    dask = SimpleNamespace(Client=client, scheduler=SimpleNamespace(KilledWorker=Killed))
+    monkeypatch.setattr(afar, "import_module", lambda name: dask)
+    return Scattered(project, "tcp://here")
+
+
+def test_a_run_elsewhere_shows_what_it_shows_here(
+    project: Project, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    own = afar.version("planc")
+    far = scattered(project, monkeypatch, Workers({"a": own, "b": own}))
+    start = starts_of(project, ["plans/first.plan"])[0]
+    crash = Strike(1000, 500, "crash n1", frozenset({"n1"}))
+
+    tried = far.run(Case(start, (crash,), 2000, 1, bug="memory_only"))
+
+    assert [each.text for each in tried.broken] == ["expect history is linearizable"]
+    [there] = afar._KNOWN.values()
+    assert (there.root / "plans/first.plan").exists()
+    assert not (there.root / ".secret").exists()
+    dask_executor._OPEN.close()
+
+
+@pytest.mark.parametrize(
+    ("workers", "said"),
+    [
+        ({"tcp://b": "0.0.1"}, "the worker tcp://b has planc 0.0.1 on Python"),
+        ({}, "the scheduler has no workers"),
+    ],
+)
+def test_workers_that_are_not_like_this_machine_are_refused(
+    project: Project, monkeypatch: pytest.MonkeyPatch, workers: dict[str, str], said: str
+) -> None:
+    with pytest.raises(UsageError, match=said):
+        scattered(project, monkeypatch, Workers(workers))
+
+
+def test_a_run_that_kills_every_worker_is_an_error_and_not_the_end(
+    project: Project, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    far = scattered(project, monkeypatch, Workers({"a": afar.version("planc")}, deadly=True))
+    start = starts_of(project, ["plans/first.plan"])[0]
+    assert far.run(Case(start, (), 2000, 1)).verdict == "error"
+    far.stop()
+    assert far.run(Case(start, (), 2000, 1)).verdict == "interrupted"
+
+
+@pytest.fixture(params=["here", pytest.param("real", marks=pytest.mark.nightly)])
+def address(request, project, monkeypatch):
+    if request.param == "here":
+        scattered(project, monkeypatch, Workers({"a": afar.version("planc")}))
+        yield "here"
+        return
+    distributed = pytest.importorskip("distributed")
+    on_loopback = {"host": "127.0.0.1", "protocol": "tcp://", "dashboard_address": "127.0.0.1:0"}
+    with distributed.LocalCluster(n_workers=2, processes=False, **on_loopback) as cluster:
+        yield cluster.scheduler_address
+
+
+def test_plans_run_on_workers_and_make_one_report(project, planc, address) -> None:
+    for name, value in (("first", 1), ("second", 2)):
+        text = f'plan "{name}"\nscenario "it is one" {{\nlet it = {value}\nexpect it == 1\n}}\n'
+        (project.root / f"plans/{name}.plan").write_text(text)
+
+    done = planc("run", "--dask", address)
+
+    assert done.status == 1, done
+    reports = project.root / "reports"
+    assert "<failure" not in (reports / "first/junit.xml").read_text()
+    assert "<failure" in (reports / "second/junit.xml").read_text()
+    assert json.loads((reports / "run.json").read_text())["plans"] == ["first", "second"]
+    assert not list(reports.glob("afar-*"))
+    assert "`--watch` needs the whole run" in planc("run", "--dask", "here", "--watch").err
