@@ -75,7 +75,7 @@ class Samples:
 
 
 def _owner(path: str) -> str | None:
-    if "/planc_runtime/clusters/sim/" in path:
+    if "/planc_runtime/backends/sim/" in path:
         return "simulator"
     if "/planc_runtime/" in path:
         return "rest of planc"

@@ -54,7 +54,7 @@ def test_another_backend_is_held_to_the_suite(tmp_path: Path) -> None:
 
 
 def test_what_a_backend_does_not_claim_is_skipped_with_the_reason(tmp_path: Path) -> None:
-    ended = _run(tmp_path, "world.abilities = frozenset({'pause'})", "-k", "Links or Pauses")
+    ended = _run(tmp_path, "world.capabilities = frozenset({'pause'})", "-k", "Links or Pauses")
     assert ended.returncode == 0, ended.stdout
     assert "backend 'mine' cannot partition" in ended.stdout
     assert "6 passed" in ended.stdout

@@ -117,7 +117,7 @@ class _Checks:
         for trouble in troubles:
             if trouble.ability is None:
                 continue
-            lacking = {name for name in able if trouble.ability not in BACKENDS[name].abilities}
+            lacking = {name for name in able if trouble.ability not in BACKENDS[name].capabilities}
             if lacking and lacking == able:
                 form = FAULTS[trouble.name].form
                 others = "" if able == allowed else " and the faults before it"

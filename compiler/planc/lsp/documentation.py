@@ -65,7 +65,7 @@ def _shown(entry: Entry) -> str:
 
 def about_fault(kind: str) -> str:
     fault = FAULTS[kind]
-    able = [name for name, backend in BACKENDS.items() if fault.ability in backend.abilities]
+    able = [name for name, backend in BACKENDS.items() if fault.ability in backend.capabilities]
     where = (
         "needs a service with a hook for it" if fault.ability == "hooks" else
         f"can be done on {', '.join(able)}" if able else "no backend of ours can do it"

@@ -136,7 +136,7 @@ def _is_meant_for(scenario: dict[str, Any], backend: str) -> bool:
 
 def _refused(scenarios: list[dict[str, Any]], backend: str, machine: Machine) -> list[Diagnostic]:
     """Report what the backend could do if this machine let it."""
-    able = BACKENDS[backend].abilities
+    able = BACKENDS[backend].capabilities
     if backend == "docker":
         # Without an engine not even a scenario without faults can start its nodes.
         scenarios = [{**each, "needs": each["needs"] or _to_start(each)} for each in scenarios]
@@ -171,9 +171,9 @@ def _lift(backend: str, here: Here) -> str:
 
 def _unable(scenario: dict[str, Any], backend: str) -> list[Diagnostic]:
     """Report what one scenario needs that the backend can do on no machine."""
-    able = BACKENDS[backend].abilities
+    able = BACKENDS[backend].capabilities
     others = {
-        ability: [name for name, each in BACKENDS.items() if ability in each.abilities]
+        ability: [name for name, each in BACKENDS.items() if ability in each.capabilities]
         for ability, _, _ in scenario["needs"]
     }
     return [

@@ -14,7 +14,7 @@ from pathlib import Path
 
 from planc_runtime.errors import CannotRun
 
-STARTUP = Path(__file__).with_name("startup")
+STARTUP = Path(__file__).with_name("coverage_startup")
 
 GO = "go"
 """The folder beside the data of coverage.py that Go programs write to."""

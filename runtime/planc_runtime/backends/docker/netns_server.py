@@ -80,7 +80,7 @@ class ContainerStation(Station):
         """Try what this kernel allows, in the network and to processes."""
         network, nodes = network_mode.probe(ROOT), feature_probe.find()
         return {
-            "abilities": sorted({*network.capabilities, *nodes.capabilities}),
+            "capabilities": sorted({*network.capabilities, *nodes.capabilities}),
             "missing": {**network.missing, **nodes.missing},
         }, []
 

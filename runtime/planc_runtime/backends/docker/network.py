@@ -61,7 +61,7 @@ def _examined(line: NetnsClient, engine: Engine) -> NetworkMode:
     if engine.socket not in _found:
         found = line.ask("examine")
         _found[engine.socket] = NetworkMode(
-            "docker", frozenset(found["abilities"]), found["missing"]
+            "docker", frozenset(found["capabilities"]), found["missing"]
         )
     return _found[engine.socket]
 

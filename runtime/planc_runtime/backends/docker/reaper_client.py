@@ -17,7 +17,7 @@ from planc_runtime.backends.docker.labels import Labels
 from planc_runtime.backends.docker.reaper_main import ORDERLY
 from planc_runtime.errors import CannotRun
 
-_SCRIPT = Path(__file__).with_name("reaper.py")
+_SCRIPT = Path(__file__).with_name("reaper_main.py")
 _PATIENCE = 30.0
 
 

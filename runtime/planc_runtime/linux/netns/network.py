@@ -23,7 +23,7 @@ from planc_runtime.linux.netns.rpc_client import NetnsClient, NetnsError
 
 TESTER = "planc"
 """The host that the scenario itself acts from, unless it says otherwise."""
-_ENTER = Path(__file__).with_name("enter.py")
+_ENTER = Path(__file__).with_name("exec_on_host.py")
 
 
 class LabNetwork:

@@ -256,7 +256,7 @@ class Control:
 
     def _take(self, message: Message) -> None:
         if message.get("event") == "ready":
-            self.capabilities = frozenset(message["abilities"])
+            self.capabilities = frozenset(message["capabilities"])
             self.missing = message["missing"]
             self._warden_pid = message["pid"]
             self._ready.set_result(None)

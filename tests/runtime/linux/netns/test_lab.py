@@ -235,10 +235,10 @@ import asyncio, pathlib, sys
 from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.fault_rules import LinkRule
-from planc_runtime.testing.cluster_fixture import Scene
+from planc_runtime.testing.cluster_fixture import ClusterFixture
 
 async def main(world):
-    scene = Scene(world)
+    scene = ClusterFixture(world)
     await scene.start("n1", "n2")
     await scene.ask("n1", "set who " + sys.argv[2])
     print(scene.node("n1").placement.address, flush=True)

@@ -303,10 +303,10 @@ import asyncio, sys, pathlib
 from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.fault_rules import LinkRule
-from planc_runtime.testing.cluster_fixture import Scene
+from planc_runtime.testing.cluster_fixture import ClusterFixture
 
 async def main(world):
-    await Scene(world).start("n1", "n2")
+    await ClusterFixture(world).start("n1", "n2")
     await world.impair(frozenset({("n1", "n2")}), LinkRule(cut=True))
     print(world._control.warden_pid, world._network._process.pid, flush=True)
     await asyncio.Event().wait()
