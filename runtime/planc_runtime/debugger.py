@@ -26,7 +26,7 @@ _NOT_THE_AUTHORS = ("planc_runtime.*", "asyncio", "asyncio.*", "contextlib")
 Ask = Callable[[], None]
 
 
-class Lender:
+class DebuggerState:
     """Whom to ask for the terminal; the plug-in of pytest says it."""
 
     ask: Ask | None = None
@@ -60,8 +60,8 @@ def _is_ours(descriptor: int) -> bool:
     with suppress(OSError):
         if os.tcgetpgrp(descriptor) == os.getpgrp():
             return True
-        if os.environ.get(LENT) and Lender.ask is not None:
-            Lender.ask()
+        if os.environ.get(LENT) and DebuggerState.ask is not None:
+            DebuggerState.ask()
             # Nobody tells a process that it has come to the foreground.
             for _ in range(int(_PATIENCE / _PAUSE)):
                 if os.tcgetpgrp(descriptor) == os.getpgrp():
@@ -109,7 +109,7 @@ def stop(frame: FrameType, said: str) -> bool:
     return True
 
 
-def look(frame: FrameType, said: str) -> bool:
+def inspect_frame(frame: FrameType, said: str) -> bool:
     """Look around in a frame as it is, and go on; returns False where there is no terminal."""
     found = terminal()
     if found is None:
@@ -117,6 +117,6 @@ def look(frame: FrameType, said: str) -> bool:
     debugger = Debugger(*found)
     debugger.message(said)
     debugger.reset()
-    Lender.looked = True
+    DebuggerState.looked = True
     debugger.interaction(frame, None)
     return True

@@ -29,9 +29,9 @@ from planc_runtime.history.foreign import Import, Undecided
 from planc_runtime.history.foreign.workloads import GENERATE, unknown_names, unsupported
 from planc_runtime.history.judged import judged_form
 from planc_runtime.history.reading import is_of_another_tool, read_histories
-from planc_runtime.history.summary import ScenarioSummary
 from planc_runtime.interfaces.text_conversion import head_lines
 from planc_runtime.power import with_power
+from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.formats import TooNew
 from planc_vocabulary.quoting import quoted
 

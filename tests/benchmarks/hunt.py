@@ -23,7 +23,6 @@ from typing import Any
 from guiding import Guide
 from tables import put
 
-from planc.cli.project import Project
 from planc.hunt.base_scenario import Start
 from planc.hunt.executor import Trying, trying_here
 from planc.hunt.findings import Finds
@@ -31,6 +30,7 @@ from planc.hunt.parameter_variation import ranges
 from planc.hunt.scenario_loader import starts_of
 from planc.hunt.search import Hunt
 from planc.hunt.strategies import scatter
+from planc.project.project import Project
 
 HERE = Path(__file__).absolute().parent
 HEALTHY = "none"

@@ -143,18 +143,18 @@ def measure(module: str, test: str, sampled: bool) -> dict[str, Any]:
 
 def serve() -> None:
     """Answer each line of standard input, a scenario's, with a measurement."""
-    from planc_runtime import warm
+    from planc_runtime import forkserver
 
-    if hasattr(warm, "prepare"):
-        warm.prepare()
+    if hasattr(forkserver, "prepare"):
+        forkserver.prepare()
     else:
-        for name in warm.NEEDED:
+        for name in forkserver.PRELOADED:
             importlib.import_module(name)
-        warm.compile_templates()
+        forkserver.compile_templates()
     gc.freeze()
     for line in sys.stdin:
-        if hasattr(warm, "load_what_runs_want"):
-            warm.load_what_runs_want()
+        if hasattr(forkserver, "load_what_runs_want"):
+            forkserver.load_what_runs_want()
         print(json.dumps(in_a_fork(lambda: measure(*json.loads(line)))), flush=True)  # noqa: B023
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from planc_runtime.pytest_plugin.turns import turn
+from planc_runtime.pytest_plugin.exclusive_lock import host_lock
 
 NOTE = """
 from pathlib import Path
@@ -36,7 +36,7 @@ def test_an_exclusive_scenario_has_no_neighbour(project, planc):
 
 
 def test_others_do_not_wait_for_each_other(tmp_path):
-    with turn(tmp_path, exclusive=False), turn(tmp_path, exclusive=False):
+    with host_lock(tmp_path, exclusive=False), host_lock(tmp_path, exclusive=False):
         assert (tmp_path / ".planc/turns/room").exists()
 
 

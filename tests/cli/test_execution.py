@@ -6,8 +6,8 @@ from pathlib import Path
 
 from tests.support.running import ran
 
-from planc.cli.running.options import parser_of_run
-from planc_runtime.history.summary import ScenarioSummary
+from planc.cli.run_options import run_parser
+from planc_runtime.results.summary import ScenarioSummary
 
 SERVICE = '''
 """Nodes that never replicate. Logging in fails or hangs, and anybody may write."""
@@ -246,7 +246,7 @@ def test_several_planted_bugs_are_all_on(project: Path) -> None:
       wait 1s
       expect log(n1) contains "['a', 'b'] 1 2" }
     """
-    plant = parser_of_run().read(["--plant", "a", "--plant", "b"]).plant
+    plant = run_parser().read(["--plant", "a", "--plant", "b"]).plant
     [both] = ran(project, text, plant=plant)
     assert both.verdict.value == "passed", both.because
     assert both.replay.endswith("--plant a --plant b --simulator 2")

@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc.cli.running.events import Outcome
-from planc.cli.running.flakes import flakes, wilson
+from planc.runner.flake_rates import flake_rates, wilson
+from planc.runner.result import ScenarioResult
 
 
 @pytest.mark.parametrize(
@@ -36,16 +36,16 @@ def test_nothing_tried_says_nothing() -> None:
     assert wilson(0, 0) == (0.0, 1.0)
 
 
-def outcome(verdict: str, test: str = "test_a.py::test_it") -> Outcome:
-    return Outcome(test, "a", "title", "a.plan:1", verdict, "", 0.1, "a/scenarios/x", "")
+def outcome(verdict: str, test: str = "test_a.py::test_it") -> ScenarioResult:
+    return ScenarioResult(test, "a", "title", "a.plan:1", verdict, "", 0.1, "a/scenarios/x", "")
 
 
 def test_inconclusive_counts_as_a_flake_and_skipped_not_at_all() -> None:
     runs = [outcome(v) for v in ("passed", "inconclusive", "failed", "skipped")]
-    [row] = flakes(runs)
+    [row] = flake_rates(runs)
     assert (row.runs, row.failures) == (3, 2)
 
 
 def test_each_scenario_is_counted_for_itself() -> None:
-    rows = flakes([outcome("passed"), outcome("failed", "test_a.py::test_more")])
+    rows = flake_rates([outcome("passed"), outcome("failed", "test_a.py::test_more")])
     assert [row.failures for row in rows] == [0, 1]

@@ -11,15 +11,15 @@ from typing import Any
 import pytest
 from tests.cli.conftest import PLAN, Planc
 
-from planc.cli.project import Compiled, CompiledPlan, CompiledScenario
-from planc.cli.rows import rows_in
-from planc.cli.running.coverage import lines_covered
-from planc.cli.running.events import Outcome
-from planc.cli.running.gate import Gate, State, percent
-from planc.cli.running.gates import Measured, judge, status
-from planc.cli.running.session import Ended, Session
 from planc.config.schema import Gates
+from planc.gates.evaluation import GateInputs, evaluate, exit_status
+from planc.gates.thresholds import Gate, GateVerdict, percent
+from planc.project.catalogue import parse_catalogue
+from planc.project.project import Compiled, CompiledPlan, CompiledScenario
+from planc.runner.result import ScenarioResult
+from planc.runner.session import PytestSession, RunResult
 from planc_runtime.checkers.measures.compare import compare
+from planc_runtime.results.line_coverage import read_line_coverage
 
 FAILING = """
 scenario "this is not so" {
@@ -44,14 +44,14 @@ def gate_lines(out: str) -> list[list[str]]:
 @pytest.fixture
 def judged_again(monkeypatch: pytest.MonkeyPatch) -> None:
     """The first run of a test is a real one; those after it only judge what that one left."""
-    run, ended = Session.run, []
+    run, ended = PytestSession.run, []
 
-    def once(session: Session) -> Ended:
+    def once(session: PytestSession) -> RunResult:
         if not ended:
             ended.append(run(session))
         return ended[0]
 
-    monkeypatch.setattr(Session, "run", once)
+    monkeypatch.setattr(PytestSession, "run", once)
 
 
 # --- from the outside ---------------------------------------------------------------------------
@@ -204,8 +204,8 @@ def test_a_catalogue_names_what_no_plan_covers(project: Path, planc: Planc) -> N
 # --- single gates -------------------------------------------------------------------------------
 
 
-def outcome(verdict: str, test: str = "test_a") -> Outcome:
-    return Outcome(f"m.py::{test}", "p", "t", "p.plan:1", verdict, "", 0.1, "f", "")
+def outcome(verdict: str, test: str = "test_a") -> ScenarioResult:
+    return ScenarioResult(f"m.py::{test}", "p", "t", "p.plan:1", verdict, "", 0.1, "f", "")
 
 
 COMPILED = Compiled(
@@ -221,19 +221,19 @@ COMPILED = Compiled(
 )  # fmt: skip
 
 
-def judged(outcomes: Sequence[Outcome], tmp_path: Path, **gates: Any) -> Gate:
-    [gate] = judge(Gates.model_validate(gates), Measured(outcomes, COMPILED, tmp_path))
+def judged(outcomes: Sequence[ScenarioResult], tmp_path: Path, **gates: Any) -> Gate:
+    [gate] = evaluate(Gates.model_validate(gates), GateInputs(outcomes, COMPILED, tmp_path))
     return gate
 
 
 def test_a_severity_has_a_rate_of_its_own(tmp_path: Path) -> None:
     outcomes = [outcome("failed"), outcome("passed", "test_b")]
-    assert judged(outcomes, tmp_path, critical="100%").state is State.PASSED
+    assert judged(outcomes, tmp_path, critical="100%").state is GateVerdict.PASSED
     gate = judged(outcomes, tmp_path, high="100%")
-    assert (gate.name, gate.state) == ("success rate, high", State.FAILED)
+    assert (gate.name, gate.state) == ("success rate, high", GateVerdict.FAILED)
     assert judged(outcomes, tmp_path, low="100%").measured == "none was to run"
     skipped = [outcome("skipped", "test_b")]
-    assert judged(skipped, tmp_path, critical="100%").state is State.UNKNOWN
+    assert judged(skipped, tmp_path, critical="100%").state is GateVerdict.UNKNOWN
 
 
 def test_a_severity_says_what_it_did_not_judge(tmp_path: Path) -> None:
@@ -245,8 +245,8 @@ def test_a_severity_says_what_it_did_not_judge(tmp_path: Path) -> None:
 
     missed = [{"line": "p.plan:1", "title": "t", "severity": "high", "because": "it ended"}]
     wanted = Gates.model_validate({"critical": "100%", "high": "100%"})
-    gates = judge(wanted, Measured(outcomes, COMPILED, tmp_path, not_reached=missed))
-    assert [gate.state for gate in gates] == [State.PASSED, State.UNKNOWN]
+    gates = evaluate(wanted, GateInputs(outcomes, COMPILED, tmp_path, not_reached=missed))
+    assert [gate.state for gate in gates] == [GateVerdict.PASSED, GateVerdict.UNKNOWN]
 
 
 @pytest.mark.parametrize(("gated", "expected"), [("high", 0), ("critical", 1)])
@@ -254,23 +254,26 @@ def test_failures_within_the_rate_of_their_severity_do_not_count(
     tmp_path: Path, gated: str, expected: int
 ) -> None:
     outcomes = [*runs("test_a", "failed", "passed", "passed"), outcome("passed", "test_b")]
-    wanted, measured = Gates.model_validate({gated: "60%"}), Measured(outcomes, COMPILED, tmp_path)
-    assert status(wanted, judge(wanted, measured), outcomes, 1, measured) == expected
+    wanted, measured = (
+        Gates.model_validate({gated: "60%"}),
+        GateInputs(outcomes, COMPILED, tmp_path),
+    )
+    assert exit_status(wanted, evaluate(wanted, measured), outcomes, 1, measured) == expected
 
 
 @pytest.mark.parametrize(
     ("better", "interval", "state"),
     [
-        ("lower", [1.2, 1.5], State.FAILED),
-        ("lower", [1.05, None], State.PASSED),
-        ("lower", [0.5, 0.6], State.PASSED),
-        ("higher", [0.5, 0.6], State.FAILED),
-        ("higher", [0.5, None], State.PASSED),
-        ("higher", None, State.UNKNOWN),
+        ("lower", [1.2, 1.5], GateVerdict.FAILED),
+        ("lower", [1.05, None], GateVerdict.PASSED),
+        ("lower", [0.5, 0.6], GateVerdict.PASSED),
+        ("higher", [0.5, 0.6], GateVerdict.FAILED),
+        ("higher", [0.5, None], GateVerdict.PASSED),
+        ("higher", None, GateVerdict.UNKNOWN),
     ],
 )
 def test_a_trend_is_worse_where_that_is_certain(
-    tmp_path: Path, better: str, interval: Any, state: State
+    tmp_path: Path, better: str, interval: Any, state: GateVerdict
 ) -> None:
     course = {"plan": "p", "text": "expect throughput > 1/s", "better": better, "ratio": 1.3}
     trends = [{**course, "runs": 9, "interval": interval}]
@@ -285,7 +288,7 @@ def test_one_good_run_among_far_worse_ones_passes_no_trend(tmp_path, better, slo
     trends = [{**course, "runs": 9, "interval": [ratio.low, ratio.high]}]
     (tmp_path / "summary.json").write_text(json.dumps({"trends": trends}))
     gate = judged([outcome("passed")], tmp_path, trend="10%")
-    assert gate.state is State.UNKNOWN
+    assert gate.state is GateVerdict.UNKNOWN
     assert f"{slow / 10:g} times" in gate.details[0]
 
 
@@ -305,40 +308,42 @@ def would_notice(folder: Path, *powers: tuple[int, int]) -> None:
 def test_the_weakest_expectation_decides_what_would_have_been_noticed(tmp_path: Path) -> None:
     would_notice(tmp_path / "f", (50, 50), (41, 50))
     gate = judged([outcome("passed")], tmp_path, power="80%")
-    assert gate.state is State.PASSED
+    assert gate.state is GateVerdict.PASSED
     assert gate.measured.startswith("82 %, 41 of 50 (95 % interval 69.2 % to 90.2 %)")
     gate = judged([outcome("passed")], tmp_path, power="90%")
-    assert gate.state is State.FAILED
+    assert gate.state is GateVerdict.FAILED
     [detail] = gate.details
     assert detail.startswith("p.plan:6  expect history is linearizable: 82 %, 41 of 50")
 
 
 def test_what_could_not_be_red_at_all_has_no_power(tmp_path: Path) -> None:
-    assert judged([outcome("passed")], tmp_path, power="0%").state is State.UNKNOWN
+    assert judged([outcome("passed")], tmp_path, power="0%").state is GateVerdict.UNKNOWN
     would_notice(tmp_path / "f", (0, 0))
     gate = judged([outcome("inconclusive")], tmp_path, power="10%")
-    assert gate.state is State.FAILED
+    assert gate.state is GateVerdict.FAILED
     assert "no violation could be invented" in gate.measured
 
 
 @pytest.mark.parametrize(
     ("passed", "ran", "share", "state"),
     [
-        (49, 50, "98%", State.PASSED),
-        (48, 50, "98%", State.FAILED),
-        (19, 20, "95%", State.PASSED),
-        (199, 200, "99.5%", State.PASSED),
-        (198, 200, "99.5%", State.FAILED),
-        (0, 0, "0%", State.UNKNOWN),
+        (49, 50, "98%", GateVerdict.PASSED),
+        (48, 50, "98%", GateVerdict.FAILED),
+        (19, 20, "95%", GateVerdict.PASSED),
+        (199, 200, "99.5%", GateVerdict.PASSED),
+        (198, 200, "99.5%", GateVerdict.FAILED),
+        (0, 0, "0%", GateVerdict.UNKNOWN),
     ],
 )
-def test_success_rates(tmp_path: Path, passed: int, ran: int, share: str, state: State) -> None:
+def test_success_rates(
+    tmp_path: Path, passed: int, ran: int, share: str, state: GateVerdict
+) -> None:
     outcomes = [outcome("passed")] * passed + [outcome("error")] * (ran - passed)
     gate = judged([*outcomes, outcome("skipped")], tmp_path, **{"success-rate": share})
     assert gate.state is state
 
 
-def runs(test: str, *verdicts: str) -> list[Outcome]:
+def runs(test: str, *verdicts: str) -> list[ScenarioResult]:
     """Return the repetitions of one scenario."""
     return [outcome(verdict, f"{test}[planc_repeat{i}]") for i, verdict in enumerate(verdicts)]
 
@@ -346,40 +351,44 @@ def runs(test: str, *verdicts: str) -> list[Outcome]:
 @pytest.mark.parametrize(
     ("red", "share", "each", "total"),
     [
-        (["failed"] * 3, "95%", State.FAILED, State.PASSED),
-        (["error"], "90%", State.FAILED, State.PASSED),
-        (["failed"], "60%", State.PASSED, State.PASSED),
-        (["failed", *["passed"] * 4], "95%", State.PASSED, State.PASSED),
-        (["failed"] * 12, "95%", State.FAILED, State.FAILED),
+        (["failed"] * 3, "95%", GateVerdict.FAILED, GateVerdict.PASSED),
+        (["error"], "90%", GateVerdict.FAILED, GateVerdict.PASSED),
+        (["failed"], "60%", GateVerdict.PASSED, GateVerdict.PASSED),
+        (["failed", *["passed"] * 4], "95%", GateVerdict.PASSED, GateVerdict.PASSED),
+        (["failed"] * 12, "95%", GateVerdict.FAILED, GateVerdict.FAILED),
     ],
 )
 def test_many_green_scenarios_hide_no_red_one(
-    tmp_path: Path, red: Sequence[str], share: str, each: State, total: State
+    tmp_path: Path, red: Sequence[str], share: str, each: GateVerdict, total: GateVerdict
 ) -> None:
     green = [one for n in range(20) for one in runs(f"test_a[{n}]", *["passed"] * 5)]
     outcomes = [*green, *runs("test_b", *red)]
 
     gate = judged(outcomes, tmp_path, **{"success-rate": share})
     assert gate.state is each
-    assert bool(gate.details) is (each is State.FAILED)
+    assert bool(gate.details) is (each is GateVerdict.FAILED)
     assert judged(outcomes, tmp_path, **{"total-success-rate": share}).state is total
 
 
 def test_a_scenario_that_never_proves_anything_is_not_rare(tmp_path: Path) -> None:
     outcomes = [*runs("test_a", *["passed"] * 60), *runs("test_b", *["inconclusive"] * 3)]
 
-    assert judged(outcomes, tmp_path, **{"inconclusive-rate": "10%"}).state is State.FAILED
-    assert judged(outcomes, tmp_path, **{"total-inconclusive-rate": "10%"}).state is State.PASSED
+    assert judged(outcomes, tmp_path, **{"inconclusive-rate": "10%"}).state is GateVerdict.FAILED
+    assert (
+        judged(outcomes, tmp_path, **{"total-inconclusive-rate": "10%"}).state is GateVerdict.PASSED
+    )
 
 
 def test_rows_that_are_gone_still_count(tmp_path: Path) -> None:
     wanted = Gates.model_validate({"plan-coverage": "100%"})
     outcomes = [outcome("passed")]
     gone = {"c": "rows.yaml at main"}
-    looked = Measured(outcomes, COMPILED, tmp_path, catalogue=["a", "b", "4.1"], gone=lambda: gone)
+    looked = GateInputs(
+        outcomes, COMPILED, tmp_path, catalogue=["a", "b", "4.1"], gone=lambda: gone
+    )
 
-    [gate] = judge(wanted, looked)
-    assert (gate.state, gate.measured) == (State.FAILED, "25 %, 1 of 4 rows")
+    [gate] = evaluate(wanted, looked)
+    assert (gate.state, gate.measured) == (GateVerdict.FAILED, "25 %, 1 of 4 rows")
     assert gate.details == [
         "4.1: no scenario can name it: letters, digits, `_` and single `-` do",
         "b: did not run",
@@ -393,14 +402,19 @@ def test_coverage_of_another_run_does_not_count(tmp_path: Path) -> None:
         '<coverage><class filename="a.py"><line number="1" hits="1"/></class></coverage>'
     )
 
-    assert judged([outcome("passed")], tmp_path, **{"code-coverage": "1%"}).state is State.PASSED
-    assert judged([outcome("skipped")], tmp_path, **{"code-coverage": "1%"}).state is State.UNKNOWN
+    assert (
+        judged([outcome("passed")], tmp_path, **{"code-coverage": "1%"}).state is GateVerdict.PASSED
+    )
+    assert (
+        judged([outcome("skipped")], tmp_path, **{"code-coverage": "1%"}).state
+        is GateVerdict.UNKNOWN
+    )
 
 
 def test_a_row_is_proven_by_all_that_ran(tmp_path: Path) -> None:
     outcomes = [outcome("passed"), outcome("passed", "test_b"), outcome("failed", "test_b")]
     gate = judged(outcomes, tmp_path, **{"plan-coverage": "100%"})
-    assert (gate.state, gate.measured) == (State.FAILED, "33.3 %, 1 of 3 rows")
+    assert (gate.state, gate.measured) == (GateVerdict.FAILED, "33.3 %, 1 of 3 rows")
     assert gate.details == ["b: not passed", "both: not passed"]
 
 
@@ -415,7 +429,7 @@ def test_lines_count_once_over_all_plans(tmp_path: Path) -> None:
         )
         return path
 
-    covered = lines_covered(
+    covered = read_line_coverage(
         [file("1.xml", [1, 0, 0, 0]), file("2.xml", [1, 1, 0, 0]), tmp_path / "none.xml"]
     )
     assert (covered.hit, covered.lines) == (2, 4)
@@ -423,39 +437,39 @@ def test_lines_count_once_over_all_plans(tmp_path: Path) -> None:
 
 
 def test_a_gate_that_cannot_be_told_never_hides_a_failure() -> None:
-    unknown = [Gate("x", State.UNKNOWN, "", "")]
-    assert status(Gates(), unknown, [], otherwise=0) == 3
-    assert status(Gates(), unknown, [outcome("failed")], otherwise=1) == 1
-    assert status(Gates(), [Gate("x", State.FAILED, "", "")], [], otherwise=3) == 1
-    assert status(Gates(), [], [], otherwise=3) == 3
+    unknown = [Gate("x", GateVerdict.UNKNOWN, "", "")]
+    assert exit_status(Gates(), unknown, [], otherwise=0) == 3
+    assert exit_status(Gates(), unknown, [outcome("failed")], otherwise=1) == 1
+    assert exit_status(Gates(), [Gate("x", GateVerdict.FAILED, "", "")], [], otherwise=3) == 1
+    assert exit_status(Gates(), [], [], otherwise=3) == 3
 
 
 def test_a_run_that_skipped_everything_has_a_status_of_its_own() -> None:
     skipped = [outcome("skipped"), outcome("skipped")]
-    unknown = [Gate("success rate", State.UNKNOWN, "", "")]
-    assert status(Gates(), [], skipped, otherwise=0) == 4
-    assert status(Gates(), unknown, skipped, otherwise=0) == 4
-    assert status(Gates(), [Gate("x", State.FAILED, "", "")], skipped, otherwise=0) == 1
-    assert status(Gates(), [], [*skipped, outcome("passed")], otherwise=0) == 0
+    unknown = [Gate("success rate", GateVerdict.UNKNOWN, "", "")]
+    assert exit_status(Gates(), [], skipped, otherwise=0) == 4
+    assert exit_status(Gates(), unknown, skipped, otherwise=0) == 4
+    assert exit_status(Gates(), [Gate("x", GateVerdict.FAILED, "", "")], skipped, otherwise=0) == 1
+    assert exit_status(Gates(), [], [*skipped, outcome("passed")], otherwise=0) == 0
 
 
 def test_no_rate_excuses_what_failed_besides_the_scenarios() -> None:
     green = [outcome("passed"), outcome("skipped")]
     for rate in ("success-rate", "inconclusive-rate"):
         wanted = Gates.model_validate({rate: "95%"})
-        passed = [Gate("success rate", State.PASSED, "", "")]
-        assert status(wanted, passed, green, otherwise=1) == 1
-        assert status(wanted, passed, green, otherwise=0) == 0
+        passed = [Gate("success rate", GateVerdict.PASSED, "", "")]
+        assert exit_status(wanted, passed, green, otherwise=1) == 1
+        assert exit_status(wanted, passed, green, otherwise=0) == 0
 
 
 def test_what_proves_nothing_may_be_rare(tmp_path: Path) -> None:
     outcomes = [outcome("inconclusive"), *[outcome("passed")] * 3]
     gates = Gates.model_validate({"inconclusive-rate": "25%"})
-    [gate] = found = judge(gates, Measured(outcomes, COMPILED, tmp_path))
-    assert (gate.state, gate.measured[:12]) == (State.PASSED, "25 %, 1 of 4")
-    assert status(gates, found, outcomes, otherwise=3) == 0
-    assert status(gates, found, [*outcomes, outcome("failed")], otherwise=1) == 1
-    assert judged(outcomes, tmp_path, **{"inconclusive-rate": "24%"}).state is State.FAILED
+    [gate] = found = evaluate(gates, GateInputs(outcomes, COMPILED, tmp_path))
+    assert (gate.state, gate.measured[:12]) == (GateVerdict.PASSED, "25 %, 1 of 4")
+    assert exit_status(gates, found, outcomes, otherwise=3) == 0
+    assert exit_status(gates, found, [*outcomes, outcome("failed")], otherwise=1) == 1
+    assert judged(outcomes, tmp_path, **{"inconclusive-rate": "24%"}).state is GateVerdict.FAILED
 
 
 @pytest.mark.parametrize(
@@ -489,15 +503,17 @@ def test_a_row_that_is_deleted_is_missed(project: Path, planc: Planc) -> None:
 
 
 def test_catalogues() -> None:
-    assert list(rows_in("- a-b\n- c\n", "x")) == ["a-b", "c"]
-    assert list(rows_in("rows: [a, b]\n", "x")) == ["a", "b"]
-    assert list(rows_in("- 4.10\n- REQ 12\n- {id: a, text: b}\n- c: d\n", "x")) == [
+    assert list(parse_catalogue("- a-b\n- c\n", "x")) == ["a-b", "c"]
+    assert list(parse_catalogue("rows: [a, b]\n", "x")) == ["a", "b"]
+    assert list(parse_catalogue("- 4.10\n- REQ 12\n- {id: a, text: b}\n- c: d\n", "x")) == [
         "4.10",
         "REQ 12",
         "a",
         "c",
     ]
-    assert list(rows_in("s:\n  system: x\n  rows:\n    a: one\nt:\n  rows: {b: two}\n", "x")) == [
+    assert list(
+        parse_catalogue("s:\n  system: x\n  rows:\n    a: one\nt:\n  rows: {b: two}\n", "x")
+    ) == [
         "a",
         "b",
     ]

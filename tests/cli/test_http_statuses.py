@@ -8,7 +8,7 @@ import pytest
 from tests.support.running import ran
 
 from planc.cli.main import main
-from planc_runtime.history.summary import ScenarioSummary
+from planc_runtime.results.summary import ScenarioSummary
 
 SERVICE = """
 import asyncio, json, time

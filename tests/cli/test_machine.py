@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from tests.cli.conftest import Planc
 
-from planc.cli import machine
+from planc.project import host_capabilities
 from support import denied
 
 PLAN = """plan "Lossy" {
@@ -54,7 +54,7 @@ def test_what_a_rung_lacks_is_named_with_what_would_lift_it(
 
 
 def test_other_backends_ask_no_machine(planc: Planc, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(machine, "MODULE", "no_such_module")
+    monkeypatch.setattr(host_capabilities, "MODULE", "no_such_module")
 
     on_sim = planc("check", "--on", "sim")
     assert on_sim.status == 1
@@ -83,7 +83,7 @@ def test_good_news_are_remembered_and_bad_ones_never(
         asked.append(command)
         return subprocess.CompletedProcess(command, 0, json.dumps(answer), "")
 
-    monkeypatch.setattr(machine.subprocess, "run", run)
+    monkeypatch.setattr(host_capabilities.subprocess, "run", run)
     assert planc("check", "--on", "local").status == 0
     assert planc("check", "--on", "local").status == 0
     assert len(asked) == 1
@@ -114,7 +114,7 @@ def test_an_answer_of_another_shape_counts_as_absent(
     def run(command: list[str], **options: object) -> subprocess.CompletedProcess[str]:
         return subprocess.CompletedProcess(command, 0, json.dumps(answer), "")
 
-    monkeypatch.setattr(machine.subprocess, "run", run)
+    monkeypatch.setattr(host_capabilities.subprocess, "run", run)
     assert planc("check", "--on", "local").status == 0
     file = project / ".planc/machine.json"
     fresh = json.loads(file.read_text())

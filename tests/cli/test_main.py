@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from planc.cli import crash
+from planc.cli import crash_report
 from planc.cli.main import VERBS, main
 from planc.cli.verbs import explain
 
@@ -79,7 +79,7 @@ def test_a_defect_of_planc_goes_to_a_file(
     printed = capsys.readouterr()
     assert "Traceback" not in printed.err + printed.out
     assert "RuntimeError" in printed.err
-    [file] = (tmp_path / crash.FOLDER).iterdir()
+    [file] = (tmp_path / crash_report.FOLDER).iterdir()
     assert "a defect" in file.read_text()
     assert str(file.relative_to(tmp_path)) in printed.err
 

@@ -10,17 +10,17 @@ from pathlib import Path
 import pytest
 
 from planc.cli.console import rich_console
-from planc.cli.project import Compiled, CompiledPlan, CompiledScenario
-from planc.cli.running import matrix_files
-from planc.cli.running.catches import Catch, catches_in
-from planc.cli.running.events import Outcome
-from planc.cli.running.matrix import HEALTHY, Cell, Matrix, build
-from planc.cli.running.matrix_table import show
+from planc.cli.output.bug_matrix import show
+from planc.mutation.planted import report
+from planc.mutation.planted.matrix import HEALTHY, Cell, Matrix, build
+from planc.project.project import Compiled, CompiledPlan, CompiledScenario
+from planc.runner.result import ScenarioResult
+from planc.runner.violations import Violation, read_violations
 
 
-def outcome(verdict: str, number: int = 0, because: str = "why") -> Outcome:
+def outcome(verdict: str, number: int = 0, because: str = "why") -> ScenarioResult:
     id = f"generated/a/test_b.py::test_{number}[case]"
-    return Outcome(id, "a/b", "t", "b.plan:1", verdict, because, 0.1, "f", "")
+    return ScenarioResult(id, "a/b", "t", "b.plan:1", verdict, because, 0.1, "f", "")
 
 
 def compiled(*claims: tuple[str, ...]) -> Compiled:
@@ -31,7 +31,7 @@ def compiled(*claims: tuple[str, ...]) -> Compiled:
     return Compiled((CompiledPlan("a/b", "B", "plans/a/b.plan", Path("test_b.py"), (), scenarios),))
 
 
-def matrix_of(planted: list[Outcome], healthy: str = "passed") -> Matrix:
+def matrix_of(planted: list[ScenarioResult], healthy: str = "passed") -> Matrix:
     return build(compiled(("bug",)), {HEALTHY: [outcome(healthy)], "bug": planted})
 
 
@@ -85,7 +85,7 @@ def test_a_catch_by_another_scenario_does_not_count() -> None:
 
 def test_the_files_say_the_same(tmp_path: Path) -> None:
     matrix = matrix_of([outcome("passed")])
-    matrix_files.write(matrix, tmp_path)
+    report.write(matrix, tmp_path)
     data = json.loads((tmp_path / "matrix.json").read_text())
     assert data["scenarios"][0]["bugs"] == {"bug": "missed"}
     suite = ET.parse(tmp_path / "junit.xml").getroot()[0]
@@ -100,12 +100,12 @@ def test_bugs_come_in_order_of_appearance() -> None:
     assert compiled(("b", "a"), ("a", "c")).bugs == ["b", "a", "c"]
 
 
-LOST = Catch("b.plan:9", "expect no acknowledged write is lost", "1 of 5 is gone", "safety")
-SLOW = Catch("b.plan:8", "expect availability >= 90%", "it was 80 %", "service")
-STUCK = Catch("b.plan:7", "call kv.read(k) on [n1|n2]", "no answer", "step")
+LOST = Violation("b.plan:9", "expect no acknowledged write is lost", "1 of 5 is gone", "safety")
+SLOW = Violation("b.plan:8", "expect availability >= 90%", "it was 80 %", "service")
+STUCK = Violation("b.plan:7", "call kv.read(k) on [n1|n2]", "no answer", "step")
 
 
-def caught_by(*catches: Catch, verdict: str = "failed") -> Matrix:
+def caught_by(*catches: Violation, verdict: str = "failed") -> Matrix:
     runs = {HEALTHY: [outcome("passed")], "bug": [outcome(verdict)]}
     return build(compiled(("bug",)), runs, lambda bug, outcome: catches)
 
@@ -143,7 +143,7 @@ def test_the_healthy_run_is_not_asked_for_evidence() -> None:
     runs = {HEALTHY: [outcome("failed")], "bug": [outcome("failed")]}
     asked: list[str] = []
 
-    def evidence(bug: str, _: Outcome) -> list[Catch]:
+    def evidence(bug: str, _: ScenarioResult) -> list[Violation]:
         asked.append(bug)
         return []
 
@@ -152,7 +152,7 @@ def test_the_healthy_run_is_not_asked_for_evidence() -> None:
 
 
 def test_every_file_tells_what_caught_a_bug(tmp_path: Path) -> None:
-    matrix_files.write(caught_by(STUCK, LOST), tmp_path)
+    report.write(caught_by(STUCK, LOST), tmp_path)
     [row] = json.loads((tmp_path / "matrix.json").read_text())["scenarios"]
     assert [(each["line"], each["concern"]) for each in row["caught_by"]["bug"]] == [
         ("b.plan:9", "safety"),
@@ -171,7 +171,7 @@ def test_every_file_tells_what_caught_a_bug(tmp_path: Path) -> None:
 def test_markdown_is_read_by_a_parser_as_it_was_meant(tmp_path: Path) -> None:
     from markdown_it import MarkdownIt
 
-    page = matrix_files.as_markdown(caught_by(STUCK, verdict="failed"))
+    page = report.as_markdown(caught_by(STUCK, verdict="failed"))
     html = MarkdownIt("gfm-like", {"linkify": False}).render(page)
     assert html.count("<tr>") == 3
     assert "b.plan:7: call kv.read(k) on [n1|n2] <em>(step)</em></td>" in html
@@ -183,15 +183,15 @@ def test_a_summary_is_read_for_what_failed_in_it(tmp_path: Path) -> None:
     broken = {"line": "b.plan:2", "text": "expect  b", "result": "failed", "concern": "liveness"}
     summary = {"test": "test_0[case]", "expectations": [held, broken | {"measured": "no\nmore"}]}
     (tmp_path / "summary.json").write_text(json.dumps(summary))
-    assert catches_in(tmp_path) == (
-        Catch("b.plan:2", "expect b", "no", "liveness", "test_0[case]"),
+    assert read_violations(tmp_path) == (
+        Violation("b.plan:2", "expect b", "no", "liveness", "test_0[case]"),
     )
 
 
 @pytest.mark.parametrize("text", ["", "[]", "{", '{"expectations": [1]}', '{"expectations": 1}'])
 def test_a_summary_that_cannot_be_read_is_no_evidence(text: str, tmp_path: Path) -> None:
     (tmp_path / "summary.json").write_text(text)
-    assert catches_in(tmp_path) == ()
+    assert read_violations(tmp_path) == ()
 
 
 def on_a_terminal(matrix: Matrix) -> str:
@@ -207,7 +207,7 @@ def test_the_terminal_tells_line_and_words() -> None:
 
 def shown(bugs: int) -> str:
     names = tuple(f"a_bug_number_{number}" for number in range(bugs))
-    runs: dict[str, list[Outcome]] = {HEALTHY: [outcome("passed")]}
+    runs: dict[str, list[ScenarioResult]] = {HEALTHY: [outcome("passed")]}
     return on_a_terminal(
         build(compiled(names), runs | {name: [outcome("failed")] for name in names})
     )
@@ -242,8 +242,8 @@ def test_a_row_bites_where_a_scenario_passes_healthy_and_fails_with_a_bug():
     matrix = build(compiled(*[("bug",)] * 4), runs)
     for row, name in zip(matrix.rows, "abcd", strict=True):
         row.covers = (name,)
-    assert matrix_files.as_json(matrix)["rows"] == {"a": ["bug"], "b": [], "c": [], "d": []}
-    assert "| c | *none* |\n| d | *skipped* |" in matrix_files.as_markdown(matrix)
+    assert report.as_json(matrix)["rows"] == {"a": ["bug"], "b": [], "c": [], "d": []}
+    assert "| c | *none* |\n| d | *skipped* |" in report.as_markdown(matrix)
     assert "caught a bug: 1 of 4; 1 skipped; not b, c" in printed(matrix)
 
 

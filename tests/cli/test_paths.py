@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from planc.cli.errors import UsageError
-from planc.cli.paths import plan_files
+from planc.errors import UsageError
+from planc.project.plan_paths import plan_files
 
 
 @pytest.fixture(autouse=True)

@@ -9,11 +9,11 @@ from typing import Any
 
 import pytest
 
-from planc.cli.project import Compiled, Project
-from planc.cli.running import phases as phased
-from planc.cli.running.events import Outcome, Progress
-from planc.cli.running.phases import check_phases, expressions
-from planc.cli.running.session import Ended, Settings
+from planc.project.project import Compiled, Project
+from planc.runner import phases as phased
+from planc.runner.phases import check_phases, expressions
+from planc.runner.result import RunProgress, ScenarioResult
+from planc.runner.session import RunRequest, RunResult
 
 Planc = Callable[..., Any]
 
@@ -89,9 +89,11 @@ def test_what_ends_a_run_besides_a_failure(
 ) -> None:
     monkeypatch.setattr(phased, "assemble", lambda *_: "")
     monkeypatch.setattr(phased, "not_reached", lambda _: [{}])
-    outcome = Outcome("m.py::test_a", "p", "t", "p.plan:1", verdict, "", 0.1, "f", "")
-    phase = Ended(status, Progress(1, outcomes=[outcome], finished=True), 0.1, interrupted=False)
-    settings = Settings((), tmp_path, "sim", tmp_path, extra=extra)
+    outcome = ScenarioResult("m.py::test_a", "p", "t", "p.plan:1", verdict, "", 0.1, "f", "")
+    phase = RunResult(
+        status, RunProgress(1, outcomes=[outcome], finished=True), 0.1, interrupted=False
+    )
+    settings = RunRequest((), tmp_path, "sim", tmp_path, extra=extra)
     assert len(phased.in_phases(settings, ["a", "b"], lambda _: phase).outcomes) == begun
 
 

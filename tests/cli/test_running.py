@@ -17,10 +17,10 @@ from typing import Any
 
 import pytest
 
-from planc.cli.errors import UsageError
-from planc.cli.running.concluding import status_of
-from planc.cli.running.events import Progress, Started
-from planc.cli.running.session import Ended, Settings
+from planc.cli.output.run_summary import status_of
+from planc.errors import UsageError
+from planc.runner.result import RunningScenario, RunProgress
+from planc.runner.session import RunRequest, RunResult
 
 Planc = Callable[..., Any]
 
@@ -318,10 +318,10 @@ def test_an_unknown_bug(project: Path, planc: Planc) -> None:
 
 
 def test_a_trouble_is_told_before_the_interruption_it_led_to() -> None:
-    progress = Progress(trouble="the disk is full", help="free some space")
-    progress.running["id"] = Started("id", "t", "small.plan:6", 0.0)
-    ended = Ended(status=2, progress=progress, wall=1.0, interrupted=False)
-    settings = Settings([], Path("reports"), "sim", Path())
+    progress = RunProgress(trouble="the disk is full", help="free some space")
+    progress.running["id"] = RunningScenario("id", "t", "small.plan:6", 0.0)
+    ended = RunResult(status=2, progress=progress, wall=1.0, interrupted=False)
+    settings = RunRequest([], Path("reports"), "sim", Path())
     with pytest.raises(UsageError, match="the disk is full"):
         status_of(ended, settings)
 

@@ -10,9 +10,9 @@ from typing import Any
 
 import pytest
 
-from planc.cli.project import Compiled, CompiledPlan, CompiledScenario
-from planc.cli.running.left_out import were_meant
-from planc.cli.running.selecting import LeftOut, Selection, at_least
+from planc.project.project import Compiled, CompiledPlan, CompiledScenario
+from planc.runner.filter_expressions import matches_any
+from planc.runner.selection import Selection, UnaffectedScenario, at_least
 
 Planc = Callable[..., Any]
 
@@ -153,4 +153,4 @@ def test_filters_that_mean_what_was_left_out(
 ) -> None:
     scenario = CompiledScenario("", "test_a_leader_crashes", 1, tags=("quick",))
     plan = CompiledPlan("a", "a", "a.plan", Path("test_a.py"), (), (scenario,))
-    assert were_meant([LeftOut(plan, scenario, "")], names, tags) is meant
+    assert matches_any([UnaffectedScenario(plan, scenario, "")], names, tags) is meant

@@ -11,12 +11,18 @@ from pathlib import Path
 
 import pytest
 
-from planc.cli.running.events import Outcome, Progress
-from planc.cli.running.session import Ended, Session, Settings, Silent, stopping
+from planc.runner.result import RunProgress, ScenarioResult
+from planc.runner.session import (
+    PytestSession,
+    RunRequest,
+    RunResult,
+    SilentObserver,
+    on_stop_signal,
+)
 
 
 @dataclass
-class Script(Settings):
+class Script(RunRequest):
     """A child that runs these lines of Python; `say(...)` writes a progress line."""
 
     source: str = ""
@@ -33,20 +39,20 @@ class Script(Settings):
 END = "say(kind='end', id='a', plan='p', title='t', line='p.plan:1', verdict='passed', wall=1)\n"
 
 
-class Waiting(Silent):
+class Waiting(SilentObserver):
     """Tells when the child has begun."""
 
     def __init__(self) -> None:
         self.begun = threading.Event()
 
-    def tick(self, progress: Progress) -> None:
+    def tick(self, progress: RunProgress) -> None:
         if progress.running:
             self.begun.set()
 
 
-def session(tmp_path: Path, source: str, watcher: Silent | None = None) -> Session:
+def session(tmp_path: Path, source: str, watcher: SilentObserver | None = None) -> PytestSession:
     script = Script([], tmp_path / "reports", "sim", tmp_path, source=source)
-    return Session(script, watcher or Silent(), (tmp_path / "log").open("wb"))
+    return PytestSession(script, watcher or SilentObserver(), (tmp_path / "log").open("wb"))
 
 
 def test_lines_become_outcomes(tmp_path: Path) -> None:
@@ -67,8 +73,8 @@ def test_a_line_that_is_no_event_is_ignored(tmp_path: Path) -> None:
 def test_the_watcher_hears_of_each_end_at_once(tmp_path: Path) -> None:
     heard: list[str] = []
 
-    class Listener(Silent):
-        def ended(self, outcome: Outcome) -> None:
+    class Listener(SilentObserver):
+        def ended(self, outcome: ScenarioResult) -> None:
             heard.append(outcome.title)
 
     session(tmp_path, END * 3, Listener()).run()
@@ -94,8 +100,8 @@ WAIT_AND_TIDY = (
 )
 
 
-def in_thread(started: Session) -> tuple[threading.Thread, list[Ended]]:
-    result: list[Ended] = []
+def in_thread(started: PytestSession) -> tuple[threading.Thread, list[RunResult]]:
+    result: list[RunResult] = []
     thread = threading.Thread(target=lambda: result.append(started.run()))
     thread.start()
     return thread, result
@@ -125,17 +131,17 @@ def test_a_child_that_does_not_listen_is_killed_at_the_third_time(tmp_path: Path
 
 
 def test_a_signal_to_planc_stops_the_child(tmp_path: Path) -> None:
-    class Interrupting(Silent):
+    class Interrupting(SilentObserver):
         def __init__(self) -> None:
             self.sent = False
 
-        def tick(self, progress: Progress) -> None:
+        def tick(self, progress: RunProgress) -> None:
             if progress.running and not self.sent:
                 self.sent = True
                 os.kill(os.getpid(), signal.SIGTERM)
 
     started = session(tmp_path, WAIT_AND_TIDY, Interrupting())
-    with stopping(started.stop):
+    with on_stop_signal(started.stop):
         ended = started.run()
     assert ended.status == 2
     assert signal.getsignal(signal.SIGTERM) is signal.SIG_DFL
@@ -155,8 +161,8 @@ def test_a_pipe_held_open_by_a_stray_process_does_not_hang(tmp_path: Path) -> No
 
 
 def test_a_broken_watcher_leaves_no_child(tmp_path: Path) -> None:
-    class Broken(Silent):
-        def tick(self, progress: Progress) -> None:
+    class Broken(SilentObserver):
+        def tick(self, progress: RunProgress) -> None:
             if progress.running:
                 raise RuntimeError(progress.running["a"].title)
 
@@ -169,7 +175,7 @@ def test_a_broken_watcher_leaves_no_child(tmp_path: Path) -> None:
 
 
 def test_options_reach_the_plug_in() -> None:
-    settings = Settings(
+    settings = RunRequest(
         modules=[Path("generated/test_a.py")],
         reports=Path("r"),
         backend="local",
@@ -182,7 +188,7 @@ def test_options_reach_the_plug_in() -> None:
     )
     assert settings.command("-", 9)[3:] == [
         "-p",
-        "planc_runtime.lifeline",
+        "planc_runtime.parent_watchdog",
         "--planc-lifeline=9",
         "--planc-backend=local",
         "--planc-reports=r",

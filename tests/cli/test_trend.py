@@ -12,9 +12,9 @@ from typing import Any
 import pytest
 from tests.runtime.report.conftest import summary
 
-from planc.cli.running.gate import Gate, State
-from planc.cli.running.trend import trend
-from planc_runtime.report import machine, trends
+from planc.gates.thresholds import Gate, GateVerdict
+from planc.gates.trend import trend
+from planc_runtime.report import summary_json, trends
 from planc_runtime.report.courses import courses
 from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
 
@@ -37,7 +37,7 @@ class Runs:
             trends.remember(self.reports, plans)
         known = trends.remember(self.reports, plans[-1:])
         run = RunReport(self.reports, (plans[-1],))
-        told = machine.run_summary(run, courses(run, known), trends.trouble_of(known))
+        told = summary_json.run_summary(run, courses(run, known), trends.trouble_of(known))
         (self.reports / "summary.json").write_text(told.model_dump_json())
         return trend(self.reports, 0.1)
 
@@ -68,18 +68,20 @@ def runs(tmp_path: Path) -> Runs:
 @pytest.mark.parametrize(
     ("values", "better", "state"),
     [
-        pytest.param([1] * 10 + [1.3] * 5, "lower", State.FAILED, id="a step"),
-        pytest.param([1] * 6 + [2] * 3, "lower", State.UNKNOWN, id="a step just now"),
-        pytest.param([1] * 10 + [1.3] * 50, "lower", State.FAILED, id="a step long ago"),
-        pytest.param([1.003**n for n in range(60)], "lower", State.FAILED, id="creep"),
-        pytest.param([1] * 10 + [1.3] * 9 + [1] * 3, "lower", State.PASSED, id="mended"),
-        pytest.param([1] * 10 + [0.5] * 5, "lower", State.PASSED, id="faster"),
-        pytest.param([1] * 10 + [0.5] * 5, "higher", State.FAILED, id="less throughput"),
-        pytest.param([0] * 10 + [0.5] * 5, "lower", State.FAILED, id="from nothing"),
-        pytest.param([[1, 5]] * 5 + [[2, 5]] * 5, "lower", State.FAILED, id="the first of two"),
+        pytest.param([1] * 10 + [1.3] * 5, "lower", GateVerdict.FAILED, id="a step"),
+        pytest.param([1] * 6 + [2] * 3, "lower", GateVerdict.UNKNOWN, id="a step just now"),
+        pytest.param([1] * 10 + [1.3] * 50, "lower", GateVerdict.FAILED, id="a step long ago"),
+        pytest.param([1.003**n for n in range(60)], "lower", GateVerdict.FAILED, id="creep"),
+        pytest.param([1] * 10 + [1.3] * 9 + [1] * 3, "lower", GateVerdict.PASSED, id="mended"),
+        pytest.param([1] * 10 + [0.5] * 5, "lower", GateVerdict.PASSED, id="faster"),
+        pytest.param([1] * 10 + [0.5] * 5, "higher", GateVerdict.FAILED, id="less throughput"),
+        pytest.param([0] * 10 + [0.5] * 5, "lower", GateVerdict.FAILED, id="from nothing"),
+        pytest.param(
+            [[1, 5]] * 5 + [[2, 5]] * 5, "lower", GateVerdict.FAILED, id="the first of two"
+        ),
     ],
 )
-def test_series(runs: Runs, values: list[Any], better: str, state: State) -> None:
+def test_series(runs: Runs, values: list[Any], better: str, state: GateVerdict) -> None:
     assert runs.add(values, better=better).state is state
 
 
@@ -87,7 +89,7 @@ def test_noise_is_no_trend(runs: Runs) -> None:
     noise = random.Random(1)
     for _ in range(8):
         values = [noise.lognormvariate(0, 0.15) for _ in range(9)]
-        assert runs.add(values, backend="local").state is State.PASSED
+        assert runs.add(values, backend="local").state is GateVerdict.PASSED
 
 
 @pytest.mark.parametrize(
@@ -96,27 +98,27 @@ def test_noise_is_no_trend(runs: Runs) -> None:
 )
 def test_the_first_slow_run_does_not_pass(runs: Runs, newest: list[float], better: str) -> None:
     gate = runs.add([1] * 10 + newest, better=better)
-    assert gate.state is State.UNKNOWN
+    assert gate.state is GateVerdict.UNKNOWN
     assert f"p99 latency < 1s: {newest[0]} times what it was before in this run" in gate.details[0]
 
 
 def test_a_slow_run_is_forgotten_when_the_next_one_is_fast(runs: Runs) -> None:
-    assert runs.add([1] * 10 + [4.6, 1]).state is State.PASSED
+    assert runs.add([1] * 10 + [4.6, 1]).state is GateVerdict.PASSED
 
 
 def test_a_looser_limit_hides_nothing(runs: Runs) -> None:
     runs.add([0.5] * 9)
     gate = runs.add([1.5] * 5, text="expect p99 latency <= 2s")
-    assert gate.state is State.FAILED
+    assert gate.state is GateVerdict.FAILED
     assert gate.details[0].endswith("3 times what it was before, from 500 ms to 1.5 s")
 
 
 def test_a_new_baseline_accepts_what_is_slower(runs: Runs) -> None:
     assert "--new-baseline" in runs.add([1] * 9 + [2] * 5).details[-1]
     runs.add([1], test="test_other", anew=True)
-    assert runs.add([2]).state is State.FAILED
+    assert runs.add([2]).state is GateVerdict.FAILED
     assert runs.add([2], anew=True).measured == "1 run is too few to compare"
-    assert runs.add([2] * 8).state is State.PASSED
+    assert runs.add([2] * 8).state is GateVerdict.PASSED
 
 
 @pytest.mark.parametrize(
@@ -132,12 +134,12 @@ def test_runs_of_another_kind_neither_count_nor_crowd_out(runs: Runs, other: Any
     runs.add([1] * 8)
     runs.add([5] * 41, **other)
     gate = runs.add([1])
-    assert (gate.state, gate.details) == (State.PASSED, [])
+    assert (gate.state, gate.details) == (GateVerdict.PASSED, [])
 
 
 def test_a_planted_bug_is_set_against_healthy_runs(runs: Runs) -> None:
     runs.add([1] * 5)
-    assert runs.add([2] * 5, planted="slow").state is State.FAILED
+    assert runs.add([2] * 5, planted="slow").state is GateVerdict.FAILED
 
 
 def test_repetitions_are_one_measure(runs: Runs) -> None:
@@ -147,20 +149,20 @@ def test_repetitions_are_one_measure(runs: Runs) -> None:
 def test_a_seed_that_is_replayed_is_one_opinion(runs: Runs) -> None:
     runs.add([1] * 9, seed=0)
     gate = runs.add([1.5] * 5, seed=7)
-    assert gate.state is State.UNKNOWN
+    assert gate.state is GateVerdict.UNKNOWN
     assert "the seed may be why" in gate.details[0]
-    assert runs.add([1.5] * 5, seed=0).state is State.FAILED
+    assert runs.add([1.5] * 5, seed=0).state is GateVerdict.FAILED
 
 
 def test_runs_of_an_earlier_release_count(runs: Runs) -> None:
     runs.add([1] * 5)
     with closing(sqlite3.connect(runs.reports / trends.FILE)) as db:
         db.execute("DROP TABLE ways")
-    assert runs.add([2] * 5).state is State.FAILED
+    assert runs.add([2] * 5).state is GateVerdict.FAILED
 
 
 def test_a_damaged_file_is_named(runs: Runs) -> None:
     (runs.reports / trends.FILE).write_text("no database")
     gate = runs.add([1])
-    assert gate.state is State.UNKNOWN
+    assert gate.state is GateVerdict.UNKNOWN
     assert "delete it to begin anew" in gate.details[0]

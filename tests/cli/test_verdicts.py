@@ -11,13 +11,13 @@ import pytest
 from rich.console import Console
 from rich.live import Live
 
-from planc.cli.console import rich_console, width_of_text
-from planc.cli.running import verdicts
-from planc.cli.running.display import Moving, Plain
-from planc.cli.running.events import Outcome, Progress
+from planc.cli.console import rich_console, text_width
+from planc.cli.output import verdicts
+from planc.cli.output.progress import LineDisplay, LiveDisplay
+from planc.runner.result import RunProgress, ScenarioResult
 
 
-def outcome(verdict: str = "passed", seed: int = 0, **fields: str) -> Outcome:
+def outcome(verdict: str = "passed", seed: int = 0, **fields: str) -> ScenarioResult:
     known = {
         "id": "id",
         "plan": "consensus/first",
@@ -27,7 +27,7 @@ def outcome(verdict: str = "passed", seed: int = 0, **fields: str) -> Outcome:
         "folder": "consensus/first/scenarios/test_kept",
         "replay": "planc run plans/consensus/first.plan --seed 7",
     }
-    return Outcome(verdict=verdict, wall=1.25, seed=seed, **(known | fields))
+    return ScenarioResult(verdict=verdict, wall=1.25, seed=seed, **(known | fields))
 
 
 @pytest.fixture
@@ -59,7 +59,7 @@ def test_nothing_but_a_command_is_wider_than_the_screen(
     width: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("COLUMNS", str(width))
-    console = rich_console(StringIO(), width_of_text())
+    console = rich_console(StringIO(), text_width())
     long = "client 24 read registers-0 = 252 although client 12 had written " * 4
     failed = outcome("failed", title=long, because=long, replay=f"planc run {long}")
     folder = tmp_path / failed.folder
@@ -172,8 +172,8 @@ def test_a_killed_runs_verdicts_come_from_its_reports(tmp_path: Path) -> None:
 
 
 def test_lines_for_files_are_numbered(capsys: pytest.CaptureFixture[str]) -> None:
-    plain = Plain()
-    plain.tick(Progress(expected=2))
+    plain = LineDisplay()
+    plain.tick(RunProgress(expected=2))
     plain.ended(outcome("failed"))
     assert capsys.readouterr().out == (
         "[1/2] failed       first.plan:22  a write is kept (1.2 s)\n"
@@ -182,12 +182,12 @@ def test_lines_for_files_are_numbered(capsys: pytest.CaptureFixture[str]) -> Non
 
 def test_the_moving_display_shows_what_runs_and_how_far_it_is() -> None:
     console = Console(file=StringIO(), width=120, force_terminal=True, markup=False)
-    progress = Progress()
+    progress = RunProgress()
     progress.take('{"kind": "session", "scenarios": 3, "backend": "sim", "seed": 7}', 0.0)
     progress.take('{"kind": "begin", "id": "x", "title": "a [b]write[/b] is kept"}', 0.0)
     progress.take('{"kind": "phase", "id": "x", "phase": "drive", "text": "crash n1"}', 0.0)
     with Live(console=console, auto_refresh=False) as live:
-        moving = Moving(console, live)
+        moving = LiveDisplay(console, live)
         moving.tick(progress)
         live.refresh()
         moving.ended(outcome("failed"))

@@ -7,9 +7,9 @@ import subprocess
 import sys
 from pathlib import Path
 
-from planc.cli.project import Project, compiled
-from planc.cli.running.selecting import Selection
 from planc.impact.plan_fingerprints import PlanFingerprint, fingerprint_plans
+from planc.project.project import Project, compiled_plans
+from planc.runner.selection import Selection
 
 THIRD = """
 scenario "something of ours happens" {
@@ -53,7 +53,7 @@ def test_an_edit_touches_what_it_changes(project: Path) -> None:
 
 def test_tests_that_were_named_stay_the_only_ones(project: Path) -> None:
     source = "plans/small.plan"
-    whole = compiled(Project(project, Project.find().config).generate([]))
+    whole = compiled_plans(Project(project, Project.find().config).generate([]))
 
     def left(named: list[str], touched: list[str]) -> tuple[int, tuple[str, ...]]:
         found = Selection(whole, tuple(f"{source}::{test}" for test in named))

@@ -12,7 +12,7 @@ from planc_runtime.engine.events import EventLog
 from planc_runtime.engine.verdicts.kept_runs import KeptRuns, Runs
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
-from planc_runtime.history.summary import ScenarioSummary
+from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.recheck import CannotRun, read
 from planc_runtime.report import trends
 from planc_runtime.report.collect import read_scenario

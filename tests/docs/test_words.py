@@ -7,7 +7,7 @@ from pathlib import Path
 
 from planc.analysis.members import MOCK_FIELDS, NODE_FIELDS
 from planc.cli.main import VERBS
-from planc.cli.running.options import parser_of_run
+from planc.cli.run_options import run_parser
 from planc.config.schema import File, Gates, Lint, Profile
 from planc.vocabulary import FUNCTIONS, HISTORY_PROPERTIES, MEASURES, MODELS, WINDOWS
 from planc_runtime.checkers import HISTORY_CHECKS
@@ -70,7 +70,7 @@ def test_every_verb_and_every_option_of_run_has_its_line() -> None:
 
     assert verbs >= set(VERBS)
     elsewhere = {"--help", "--no-coverage", "--output-format"}
-    assert options == set(parser_of_run().known_options()) - elsewhere
+    assert options == set(run_parser().known_options()) - elsewhere
 
 
 def test_every_setting_of_planc_yaml_has_its_line() -> None:

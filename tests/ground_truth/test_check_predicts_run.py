@@ -21,11 +21,11 @@ from random import Random
 import pytest
 
 from planc import pipeline
-from planc.cli.machine import ThisMachine
 from planc.diagnostics import Diagnostic, Severity
+from planc.project.host_capabilities import HostCapabilities
 from planc_runtime.engine import options
 from planc_runtime.engine.run import run_scenario
-from planc_runtime.history.summary import ScenarioSummary
+from planc_runtime.results.summary import ScenarioSummary
 
 PLANS = int(os.environ.get("PLANC_PREDICTION_PLANS", "90"))
 FOUND_ERRORS = (246, 299, 316, 390)
@@ -218,7 +218,7 @@ def errors(project: Path, text: str, backend: str | None) -> list[Diagnostic]:
         [project / "plans/case.plan"],
         root=project,
         on=on,
-        machine=ThisMachine(project),
+        machine=HostCapabilities(project),
         cache=False,
     )
     return [each for each in result.diagnostics if each.severity is Severity.ERROR]

@@ -22,13 +22,13 @@ import pytest
 from tests.support.docker import require_engine
 
 from planc.cli.main import main
-from planc.cli.running.options import parser_of_run
-from planc.cli.running.session import Settings
-from planc.cli.running.warm import Warm
+from planc.cli.run_options import run_parser
 from planc.cli.verbs import run as verb
+from planc.runner.forkserver import ForkServer
+from planc.runner.session import RunRequest
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.run import run_scenario
-from planc_runtime.history.summary import ScenarioSummary
+from planc_runtime.results.summary import ScenarioSummary
 
 from .clauses.options import ELSEWHERE, OPTIONS, PLAN, SETTINGS, Observed, observe
 from .clauses.table import FOLDER, Row, clauses_of_grammar, rows
@@ -146,7 +146,7 @@ def test_every_clause_matters_on_real_backends(group: str, backend: str, tmp_pat
 
 def test_every_option_has_a_row() -> None:
     options = {
-        action.option_strings[0] for action in parser_of_run()._actions if action.option_strings
+        action.option_strings[0] for action in run_parser()._actions if action.option_strings
     }
     assert {*OPTIONS, *ELSEWHERE} == options - {"-h"}
     for option, file in ELSEWHERE.items():
@@ -166,7 +166,7 @@ def test_every_option_matters(
     (tmp_path / "planc.yaml").write_text(f"backend: {backend}\n{SETTINGS}")
     monkeypatch.chdir(tmp_path)
     settings_of = verb._settings
-    with Warm(tmp_path, Settings((), tmp_path, backend, tmp_path).environment()) as warm:
+    with ForkServer(tmp_path, RunRequest((), tmp_path, backend, tmp_path).environment()) as warm:
         # Runs are forked from one process, as under `--watch`, because starting pytest is slow.
         monkeypatch.setattr(
             verb, "_settings", lambda *given: replace(settings_of(*given), warm=warm)

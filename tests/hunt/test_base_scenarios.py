@@ -7,9 +7,6 @@ from random import Random
 
 import pytest
 
-from planc.cli.project import Project
-from planc.cli.running.catches import Catch
-from planc.cli.running.place import scratch
 from planc.hunt import summary
 from planc.hunt.confirmation import Confirmer
 from planc.hunt.executor import Trying, trying_here
@@ -22,6 +19,9 @@ from planc.hunt.search import Score
 from planc.hunt.state_coverage import Failover
 from planc.hunt.trial_generator import Drawer
 from planc.hunt.trial_result import Tried
+from planc.project.project import Project
+from planc.runner.report_dir import scratch_dir
+from planc.runner.violations import Violation
 
 ROOT = Path(__file__).parents[2]
 HEAD = """plan "Raft"
@@ -130,7 +130,10 @@ def test_a_fault_waits_for_the_node_that_changes_and_a_failover_is_timed(read):
 @pytest.mark.parametrize("exact", [True, False])
 def test_what_fails_now_and_then_is_a_find_on_real_servers_only(read, exact):
     [start] = read(STRUCK)
-    broken, replays = Catch("", "expect history is linearizable", "a stale read"), iter(range(99))
+    broken, replays = (
+        Violation("", "expect history is linearizable", "a stale read"),
+        iter(range(99)),
+    )
 
     def run(case, text=None, path=None):
         return Tried("failed", (broken,)) if text and next(replays) % 2 else Tried("passed")
@@ -149,9 +152,9 @@ def test_the_exit_status_says_whether_anything_was_proved(verdicts, status):
 
 
 def test_what_a_killed_hunt_left_is_removed_and_a_living_one_keeps_its_own(tmp_path):
-    with scratch(tmp_path, "hunt-") as living:
+    with scratch_dir(tmp_path, "hunt-") as living:
         left = shutil.copytree(living, tmp_path / "hunt-killed")
-        with scratch(tmp_path, "hunt-"):
+        with scratch_dir(tmp_path, "hunt-"):
             assert living.exists()
             assert not left.exists()
 

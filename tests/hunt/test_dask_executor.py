@@ -12,14 +12,14 @@ from typing import Any
 import pytest
 from tests.cli.conftest import Planc
 
-from planc.cli.errors import UsageError
-from planc.cli.project import Project
-from planc.cli.running import afar
+from planc.errors import UsageError
 from planc.hunt import dask_executor
 from planc.hunt.dask_executor import Scattered
 from planc.hunt.plan_printer import Case
 from planc.hunt.scenario_loader import starts_of
 from planc.hunt.schedule import Strike
+from planc.project.project import Project
+from planc.runner import dask_cluster
 
 HERE = ".".join(map(str, sys.version_info[:2]))
 
@@ -67,20 +67,20 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, planc: Planc) -> Pr
     assert planc("init").status == 0
     assert planc("compile").status == 0
     (tmp_path / ".secret").write_text("stays here")
-    monkeypatch.setattr(afar, "_KNOWN", {})
+    monkeypatch.setattr(dask_cluster, "_KNOWN", {})
     return Project.find()
 
 
 def scattered(project: Project, monkeypatch: pytest.MonkeyPatch, client: Workers) -> Scattered:
     dask = SimpleNamespace(Client=client, scheduler=SimpleNamespace(KilledWorker=Killed))
-    monkeypatch.setattr(afar, "import_module", lambda name: dask)
+    monkeypatch.setattr(dask_cluster, "import_module", lambda name: dask)
     return Scattered(project, "tcp://here")
 
 
 def test_a_run_elsewhere_shows_what_it_shows_here(
     project: Project, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    own = afar.version("planc")
+    own = dask_cluster.version("planc")
     far = scattered(project, monkeypatch, Workers({"a": own, "b": own}))
     start = starts_of(project, ["plans/first.plan"])[0]
     crash = Strike(1000, 500, "crash n1", frozenset({"n1"}))
@@ -88,7 +88,7 @@ def test_a_run_elsewhere_shows_what_it_shows_here(
     tried = far.run(Case(start, (crash,), 2000, 1, bug="memory_only"))
 
     assert [each.text for each in tried.broken] == ["expect history is linearizable"]
-    [there] = afar._KNOWN.values()
+    [there] = dask_cluster._KNOWN.values()
     assert (there.root / "plans/first.plan").exists()
     assert not (there.root / ".secret").exists()
     dask_executor._OPEN.close()
@@ -111,7 +111,9 @@ def test_workers_that_are_not_like_this_machine_are_refused(
 def test_a_run_that_kills_every_worker_is_an_error_and_not_the_end(
     project: Project, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    far = scattered(project, monkeypatch, Workers({"a": afar.version("planc")}, deadly=True))
+    far = scattered(
+        project, monkeypatch, Workers({"a": dask_cluster.version("planc")}, deadly=True)
+    )
     start = starts_of(project, ["plans/first.plan"])[0]
     assert far.run(Case(start, (), 2000, 1)).verdict == "error"
     far.stop()
@@ -121,7 +123,7 @@ def test_a_run_that_kills_every_worker_is_an_error_and_not_the_end(
 @pytest.fixture(params=["here", pytest.param("real", marks=pytest.mark.nightly)])
 def address(request, project, monkeypatch):
     if request.param == "here":
-        scattered(project, monkeypatch, Workers({"a": afar.version("planc")}))
+        scattered(project, monkeypatch, Workers({"a": dask_cluster.version("planc")}))
         yield "here"
         return
     distributed = pytest.importorskip("distributed")

@@ -10,9 +10,8 @@ from random import Random
 import pytest
 from tests.cli.conftest import Planc
 
-from planc.cli.errors import UsageError
-from planc.cli.project import Project
 from planc.cli.verbs.hunt import _seconds
+from planc.errors import UsageError
 from planc.format import format_source
 from planc.hunt import confirmation
 from planc.hunt.base_scenario import Start
@@ -26,6 +25,7 @@ from planc.hunt.search import Score
 from planc.hunt.shrinker import shrink
 from planc.hunt.state_coverage import Visited, events_in, visited
 from planc.hunt.strategies import deal, scatter, tactics_for
+from planc.project.project import Project
 
 NODES = tuple(f"n{number}" for number in range(1, 6))
 STORE = Arena(

@@ -8,13 +8,13 @@ from pathlib import Path
 import pytest
 from coverage import CoverageData
 
-from planc.cli.errors import UsageError
-from planc.cli.project import CompiledPlan, Project, compiled
-from planc.cli.running.events import Outcome
 from planc.diff.code_references import imports
+from planc.errors import UsageError
 from planc.impact.affected_scenarios import PlannedRun, analyze_impact
 from planc.impact.line_coverage_store import RunConditions, record_measurements
 from planc.impact.python_diff import first_executed_difference
+from planc.project.project import CompiledPlan, Project, compiled_plans
+from planc.runner.result import ScenarioResult
 
 PLAN = """plan "Systems"
 service shop { python "shop.node:main" }
@@ -87,7 +87,7 @@ def systems(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 def plans() -> tuple[CompiledPlan, ...]:
     result = Project.find().check([])
     assert not result.has_errors
-    return compiled(result).plans
+    return compiled_plans(result).plans
 
 
 def chosen(manner: RunConditions = SIM) -> set[str]:
@@ -161,7 +161,7 @@ def measure(**lines: list[int]) -> None:
             data.add_lines({str(project.root / path): each for path, each in files.items()})
             data.close()
             outcomes.append(
-                Outcome(f"test_{title}", "systems", "", "", "passed", "", 0, folder, "")
+                ScenarioResult(f"test_{title}", "systems", "", "", "passed", "", 0, folder, "")
             )
 
 

@@ -11,13 +11,13 @@ from typing import Any
 
 import pytest
 
-from planc.cli.project import Compiled, CompiledPlan
-from planc.cli.running.events import Outcome, Progress
-from planc.cli.running.session import Ended
 from planc.mutation.source import covered_lines
 from planc.mutation.source.mutant_result import classify_run
 from planc.mutation.source.operators import generate_mutants, sample_mutants
 from planc.mutation.source.project_copies import ProjectCopies, is_inside_copy
+from planc.project.project import Compiled, CompiledPlan
+from planc.runner.result import RunProgress, ScenarioResult
+from planc.runner.session import RunResult
 
 Planc = Callable[..., Any]
 
@@ -184,8 +184,8 @@ def test_only_a_scenario_notices(
     verdicts: list[str], status: int, interrupted: bool, told: str
 ) -> None:
     [change] = generate_mutants("a.py", b"x = 1", EVERY)
-    outcomes = [Outcome("", "", "a", "p:1", each, "", 0.0, "", "") for each in verdicts]
-    ended = Ended(status, Progress(outcomes=outcomes), 0.0, interrupted)
+    outcomes = [ScenarioResult("", "", "a", "p:1", each, "", 0.0, "", "") for each in verdicts]
+    ended = RunResult(status, RunProgress(outcomes=outcomes), 0.0, interrupted)
     assert classify_run(change, ended).verdict == told
 
 

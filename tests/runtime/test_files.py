@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from planc_runtime.files import replacing, write_whole
-from planc_runtime.history.summary import ScenarioSummary
+from planc_runtime.results.summary import ScenarioSummary
 
 
 def test_a_file_is_made_with_its_folders_or_replaced(tmp_path: Path) -> None:

@@ -35,7 +35,7 @@ def pipe() -> tuple[int, int]:
 
 def test_the_run_is_interrupted_and_tidies_up(tmp_path: Path, pipe: tuple[int, int]) -> None:
     (tmp_path / "test_waiting.py").write_text(WAITING)
-    command = [sys.executable, "-m", "pytest", "-q", "-p", "planc_runtime.lifeline", "-s"]
+    command = [sys.executable, "-m", "pytest", "-q", "-p", "planc_runtime.parent_watchdog", "-s"]
     reading, writing = pipe
     run = subprocess.Popen(
         [*command, f"--planc-lifeline={reading}"],
@@ -61,5 +61,5 @@ def test_a_run_that_does_not_listen_is_killed(pipe: tuple[int, int]) -> None:
 
 def test_without_a_lifeline_nothing_happens(tmp_path: Path) -> None:
     (tmp_path / "test_fine.py").write_text("def test_fine(): pass\n")
-    command = [sys.executable, "-m", "pytest", "-q", "-p", "planc_runtime.lifeline"]
+    command = [sys.executable, "-m", "pytest", "-q", "-p", "planc_runtime.parent_watchdog"]
     assert subprocess.run(command, cwd=tmp_path, capture_output=True, check=False).returncode == 0

@@ -8,7 +8,7 @@ from pathlib import Path
 from planc.cli.main import main
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.run import run_scenario
-from planc_runtime.history.summary import ScenarioSummary
+from planc_runtime.results.summary import ScenarioSummary
 
 
 def ran(

@@ -14,14 +14,14 @@ if TYPE_CHECKING:
 
     from rich.console import Console
 
-    from planc.cli.errors import UsageError
+    from planc.errors import UsageError
 
 RED, BOLD, CYAN, RESET = "\x1b[1;31m", "\x1b[1m", "\x1b[1;36m", "\x1b[0m"
-WIDTH_OF_TABLES = 160
+TABLE_WIDTH = 160
 """Of a wide table that goes to a file or a pipe, where no terminal sets a width."""
-WIDTH_OF_TEXT = 100
+TEXT_WIDTH = 100
 """Of text that goes there, unless COLUMNS says another."""
-NARROWEST = 40
+MIN_WIDTH = 40
 
 
 def colored(stream: TextIO) -> bool:
@@ -50,13 +50,13 @@ def print_error(error: UsageError) -> None:
         print(f"{label}: {error.help}", file=sys.stderr)
 
 
-def width_of_text() -> int:
+def text_width() -> int:
     """Return how wide lines may be that no terminal breaks."""
     asked = os.environ.get("COLUMNS", "")
-    return max(NARROWEST, int(asked)) if asked.isdecimal() else WIDTH_OF_TEXT
+    return max(MIN_WIDTH, int(asked)) if asked.isdecimal() else TEXT_WIDTH
 
 
-def rich_console(stream: TextIO | None = None, width: int = WIDTH_OF_TABLES) -> Console:
+def rich_console(stream: TextIO | None = None, width: int = TABLE_WIDTH) -> Console:
     """Return a console for text, tables and live displays; a terminal has its own width."""
     from rich.console import Console
 

@@ -33,7 +33,7 @@ VERBS = {
 def main(arguments: list[str] | None = None) -> int:
     """Run one command line; return its exit status and never raise."""
     arguments = sys.argv[1:] if arguments is None else arguments
-    from planc.cli.errors import UsageError
+    from planc.errors import UsageError
 
     try:
         return _dispatch(arguments)
@@ -62,7 +62,7 @@ def _dispatch(arguments: list[str]) -> int:
         print(usage(), end="")
         return CLEAN if arguments else CANNOT_RUN
     if verb in ("--version", "-V"):
-        from planc.cli.crash import version
+        from planc.cli.crash_report import version
 
         print(f"planc {version()}")
         return CLEAN
@@ -96,7 +96,7 @@ def usage() -> str:
 
 
 def _unknown(verb: str) -> Exception:
-    from planc.cli.errors import UsageError, suggestion
+    from planc.errors import UsageError, suggestion
 
     kind = "option" if verb.startswith("-") else "verb"
     known = ("--help", "--version") if kind == "option" else VERBS
@@ -116,16 +116,16 @@ def _pipe_closed() -> int:
 
 
 def _unexpected(error: Exception, arguments: list[str]) -> int:
-    from planc.cli import crash
+    from planc.cli import crash_report
 
     if isinstance(error, OSError) and error.filename is not None:
         from planc.cli.console import print_error
-        from planc.cli.errors import UsageError
+        from planc.errors import UsageError
 
         reason = error.strerror or type(error).__name__
         print_error(UsageError(f"{error.filename}: {reason}"))
         return CANNOT_RUN
-    crash.report(error, arguments)
+    crash_report.report(error, arguments)
     return CANNOT_RUN
 
 

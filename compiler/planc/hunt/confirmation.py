@@ -6,12 +6,12 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import cache
 
-from planc.cli.running.catches import Catch
 from planc.hunt.executor import Unusable
 from planc.hunt.findings import Finds, Found
 from planc.hunt.plan_printer import Case
 from planc.hunt.shrinker import shrink
 from planc.hunt.trial_result import Tried
+from planc.runner.violations import Violation
 
 REPLAYS = 10
 """On `sim` all of them must fail. On real servers they tell the rate, and one is enough."""
@@ -27,7 +27,7 @@ class Confirmer:
     exact: bool
     """Whether the same plan is the same run."""
 
-    def found_before(self, case: Case, broken: Catch) -> str | None:
+    def found_before(self, case: Case, broken: Violation) -> str | None:
         """Return the plan of an earlier hunt that breaks the same today."""
         for path, text in self.finds.kept(case, broken):
             try:
@@ -38,7 +38,7 @@ class Confirmer:
                 """It was edited, or what it uses: that is for `planc check` to tell."""
         return None
 
-    def confirmed(self, case: Case, broken: Catch) -> Found | None:
+    def confirmed(self, case: Case, broken: Violation) -> Found | None:
         """Return the find, which is written; None where the failure does not come again."""
 
         @cache
@@ -59,7 +59,7 @@ class Confirmer:
                 return found
         return None
 
-    def _replayed(self, case: Case, broken: Catch) -> Found | None:
+    def _replayed(self, case: Case, broken: Violation) -> Found | None:
         found = self.finds.draft(case, broken)
         failed: list[Tried] = []
         for _ in range(REPLAYS):

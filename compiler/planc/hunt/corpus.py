@@ -10,7 +10,7 @@ from collections import Counter
 from pathlib import Path
 from typing import Any
 
-from planc.cli.errors import UsageError
+from planc.errors import UsageError
 from planc.files import write_whole
 from planc.hunt.search import Score
 from planc.hunt.state_coverage import Visited

@@ -9,15 +9,15 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
-from planc.cli.errors import UsageError
-from planc.cli.project import Project
-from planc.cli.running.afar import Workers
+from planc.errors import UsageError
 from planc.hunt.executor import Trying, trying_here
 from planc.hunt.plan_printer import Case
 from planc.hunt.trial_result import Tried
+from planc.project.project import Project
+from planc.runner.dask_cluster import DaskCluster
 
 
-class Scattered(Workers):
+class Scattered(DaskCluster):
     """Runs plans elsewhere, one for each thread that asks; as `Trying` does here."""
 
     def __init__(self, project: Project, address: str, backend: str = "sim") -> None:

@@ -11,10 +11,6 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from planc.cli.project import Project
-from planc.cli.running.place import opened_log, scratch
-from planc.cli.running.session import Session, Settings, Silent
-from planc.cli.running.warm import Warm
 from planc.diagnostics import Severity
 from planc.emit.module import emit
 from planc.hunt.findings import Found
@@ -22,6 +18,10 @@ from planc.hunt.plan_printer import Case, write
 from planc.hunt.trial_result import Tried, tried
 from planc.pipeline.build import Build
 from planc.pipeline.linting import Edited
+from planc.project.project import Project
+from planc.runner.forkserver import ForkServer
+from planc.runner.report_dir import open_log, scratch_dir
+from planc.runner.session import PytestSession, RunRequest, SilentObserver
 
 PLAN = "hunt.plan"
 """What a plan is called that nobody may see."""
@@ -40,7 +40,9 @@ class Trying:
     runs nothing.
     """
 
-    def __init__(self, project: Project, warm: Warm, folder: Path, backend: str = "sim") -> None:
+    def __init__(
+        self, project: Project, warm: ForkServer, folder: Path, backend: str = "sim"
+    ) -> None:
         self.backend = backend
         self._bare = backend == "sim" and not (project.root / "conftest.py").exists()
         self._project = project
@@ -48,7 +50,7 @@ class Trying:
         self._warm = warm
         self._folder = folder
         self._compiling = threading.Lock()
-        self._running: dict[Session, bool] = {}
+        self._running: dict[PytestSession, bool] = {}
         """With whether it runs something again."""
         self.stops = 0
 
@@ -85,11 +87,11 @@ class Trying:
         shutil.rmtree(reports, ignore_errors=True)
         return None
 
-    def _settings(self, path: str, text: str, place: Path, bug: str | None) -> Settings:
+    def _settings(self, path: str, text: str, place: Path, bug: str | None) -> RunRequest:
         place.mkdir(parents=True, exist_ok=True)
         module = place / "test_hunt.py"
         module.write_text(self._module(path, text, module), encoding="utf-8")
-        return Settings(
+        return RunRequest(
             modules=[module],
             reports=place / "reports",
             backend=self.backend,
@@ -101,9 +103,9 @@ class Trying:
             warm=self._warm,
         )
 
-    def _run(self, case: Case, text: str, settings: Settings, again: bool) -> Tried:
-        with opened_log(settings.reports) as log:
-            session = Session(settings, Silent(), log)
+    def _run(self, case: Case, text: str, settings: RunRequest, again: bool) -> Tried:
+        with open_log(settings.reports) as log:
+            session = PytestSession(settings, SilentObserver(), log)
             self._running[session] = again
             try:
                 if self.stops > again:
@@ -134,7 +136,7 @@ class Trying:
 def trying_here(project: Project, backend: str = "sim") -> Iterator[Trying]:
     """Yield what runs plans on this machine; nothing is left of them afterwards."""
     reports = project.reports(None)
-    environment = Settings((), project.root, backend, project.root).environment()
+    environment = RunRequest((), project.root, backend, project.root).environment()
     # Inside of the project, where pytest finds the project's settings.
-    with scratch(reports, "hunt-") as folder, Warm(project.root, environment) as warm:
+    with scratch_dir(reports, "hunt-") as folder, ForkServer(project.root, environment) as warm:
         yield Trying(project, warm, folder, backend)

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc import model as m
-from planc.cli.errors import UsageError, suggestion
+from planc.errors import UsageError, suggestion
 from planc.hunt.invariants import clusters_of
 
 RELATED = (

@@ -9,13 +9,13 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from planc.cli.errors import UsageError
-from planc.cli.project import Project
-from planc.cli.running.catches import Catch
 from planc.cli.verbs.lint import selection_of
+from planc.errors import UsageError
 from planc.files import write_whole
 from planc.hunt.plan_printer import FOUND, Case, write
 from planc.pipeline.linting import lint_files
+from planc.project.project import Project
+from planc.runner.violations import Violation
 
 FOLDER = "found"
 """Below the project's plans."""
@@ -27,7 +27,7 @@ _WIDTH = 96
 class Found:
     path: str
     text: str
-    broken: Catch
+    broken: Violation
     case: Case
 
 
@@ -48,7 +48,7 @@ class Finds:
         if not self._save.is_relative_to(self._root):
             raise UsageError(f"`{save}` lies outside the project", "a plan is found from its root")
 
-    def kept(self, case: Case, broken: Catch) -> Iterator[tuple[str, str]]:
+    def kept(self, case: Case, broken: Violation) -> Iterator[tuple[str, str]]:
         """Yield the finds of earlier hunts that broke the same, each with its text."""
         for path in sorted(self._folder(case).glob("*.plan")):
             text = path.read_text(encoding="utf-8-sig", errors="replace")
@@ -63,12 +63,12 @@ class Finds:
     def _folder(self, case: Case) -> Path:
         return (self._root / case.start.plan).parent if case.start.bound else self._save
 
-    def draft(self, case: Case, broken: Catch) -> Found:
+    def draft(self, case: Case, broken: Violation) -> Found:
         """Return the plan of a find: formatted, and with nothing that lint would ask about."""
         path = self._place(case, broken).relative_to(self._root).as_posix()
         return Found(path, self.worded(case, broken, path), broken, case)
 
-    def worded(self, case: Case, broken: Catch, path: str, story: Sequence[str] = ()) -> str:
+    def worded(self, case: Case, broken: Violation, path: str, story: Sequence[str] = ()) -> str:
         on = "" if self._backend == self._project.config.backend else f" --on {self._backend}"
         plant = f" --plant {case.bug}" if case.bug else ""
         notes = [
@@ -91,7 +91,7 @@ class Finds:
         except OSError as error:
             raise UsageError(f"cannot write `{found.path}`: {error.strerror}") from error
 
-    def _place(self, case: Case, broken: Catch) -> Path:
+    def _place(self, case: Case, broken: Violation) -> Path:
         folder = self._folder(case)
         kinds = dict.fromkeys(each.words.split()[0] for each in case.strikes)
         words = " ".join(
@@ -120,12 +120,12 @@ class Finds:
         return sorted({each.code for each in linted.found})
 
 
-def _title(case: Case, broken: Catch) -> str:
+def _title(case: Case, broken: Violation) -> str:
     """Return what must hold through which faults."""
     kinds = dict.fromkeys(each.words.split()[0] for each in case.strikes)
     promise = re.sub(r'["{}\\]', "'", broken.text.removeprefix("expect "))
     return " ".join([promise, *(["through", " and ".join(kinds)] if kinds else [])])
 
 
-def _told(broken: Catch) -> str:
+def _told(broken: Violation) -> str:
     return f"`{broken.text}` did not hold:"

@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from planc.cli.errors import UsageError, suggestion
+from planc.errors import UsageError, suggestion
 from planc.hunt.base_scenario import Load, Start
 from planc.vocabulary.units import UNITS
 from planc_vocabulary import limits

@@ -11,8 +11,7 @@ from pathlib import Path
 from planc import model as m
 from planc.analysis.project import Used
 from planc.cache import Inputs
-from planc.cli.errors import UsageError
-from planc.cli.project import Project
+from planc.errors import UsageError
 from planc.hunt.base_scenario import UNCOUNTED, Load, Start, in_one_line
 from planc.hunt.case_expansion import written_out
 from planc.hunt.cluster_variants import elsewhere, forms_of
@@ -30,6 +29,7 @@ from planc.hunt.statement_filter import (
 )
 from planc.pipeline.build import Build
 from planc.pipeline.linting import Edited
+from planc.project.project import Project
 from planc.syntax import nodes as n
 from planc.vocabulary.units import UNITS
 

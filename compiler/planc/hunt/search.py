@@ -11,7 +11,6 @@ from dataclasses import dataclass, field, replace
 from random import Random
 from typing import Protocol
 
-from planc.cli.running.catches import Catch
 from planc.hunt.base_scenario import Start
 from planc.hunt.confirmation import Confirmer
 from planc.hunt.executor import Unusable
@@ -21,6 +20,7 @@ from planc.hunt.plan_printer import Case
 from planc.hunt.state_coverage import Visited
 from planc.hunt.trial_generator import Drawer
 from planc.hunt.trial_result import Tried
+from planc.runner.violations import Violation
 
 _ROAMING = 3
 """How often a load whose clients ask any node has its turn while others have one."""
@@ -39,11 +39,11 @@ class Score:
     finds: list[Found] = field(default_factory=list)
     kept: dict[str, str] = field(default_factory=dict)
     """Finds of earlier hunts that still fail, with what they break."""
-    in_hand: list[Catch] = field(default_factory=list)
+    in_hand: list[Violation] = field(default_factory=list)
     """Failures that are being made smaller."""
     again: int = 0
     """Runs that broke a guarantee of which there is a find already."""
-    unsteady: list[Catch] = field(default_factory=list)
+    unsteady: list[Violation] = field(default_factory=list)
     """Failures that did not come again."""
     unusable: dict[str, str] = field(default_factory=dict)
     """Scenarios that cannot be tried without what was left out, with the reason."""
@@ -196,7 +196,7 @@ class Hunt:
             self._known -= keys
         return None
 
-    def _is_misread(self, case: Case, broken: Catch) -> bool:
+    def _is_misread(self, case: Case, broken: Violation) -> bool:
         """Say whether what was guessed to hold under any faults needs the scenario's own."""
         if case.start.guesses(broken.text) and self._run(
             replace(case, strikes=case.steps, bug=None)

@@ -8,18 +8,18 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
-from planc.cli.running.catches import Catch, catches_in
-from planc.cli.running.events import Outcome
 from planc.hunt.base_scenario import CHECKS, OVER_TIME, in_one_line
 from planc.hunt.fault_model import DOWN
 from planc.hunt.plan_printer import Case
 from planc.hunt.state_coverage import Failover, Visited, events_in, failover, story, visited
+from planc.runner.result import ScenarioResult
+from planc.runner.violations import Violation, read_violations
 
 
 @dataclass(frozen=True)
 class Tried:
     verdict: str
-    broken: tuple[Catch, ...] = ()
+    broken: tuple[Violation, ...] = ()
     """What did not hold, guarantees first."""
     because: str = ""
     simulated: float = 0.0
@@ -28,11 +28,11 @@ class Tried:
     failover: Failover | None = None
     story: tuple[str, ...] = ()
 
-    def breaks(self, broken: Catch) -> Catch | None:
+    def breaks(self, broken: Violation) -> Violation | None:
         return next((each for each in self.broken if each.text == broken.text), None)
 
 
-def tried(case: Case, text: str, outcome: Outcome, folder: Path) -> Tried:
+def tried(case: Case, text: str, outcome: ScenarioResult, folder: Path) -> Tried:
     """Read a scenario's folder as a hunt does: faults that miss are usual, and lost calls."""
     try:
         summary = json.loads((folder / "summary.json").read_text("utf-8"))
@@ -41,7 +41,7 @@ def tried(case: Case, text: str, outcome: Outcome, folder: Path) -> Tried:
     verdict, because = outcome.verdict, outcome.because
     failed = [
         _as_written(_with_witness(each, summary), text)
-        for each in catches_in(folder)
+        for each in read_violations(folder)
         if verdict == "failed"
     ]
     guessed = [each for each in failed if case.start.guesses(each.text) and each.concern != "step"]
@@ -66,7 +66,7 @@ def tried(case: Case, text: str, outcome: Outcome, folder: Path) -> Tried:
     )
 
 
-def _with_witness(broken: Catch, summary: Mapping[str, Any]) -> Catch:
+def _with_witness(broken: Violation, summary: Mapping[str, Any]) -> Violation:
     """Add what was seen: of a condition over time, what is measured is only when."""
     for each in summary["expectations"] if broken.text.startswith(OVER_TIME) else ():
         if each["line"] == broken.line and each["evidence"]:
@@ -76,7 +76,7 @@ def _with_witness(broken: Catch, summary: Mapping[str, Any]) -> Catch:
     return broken
 
 
-def _as_written(broken: Catch, text: str) -> Catch:
+def _as_written(broken: Violation, text: str) -> Violation:
     """Return it in the plan's words, which a run does not know of a plan that is in no file."""
     number = broken.line.rpartition(":")[2]
     line = "".join(text.split("\n")[int(number) - 1 : int(number)]) if number.isdigit() else ""

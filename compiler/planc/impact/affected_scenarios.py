@@ -13,18 +13,18 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from planc.cli.errors import UsageError
-from planc.cli.project import CompiledPlan, Project
-from planc.cli.running.coverage import lines_covered
 from planc.config import ConfigError
 from planc.diff import Change, Verdict, compare
 from planc.diff.git_repository import BaseCommit, GitError, Repository
+from planc.errors import UsageError
 from planc.impact.changed_files import ChangedFiles
 from planc.impact.file_kinds import is_below
 from planc.impact.line_coverage_store import RunConditions, load_measurements
 from planc.impact.scenario_dependencies import find_dependencies
 from planc.impact.work_tree import WorkTree
 from planc.pipeline.snapshots import snapshots
+from planc.project.project import CompiledPlan, Project
+from planc_runtime.results.line_coverage import read_line_coverage
 
 _NO_CHANGED_DEPENDENCY = "nothing has changed that it is made of or can read"
 _NOT_RUN = "its nodes ran none of the lines that have changed"
@@ -147,7 +147,7 @@ def _by_files(
     measurements = load_measurements(run.reports)
     reached: set[str] = set()
     for plan in plans:
-        covered = lines_covered([run.reports / plan.key / "coverage.xml"]).files
+        covered = read_line_coverage([run.reports / plan.key / "coverage.xml"]).files
         seen = {tree.name(name) for name, lines in covered.items() if any(lines.values())}
         for scenario in plan.scenarios:
             key = (plan.source, scenario.title)

@@ -21,8 +21,8 @@ from planc_vocabulary.blobs import blob
 if TYPE_CHECKING:
     from coverage import CoverageData
 
-    from planc.cli.project import CompiledPlan, Project
-    from planc.cli.running.events import Outcome
+    from planc.project.project import CompiledPlan, Project
+    from planc.runner.result import ScenarioResult
 
 FILE = "lines.json"
 _VERSION = 1
@@ -70,9 +70,9 @@ def load_measurements(reports: Path) -> dict[str, Measurement]:
 @contextmanager
 def record_measurements(
     project: Project, reports: Path, conditions: RunConditions, plans: Iterable[CompiledPlan]
-) -> Iterator[list[Outcome]]:
+) -> Iterator[list[ScenarioResult]]:
     """Keep what a run with coverage measures; it is to add its outcomes to what is yielded."""
-    outcomes: list[Outcome] = []
+    outcomes: list[ScenarioResult] = []
     tree = WorkTree(project)
     files = tree.now()
     yield outcomes
@@ -88,13 +88,13 @@ def _store(
     reports: Path,
     conditions: RunConditions,
     plans: Iterable[CompiledPlan],
-    outcomes: Sequence[Outcome],
+    outcomes: Sequence[ScenarioResult],
 ) -> None:
     """Keep the lines of the scenarios that passed in all their cases; raises OSError.
 
     `files` are those from before the run.
     """
-    runs: dict[tuple[str, str], list[Outcome]] = {}
+    runs: dict[tuple[str, str], list[ScenarioResult]] = {}
     for outcome in outcomes:
         runs.setdefault((outcome.plan, outcome.function), []).append(outcome)
     # Of a file that was written meanwhile nobody knows which version ran.

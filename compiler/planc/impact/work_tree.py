@@ -13,8 +13,8 @@ from contextlib import suppress
 from functools import cached_property
 from pathlib import Path
 
-from planc.cli.project import Project
 from planc.diff.git_repository import GitError, Repository
+from planc.project.project import Project
 from planc_vocabulary.blobs import blob
 
 Blobs = Mapping[str, str]

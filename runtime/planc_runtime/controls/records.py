@@ -8,8 +8,8 @@ from typing import Any
 
 from planc_runtime.controls.defects.base import Defect
 from planc_runtime.controls.requirement import Requirement, Requirements
-from planc_runtime.history.summary import ExpectationSummary
 from planc_runtime.history.verdict import Result
+from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary.controls.settings import ControlSettings
 
 

@@ -10,7 +10,6 @@ from typing import Any, Protocol
 from planc_runtime.faults.ledger import Ledger, Trouble
 from planc_runtime.faults.site import Patient
 from planc_runtime.history.history import History
-from planc_runtime.history.summary import ScenarioSummary
 from planc_runtime.history.windows import Timeline
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
@@ -20,6 +19,7 @@ from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.plan.spot import Spot
+from planc_runtime.results.summary import ScenarioSummary
 
 _NOT_FAULTS = frozenset({"start", "resume"})
 STOPPING_FAULTS = frozenset({"crash", "stop", "restart", "lose_unsynced"})

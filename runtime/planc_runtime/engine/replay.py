@@ -5,8 +5,8 @@ from __future__ import annotations
 import shlex
 
 from planc_runtime.engine.options import Options
-from planc_runtime.history.summary import ScenarioSummary
 from planc_runtime.plan.scenario import ScenarioDeclaration
+from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.simulator import version_for
 
 

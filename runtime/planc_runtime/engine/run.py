@@ -37,7 +37,6 @@ from planc_runtime.engine.watching.messages import write_messages
 from planc_runtime.engine.watching.one_log import write_one_log
 from planc_runtime.errors import CannotRun, Inconclusive, NotSupported
 from planc_runtime.faults.abilities import require, troubles_spoken_of
-from planc_runtime.history.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.interfaces.backend import (
     CanExec,
     MeasuresCpuWait,
@@ -46,6 +45,7 @@ from planc_runtime.interfaces.backend import (
     World,
 )
 from planc_runtime.plan.scenario import ScenarioDeclaration, bound
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.simulator import CURRENT
 
 TIMEOUT = 600.0

@@ -26,7 +26,6 @@ from planc_runtime.engine.verdicts.concerns import compares_data, concern_of, is
 from planc_runtime.engine.verdicts.judge import judge
 from planc_runtime.engine.waits import not_in_time
 from planc_runtime.errors import Inconclusive, StepFailed
-from planc_runtime.history.summary import ExpectationSummary
 from planc_runtime.history.verdict import Concern
 from planc_runtime.history.windows import Window
 from planc_runtime.plan import declarations
@@ -48,6 +47,7 @@ from planc_runtime.plan.nouns import (
 from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.spot import Spot, here, result_is_kept
+from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary import limits
 
 if TYPE_CHECKING:

@@ -17,13 +17,13 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.engine.backlog import drain
 from planc_runtime.engine.verdicts.doubts import slow_generators
 from planc_runtime.errors import StepFailed
-from planc_runtime.history.summary import ExpectationSummary
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.interfaces.text_conversion import scalar_text
 from planc_runtime.interfaces.unit_formatting import show_literal
 from planc_runtime.plan.expr import Expr, Known, describe, value_of
 from planc_runtime.plan.forms import Range
 from planc_runtime.plan.spot import Spot
+from planc_runtime.results.summary import ExpectationSummary
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage

@@ -15,7 +15,7 @@ from types import MappingProxyType
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.controls.controller import Controller
-from planc_runtime.debugger import look
+from planc_runtime.debugger import inspect_frame
 from planc_runtime.engine.absences import Absences
 from planc_runtime.engine.changes import Called
 from planc_runtime.engine.events import EventLog
@@ -44,7 +44,6 @@ from planc_runtime.faults.ledger import Ledger
 from planc_runtime.faults.perform import Performer, Spawn
 from planc_runtime.history.columns import Columns
 from planc_runtime.history.history import History
-from planc_runtime.history.summary import ExpectationSummary, ScenarioSummary
 from planc_runtime.history.verdict import Concern, FaultWindow, Result, Verdict
 from planc_runtime.history.windows import Timeline
 from planc_runtime.interfaces.backend import TimestampsOutput, World
@@ -58,6 +57,7 @@ from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.scope import LateDraws, Scope
 from planc_runtime.plan.sourcemap import PlanLine, locate, project_root
 from planc_runtime.plan.spot import Spot
+from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
 from planc_runtime.workloads import Load
 from planc_runtime.workloads.numbers import Numbers
 from planc_runtime.workloads.spec import Grants
@@ -328,7 +328,7 @@ class Stage:
         stack = [frame for frame, _ in traceback.walk_tb(trouble.__traceback__)]
         inside = [frame for frame in stack if frame.f_code is self.declaration.body.__code__]
         where = (inside or stack)[-1]
-        look(where, f"planc: {self.summary.because}; c goes on, q ends the run")
+        inspect_frame(where, f"planc: {self.summary.because}; c goes on, q ends the run")
 
     def _look_around(self, said: str) -> None:
         """Let the author look at the scenario's body where it is, or at us when it is over."""
@@ -336,7 +336,7 @@ class Stage:
         while frame.f_code is not self.declaration.body.__code__ and frame.f_back is not None:
             frame = frame.f_back
         inside = frame.f_code is self.declaration.body.__code__
-        look(frame if inside else here, f"planc: {said}; c goes on, q ends the run")
+        inspect_frame(frame if inside else here, f"planc: {said}; c goes on, q ends the run")
 
     @property
     def measured_blocks(self) -> Sequence[DrivenBlock]:

@@ -10,11 +10,11 @@ from typing import Any, TypeVar
 from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.faults.reaching import Reaching
 from planc_runtime.faults.site import Patient, Site
-from planc_runtime.history.summary import FaultSummary
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import InjectionStatus, sum_effects
 from planc_runtime.interfaces.timed_fault_handle import TimedFaultHandle
 from planc_runtime.plan.actions import Fault
+from planc_runtime.results.summary import FaultSummary
 
 T = TypeVar("T")
 

@@ -9,6 +9,6 @@ was proven, and the verdict is inconclusive.
 from __future__ import annotations
 
 from planc_runtime.power.measure import with_power
-from planc_runtime.power.strength import Noticed, Power, power_of
+from planc_runtime.results.power import Noticed, Power, power_of
 
 __all__ = ["Noticed", "Power", "power_of", "with_power"]

@@ -18,8 +18,8 @@ from planc_runtime.power.catalogue import Method, method_of
 from planc_runtime.power.invention import Invention, Inventor, Recorded
 from planc_runtime.power.orders import not_linearizable, not_sequential
 from planc_runtime.power.reasons import reason_of
-from planc_runtime.power.strength import KEY, Noticed, Power
 from planc_runtime.power.stretches import until
+from planc_runtime.results.power import KEY, Noticed, Power
 
 MOST = 50
 """Violations that are counted."""

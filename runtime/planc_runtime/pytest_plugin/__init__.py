@@ -14,17 +14,17 @@ from dataclasses import replace
 
 import pytest
 
-from planc_runtime.pytest_plugin.collecting import planc_repeat as planc_repeat
-from planc_runtime.pytest_plugin.collecting import (
+from planc_runtime.pytest_plugin.collection import planc_repeat as planc_repeat
+from planc_runtime.pytest_plugin.collection import (
     pytest_collection_modifyitems as pytest_collection_modifyitems,
 )
-from planc_runtime.pytest_plugin.collecting import pytest_generate_tests as pytest_generate_tests
-from planc_runtime.pytest_plugin.collecting import pytest_itemcollected as pytest_itemcollected
-from planc_runtime.pytest_plugin.collecting import (
+from planc_runtime.pytest_plugin.collection import pytest_generate_tests as pytest_generate_tests
+from planc_runtime.pytest_plugin.collection import pytest_itemcollected as pytest_itemcollected
+from planc_runtime.pytest_plugin.collection import (
     pytest_pycollect_makemodule as pytest_pycollect_makemodule,
 )
-from planc_runtime.pytest_plugin.running import pytest_pyfunc_call as pytest_pyfunc_call
-from planc_runtime.pytest_plugin.running import (
+from planc_runtime.pytest_plugin.execution import pytest_pyfunc_call as pytest_pyfunc_call
+from planc_runtime.pytest_plugin.execution import (
     pytest_runtest_makereport as pytest_runtest_makereport,
 )
 from planc_runtime.pytest_plugin.session import SESSION, Session

@@ -12,7 +12,7 @@ from typing import IO, TYPE_CHECKING, Any
 
 import pytest
 
-from planc_runtime.pytest_plugin.declared import declaration_of, title_of, unnumbered
+from planc_runtime.pytest_plugin.scenario_items import declaration_of, strip_repetition, title_of
 from planc_vocabulary.places import Place
 
 if TYPE_CHECKING:
@@ -47,9 +47,9 @@ class Session:
 
     def pytest_sessionstart(self) -> None:
         if not self._is_worker and "PLANC_TERMINAL" in os.environ:
-            from planc_runtime.debugger import Lender
+            from planc_runtime.debugger import DebuggerState
 
-            Lender.ask = lambda: self._say(kind="terminal")
+            DebuggerState.ask = lambda: self._say(kind="terminal")
 
     @pytest.hookimpl(wrapper=True)
     def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> Generator[None]:
@@ -119,14 +119,14 @@ class Session:
         if self._config.getoption("collectonly"):
             return
         from planc_runtime.errors import PlancError
-        from planc_runtime.report import begin, go_on
+        from planc_runtime.report import begin_run, continue_run
 
         self._take_place()
         reports = Path(self._config.getoption("--planc-reports"))
         seed = self._config.getoption("--planc-seed")
         backend = self._config.getoption("--planc-backend")
         try:
-            prepare = go_on if self._config.getoption("--planc-phase") > 1 else begin
+            prepare = continue_run if self._config.getoption("--planc-phase") > 1 else begin_run
             prepare(reports, sorted(plans), anew=self._config.getoption("--planc-new-baseline"))
         except PlancError as trouble:
             self._say(kind="trouble", text=trouble.message, help=trouble.help)
@@ -190,7 +190,7 @@ class Session:
         if self._is_worker or not self._begun or self._config.getoption("collectonly"):
             return
         # A test that was to run several times has been left out once.
-        missed = {unnumbered(node_id): told for node_id, told in self._known.items()
+        missed = {strip_repetition(node_id): told for node_id, told in self._known.items()
                   if node_id not in self._started}  # fmt: skip
         self._assemble(missed.values())
         self._say(kind="finished", exit=int(exitstatus))
@@ -199,12 +199,12 @@ class Session:
 
     def _assemble(self, missed: Iterable[dict[str, str]]) -> None:
         from planc_runtime.errors import PlancError
-        from planc_runtime.report import LeftOut, assemble, leave_out, settle
+        from planc_runtime.report import OmittedScenario, assemble, record_omitted, settle
 
         reports = Path(self._config.getoption("--planc-reports"))
         try:
             phase = self._config.getoption("--planc-phase")
-            leave_out(reports, map(LeftOut.model_validate, missed), goes_on=phase > 1)
+            record_omitted(reports, map(OmittedScenario.model_validate, missed), goes_on=phase > 1)
             if phase:
                 return
             assembled = assemble(reports)

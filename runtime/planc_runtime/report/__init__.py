@@ -7,8 +7,22 @@ also when the run that should have made it was killed.
 
 from __future__ import annotations
 
-from planc_runtime.report.assemble import Assembled, assemble, begin, go_on, leave_out
-from planc_runtime.report.extent import LeftOut
-from planc_runtime.report.joining import settle
+from planc_runtime.report.assemble import (
+    Assembled,
+    assemble,
+    begin_run,
+    continue_run,
+    record_omitted,
+)
+from planc_runtime.results.manifest import OmittedScenario
+from planc_runtime.results.merge import settle
 
-__all__ = ["Assembled", "LeftOut", "assemble", "begin", "go_on", "leave_out", "settle"]
+__all__ = [
+    "Assembled",
+    "OmittedScenario",
+    "assemble",
+    "begin_run",
+    "continue_run",
+    "record_omitted",
+    "settle",
+]

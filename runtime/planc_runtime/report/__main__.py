@@ -9,13 +9,20 @@ from pathlib import Path
 
 from planc_runtime.errors import PlancError
 from planc_runtime.files import write_whole
-from planc_runtime.report import gates, joining
-from planc_runtime.report.assemble import INDEX, assemble, in_phases, never_began, spare
-from planc_runtime.report.extent import LeftOut, Phase
-from planc_runtime.report.files import reporting
+from planc_runtime.report import gates
+from planc_runtime.report.assemble import (
+    INDEX,
+    assemble,
+    record_not_started,
+    record_phases,
+    record_unaffected,
+)
 from planc_runtime.report.html import render_controls
 from planc_runtime.report.model import GREEN
 from planc_runtime.report.text import table
+from planc_runtime.results import merge
+from planc_runtime.results.manifest import OmittedScenario, PhaseSummary
+from planc_runtime.results.write_errors import explain_write_errors
 
 
 def main(argv: list[str] | None = None) -> int:
@@ -61,20 +68,22 @@ def main(argv: list[str] | None = None) -> int:
             gates.add(reports)
             return 0
         if options.never_began:
-            never_began(reports, options.plans, options.never_began)
+            record_not_started(reports, options.plans, options.never_began)
         if options.left_out:
-            spare(reports, map(LeftOut.model_validate, json.load(sys.stdin)))
+            record_unaffected(reports, map(OmittedScenario.model_validate, json.load(sys.stdin)))
             assemble(reports)
         if options.never_began or options.left_out:
             return 0
         if options.add_others:
-            joining.add_others(reports)
+            merge.add_others(reports)
             return 0
         if options.replace_by:
-            joining.replace(reports, *options.replace_by)
+            merge.replace(reports, *options.replace_by)
             return 0
         if options.phases:
-            in_phases(reports, map(Phase.model_validate, options.phases), options.stopped)
+            record_phases(
+                reports, map(PhaseSummary.model_validate, options.phases), options.stopped
+            )
         assembled = assemble(reports)
     except PlancError as error:
         print(f"error: {error.message}\nhelp: {error.help}", file=sys.stderr)
@@ -86,7 +95,7 @@ def main(argv: list[str] | None = None) -> int:
 
 
 def _write_controls_page(folder: Path) -> None:
-    with reporting(folder):
+    with explain_write_errors(folder):
         matrix = json.loads((folder / "matrix.json").read_text(encoding="utf-8"))
         write_whole(folder / INDEX, render_controls(matrix))
 

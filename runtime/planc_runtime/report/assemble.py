@@ -7,14 +7,15 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from planc_runtime.files import write_whole
-from planc_runtime.history.summary import Record
-from planc_runtime.report import extent, gates, html, junit, machine, markdown, trends
+from planc_runtime.report import gates, html, junit, markdown, summary_json, trends
 from planc_runtime.report.collect import SCENARIOS, line_number, read_run
 from planc_runtime.report.courses import courses
-from planc_runtime.report.files import probe, reporting
 from planc_runtime.report.jsonl import join_lines, remove_tree
 from planc_runtime.report.measured import measure
 from planc_runtime.report.model import PlanReport, RunReport
+from planc_runtime.results import manifest
+from planc_runtime.results.summary import Record
+from planc_runtime.results.write_errors import check_writable, explain_write_errors
 
 INDEX = "index.html"
 TRENDS = "trends.html"
@@ -26,40 +27,42 @@ class Assembled:
     index: Path
 
 
-def go_on(reports: Path, plans: Iterable[str], *, anew: bool = False) -> None:
+def continue_run(reports: Path, plans: Iterable[str], *, anew: bool = False) -> None:
     """Prepare the folder for the next phase of a run: what the phases before have left stays."""
-    known = extent.read(reports)
+    known = manifest.read_manifest(reports)
     before = known.plans if known else []
-    with reporting(reports):
+    with explain_write_errors(reports):
         for key in set(plans) - set(before):
             clear(reports, key)
-        told = known or extent.Extent(anew=anew)
+        told = known or manifest.RunManifest(anew=anew)
         told.plans = sorted({*before, *plans})
-        extent.write(reports, told)
+        manifest.write_manifest(reports, told)
 
 
-def begin(reports: Path, plans: Iterable[str], *, anew: bool = False) -> None:
+def begin_run(reports: Path, plans: Iterable[str], *, anew: bool = False) -> None:
     """Prepare the folder for a run of these plans (their keys).
 
     What an earlier run left of them goes, so that what stands there is one run's, and so do the
     gates that run was held to; other plans stay. Raises CannotRun when the folder can't be written.
     """
-    with reporting(reports):
-        probe(reports)
+    with explain_write_errors(reports):
+        check_writable(reports)
         remove_tree(reports / gates.FILE)
         keys = sorted(plans)
-        extent.write(reports, extent.Extent(plans=keys, anew=anew))
+        manifest.write_manifest(reports, manifest.RunManifest(plans=keys, anew=anew))
         for key in keys:
             clear(reports, key)
 
 
-def leave_out(reports: Path, scenarios: Iterable[extent.LeftOut], *, goes_on: bool = False) -> None:
+def record_omitted(
+    reports: Path, scenarios: Iterable[manifest.OmittedScenario], *, goes_on: bool = False
+) -> None:
     """Add scenarios that did not run to what is known of this run.
 
     A run that goes on where an earlier phase ended has left out what neither of them ran. Plans
     that it was to run and did not reach are its own. Raises CannotRun when it can't be written.
     """
-    known = extent.read(reports)
+    known = manifest.read_manifest(reports)
     if known is None:
         return
     rows = sorted(scenarios, key=lambda row: (row.plan, line_number(row.line)))
@@ -68,31 +71,31 @@ def leave_out(reports: Path, scenarios: Iterable[extent.LeftOut], *, goes_on: bo
         rows = [row for row in rows if (row.plan, row.line, row.title) in before]
     if rows != known.did_not_run:
         known.did_not_run = rows
-        with reporting(reports):
-            extent.write(reports, known)
-        go_on(reports, {row.plan for row in rows if row.because})
+        with explain_write_errors(reports):
+            manifest.write_manifest(reports, known)
+        continue_run(reports, {row.plan for row in rows if row.because})
 
 
-def spare(reports: Path, scenarios: Iterable[extent.LeftOut]) -> None:
+def record_unaffected(reports: Path, scenarios: Iterable[manifest.OmittedScenario]) -> None:
     """Add the scenarios that no change can affect to this run. Raises CannotRun."""
-    known = extent.read(reports) or extent.Extent()
+    known = manifest.read_manifest(reports) or manifest.RunManifest()
     told = {(row.plan, row.line): row for row in scenarios}
     others = [row for row in known.did_not_run if (row.plan, row.line) not in told]
     known.did_not_run = [*others, *told.values()]
-    with reporting(reports):
-        extent.write(reports, known)
+    with explain_write_errors(reports):
+        manifest.write_manifest(reports, known)
 
 
-def in_phases(reports: Path, phases: Iterable[extent.Phase], stopped: str) -> None:
+def record_phases(reports: Path, phases: Iterable[manifest.PhaseSummary], stopped: str) -> None:
     """Add the phases of this run, and why it stopped if it did. Raises CannotRun."""
-    known = extent.read(reports)
+    known = manifest.read_manifest(reports)
     if known is None:
         return
     known.phases = list(phases)
     for row in known.did_not_run:
         row.because = row.because and (stopped or row.because)
-    with reporting(reports):
-        extent.write(reports, known)
+    with explain_write_errors(reports):
+        manifest.write_manifest(reports, known)
 
 
 def clear(reports: Path, key: str) -> None:
@@ -104,14 +107,14 @@ def clear(reports: Path, key: str) -> None:
         remove_tree(folder / name)
 
 
-def never_began(reports: Path, plans: Iterable[str], because: str) -> None:
+def record_not_started(reports: Path, plans: Iterable[str], because: str) -> None:
     """Say that a run of these plans did not begin, where its reports would stand.
 
     What an earlier run left of them would be taken for this one's. Raises CannotRun.
     """
-    begin(reports, plans)
-    with reporting(reports):
-        extent.write(reports, extent.Extent(because=because))
+    begin_run(reports, plans)
+    with explain_write_errors(reports):
+        manifest.write_manifest(reports, manifest.RunManifest(because=because))
     assemble(reports)
 
 
@@ -132,7 +135,7 @@ def assemble(reports: Path) -> Assembled:
 
     Raises CannotRun when something can't be written; files already written stay whole.
     """
-    with reporting(reports):
+    with explain_write_errors(reports):
         run = read_run(reports)
         judged = gates.read(reports)
         views = [_assemble_plan(plan, judged) for plan in run.current]
@@ -143,7 +146,7 @@ def assemble(reports: Path) -> Assembled:
         views += [html.view(plan, None) for plan in run.earlier]
         known = trends.remember(reports, run.plans, anew=bool(run.extent and run.extent.anew))
         found = list(courses(run, known))
-        summary = _json(machine.run_summary(run, found, trends.trouble_of(known)))
+        summary = _json(summary_json.run_summary(run, found, trends.trouble_of(known)))
         told = markdown.render(run)
         if judged is not None:
             summary = gates.in_json(summary, judged)
@@ -155,7 +158,7 @@ def assemble(reports: Path) -> Assembled:
     return Assembled(run, reports / INDEX)
 
 
-def _assemble_plan(plan: PlanReport, judged: gates.Gates | None) -> html.PlanView:
+def _assemble_plan(plan: PlanReport, judged: gates.GateResults | None) -> html.PlanView:
     join_lines(plan)
     measured = measure(plan)
     _summarise(plan)
@@ -166,7 +169,7 @@ def _assemble_plan(plan: PlanReport, judged: gates.Gates | None) -> html.PlanVie
 
 def _summarise(plan: PlanReport) -> None:
     write_whole(plan.folder / "junit.xml", junit.render(plan))
-    write_whole(plan.folder / "summary.json", _json(machine.plan_summary(plan)))
+    write_whole(plan.folder / "summary.json", _json(summary_json.plan_summary(plan)))
 
 
 def _json(record: Record) -> str:

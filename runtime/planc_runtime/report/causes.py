@@ -10,9 +10,9 @@ import re
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-from planc_runtime.history.summary import ScenarioVerdict
 from planc_runtime.report.model import GRAVEST_FIRST, ScenarioReport
 from planc_runtime.report.text import in_short
+from planc_runtime.results.summary import ScenarioVerdict
 from planc_vocabulary.severities import SEVERITIES
 
 _NUMBER = re.compile(r"\d+(?:[.,]\d+)*")

@@ -8,13 +8,13 @@ from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
-from planc_runtime.history.summary import ScenarioSummary, ScenarioVerdict
-from planc_runtime.report import extent
 from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
+from planc_runtime.results import manifest
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.formats import TooNew
 
 SCENARIOS = "scenarios"
-_OF_A_RUN = frozenset({extent.FILE, "summary.md", "pytest.log"})
+_OF_A_RUN = frozenset({manifest.FILE_NAME, "summary.md", "pytest.log"})
 """Files that stand in a reports' folder itself and in none of a plan."""
 TAIL = 64 * 1024
 """Bytes at the end of an event log in which its last whole line is looked for."""
@@ -22,7 +22,7 @@ TAIL = 64 * 1024
 
 def read_run(reports: Path) -> RunReport:
     """Return everything that stands below a reports' folder, plans in order of their keys."""
-    known = extent.read(reports)
+    known = manifest.read_manifest(reports)
     plans = tuple(
         replace(plan, not_reached=known.not_reached(plan.key)) if known else plan
         for plan in (read_plan(reports, folder) for folder in plan_folders(reports))

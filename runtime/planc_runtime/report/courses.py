@@ -13,10 +13,10 @@ from math import isfinite
 from statistics import median
 
 from planc_runtime.checkers.measures.compare import LEAST_BLOCKS, compare
-from planc_runtime.history.summary import Record
 from planc_runtime.report.model import RunReport
 from planc_runtime.report.text import figure
 from planc_runtime.report.trends import RECENT, Point, Series, Trend
+from planc_runtime.results.summary import Record
 
 NEEDED = RECENT + LEAST_BLOCKS
 """Runs after which something can be told."""

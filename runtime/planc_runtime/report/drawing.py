@@ -11,7 +11,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from planc_runtime.history.summary import ScenarioSummary
 from planc_runtime.report import embed
 from planc_runtime.report.lanes import Scene, class_of
 from planc_runtime.report.logs import HEAD, TAIL, Log, read_logs
@@ -26,6 +25,7 @@ from planc_runtime.report.operations import (
     encoded,
     read_columns,
 )
+from planc_runtime.results.summary import ScenarioSummary
 
 PAGE = 200_000
 """Operations that one page shows one by one, over all scenarios; a plan's scenarios share them."""

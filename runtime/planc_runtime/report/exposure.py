@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
-from planc_runtime.history.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.lanes import UNKNOWN, Scene, class_of
 from planc_runtime.report.model import GRAVEST_FIRST
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
 NO_ROLE = "no known role"
 LINKS = "links"

@@ -12,11 +12,11 @@ from statistics import median
 from typing import Any, NamedTuple
 
 from planc_runtime.engine.folder import file_name
-from planc_runtime.history.summary import ScenarioSummary
 from planc_runtime.interfaces.text_conversion import scalar_text
 from planc_runtime.interfaces.unit_formatting import show_literal
 from planc_runtime.power import power_of
 from planc_runtime.report.model import PlanReport
+from planc_runtime.results.summary import ScenarioSummary
 
 MOST_TIMES = 12
 """What a scenario measures more often is no list of measures but samples of one."""

@@ -16,10 +16,10 @@ from typing import TYPE_CHECKING, Any
 from pydantic import Field, ValidationError
 
 from planc_runtime.files import write_whole
-from planc_runtime.history.summary import Record
-from planc_runtime.report import extent
-from planc_runtime.report.files import reporting
 from planc_runtime.report.markdown import escape
+from planc_runtime.results import manifest
+from planc_runtime.results.summary import Record
+from planc_runtime.results.write_errors import explain_write_errors
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -47,7 +47,7 @@ class Gate(Record):
         return self.verdict if self.verdict in SIGN else "inconclusive"
 
 
-class Gates(Record):
+class GateResults(Record):
     profile: str | None = None
     gates: list[Gate] = Field(default_factory=list)
 
@@ -61,10 +61,10 @@ class Gates(Record):
         return ", ".join(f"{verdicts.count(verdict)} {verdict}" for verdict in order)
 
 
-def read(reports: Path) -> Gates | None:
+def read(reports: Path) -> GateResults | None:
     """Return the gates of the run; None where there were none, or the file says nothing."""
     try:
-        found = Gates.model_validate_json((reports / FILE).read_text(encoding="utf-8"))
+        found = GateResults.model_validate_json((reports / FILE).read_text(encoding="utf-8"))
     except (OSError, ValueError, ValidationError):
         return None
     return found if found.gates else None
@@ -78,7 +78,7 @@ def add(reports: Path) -> None:
     found = read(reports)
     if found is None:
         return
-    with reporting(reports):
+    with explain_write_errors(reports):
         for path, change in _changes(reports, found):
             try:
                 text = path.read_text(encoding="utf-8")
@@ -87,7 +87,7 @@ def add(reports: Path) -> None:
             write_whole(path, change(text))
 
 
-def _changes(reports: Path, found: Gates) -> Iterator[tuple[Path, Any]]:
+def _changes(reports: Path, found: GateResults) -> Iterator[tuple[Path, Any]]:
     from planc_runtime.report.collect import plan_folders
     from planc_runtime.report.html import gates_card, gates_line
 
@@ -95,7 +95,7 @@ def _changes(reports: Path, found: Gates) -> Iterator[tuple[Path, Any]]:
     yield reports / "summary.md", lambda text: in_markdown(text, found)
     yield reports / "index.html", lambda text: in_page(text, gates_card(found))
     yield reports / "trends.html", lambda text: in_page(text, gates_line(found, ""))
-    known = extent.read(reports)
+    known = manifest.read_manifest(reports)
     for folder in plan_folders(reports):
         if known is not None and folder.relative_to(reports).as_posix() not in known.plans:
             continue  # It was held to the gates of its own run.
@@ -111,18 +111,18 @@ def in_page(text: str, markup: str) -> str:
     return f"{before}{begin}{markup}{end}{after}" if begin and end else text
 
 
-def in_json(text: str, found: Gates) -> str:
+def in_json(text: str, found: GateResults) -> str:
     return json.dumps({**json.loads(text), **found.model_dump()}, indent=2) + "\n"
 
 
-def in_markdown(text: str, found: Gates) -> str:
+def in_markdown(text: str, found: GateResults) -> str:
     """Return summary.md with the gates below its title."""
     title, _, rest = text.partition("\n")
     rest = re.sub(r"\A\n### Gates\b.*?\n(?=### |<details>)", "\n", rest, flags=re.DOTALL)
     return f"{title}\n\n{markdown(found)}{rest}"
 
 
-def markdown(found: Gates) -> str:
+def markdown(found: GateResults) -> str:
     of = f" of profile {escape(found.profile)}" if found.profile else ""
     lines = [f"### Gates{of}", "", "| | gate | measured | wanted |", "| --- | --- | --- | --- |"]
     for gate in found.gates:

@@ -21,7 +21,7 @@ from planc_runtime.report.compiled import Compiled
 from planc_runtime.report.curves import curves
 from planc_runtime.report.drawing import DRAWN
 from planc_runtime.report.exposure import exposure
-from planc_runtime.report.gates import BEGIN, END, Gates
+from planc_runtime.report.gates import BEGIN, END, GateResults
 from planc_runtime.report.model import GRAVEST_FIRST, RunReport
 from planc_runtime.report.severities import USUAL, by_severity
 from planc_runtime.report.spark import Spark, spark
@@ -32,7 +32,7 @@ from planc_runtime.report.views import Link, PlanView, view
 __all__ = ["PlanView", "render_index", "render_plan", "view"]
 
 
-def render_plan(view: PlanView, gates: Gates | None = None) -> str:
+def render_plan(view: PlanView, gates: GateResults | None = None) -> str:
     line = _placed(gates_line(gates, view.root) if gates else "")
     return _environment().get_template("plan.html.j2").render(view=view, gates=line)
 
@@ -41,7 +41,7 @@ def render_index(
     run: RunReport,
     views: Sequence[PlanView],
     trends: Mapping[str, Trend] | None = None,
-    gates: Gates | None = None,
+    gates: GateResults | None = None,
 ) -> str:
     tiles = [(verdict, run.counts[verdict]) for verdict in GRAVEST_FIRST if run.counts[verdict]]
     of = {each.plan.key: each for each in views}
@@ -73,7 +73,9 @@ def render_index(
     )
 
 
-def render_trends(run: RunReport, trends: Mapping[str, Trend], gates: Gates | None = None) -> str:
+def render_trends(
+    run: RunReport, trends: Mapping[str, Trend], gates: GateResults | None = None
+) -> str:
     """Return the page of all curves: what was measured, run after run."""
     drawn = [(plan, trends[plan.key].way, curves(plan.key, trends[plan.key])) for plan in run.plans]
     drawn = [each for each in drawn if each[2]]
@@ -108,12 +110,12 @@ def _causes(run: RunReport, views: Sequence[PlanView]) -> list[tuple[Cause, list
     return [(each, [places[one.folder] for one in each.scenarios]) for each in found]
 
 
-def gates_card(gates: Gates) -> str:
+def gates_card(gates: GateResults) -> str:
     """Return what the index says of gates."""
     return str(_gates_module().card(gates))
 
 
-def gates_line(gates: Gates, root: str) -> str:
+def gates_line(gates: GateResults, root: str) -> str:
     """Return what a plan's page says of gates; `root` leads from there to the index."""
     return str(_gates_module().line(gates, root))
 

@@ -17,11 +17,11 @@ from itertools import chain, count
 
 from junit_xml import TestCase, TestSuite
 
-from planc_runtime.history.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.power import power_of
-from planc_runtime.report.extent import DID_NOT_RUN
 from planc_runtime.report.model import PlanReport, ScenarioReport
 from planc_runtime.report.text import describe, in_short
+from planc_runtime.results.manifest import DID_NOT_RUN
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
 NOT_XML = re.compile(
     "[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufdcf\ufdf0-\ufffd\U00010000-\U0010fffd]"

@@ -11,9 +11,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.history.summary import FaultSummary, ScenarioSummary
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.records import read_records
+from planc_runtime.results.summary import FaultSummary, ScenarioSummary
 from planc_vocabulary.faults import FAULTS
 
 ROUNDED = 1e-6

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from planc_runtime.history.arrivals import Noted, read_arrivals
-from planc_runtime.history.summary import NodeSummary
+from planc_runtime.results.summary import NodeSummary
 from planc_vocabulary.quoting import without_orders
 
 HEAD = 64 * 1024

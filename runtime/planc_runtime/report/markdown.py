@@ -12,13 +12,13 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from html import escape as as_markup
 
-from planc_runtime.history.summary import ScenarioVerdict
 from planc_runtime.report.causes import Cause, causes
-from planc_runtime.report.extent import DID_NOT_RUN
 from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
 from planc_runtime.report.severities import USUAL, by_severity
 from planc_runtime.report.tables import Line, Table, tables
 from planc_runtime.report.text import describe, in_short, seconds, totals
+from planc_runtime.results.manifest import DID_NOT_RUN
+from planc_runtime.results.summary import ScenarioVerdict
 from planc_vocabulary.quoting import quoted
 
 LONGEST = 56_000

@@ -31,7 +31,7 @@ def measure(plan: PlanReport) -> Measured | None:
     if not files:
         return None
     # Most runs measure nothing, and need not wait for `coverage`.
-    from planc_runtime.report.combined import combine, read
+    from planc_runtime.report.coverage_data import combine, read
 
     found = [(each.name, path, read(path)) for each, path in files]
     folder = plan.folder / FOLDER

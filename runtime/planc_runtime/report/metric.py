@@ -11,11 +11,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from planc_runtime.history.summary import ExpectationSummary, FaultSummary
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.lanes import class_of
 from planc_runtime.report.text import figure
+from planc_runtime.results.summary import ExpectationSummary, FaultSummary
 
 WIDTH, HEIGHT = 1000.0, 150.0
 LEFT, RIGHT, TOP, BOTTOM = 92.0, 70.0, 12.0, 22.0

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
 
-from planc_runtime.history.summary import ScenarioSummary, ScenarioVerdict
-from planc_runtime.report.extent import Extent, LeftOut, Phase
+from planc_runtime.results.manifest import OmittedScenario, PhaseSummary, RunManifest
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.severities import SEVERITIES
 
 GRAVEST_FIRST = (
@@ -46,7 +46,7 @@ class PlanReport:
     """Its place below the reports' folder: "consensus/first"."""
     folder: Path
     scenarios: tuple[ScenarioReport, ...]
-    not_reached: tuple[LeftOut, ...] = ()
+    not_reached: tuple[OmittedScenario, ...] = ()
     """What the last run was to run of it, and did not."""
 
     @property
@@ -94,7 +94,7 @@ class RunReport:
     folder: Path
     plans: tuple[PlanReport, ...]
     """All that have left something below the folder."""
-    extent: Extent | None = None
+    extent: RunManifest | None = None
     """What the last run was; None: all of it is one run."""
 
     @cached_property
@@ -114,19 +114,19 @@ class RunReport:
         return tuple(plan for plan in self.plans if plan not in self.current)
 
     @property
-    def did_not_run(self) -> Sequence[LeftOut]:
+    def did_not_run(self) -> Sequence[OmittedScenario]:
         return self.extent.did_not_run if self.extent else ()
 
     @property
-    def not_reached(self) -> list[LeftOut]:
+    def not_reached(self) -> list[OmittedScenario]:
         """Those of them that were chosen."""
         return [row for row in self.did_not_run if row.because]
 
     @property
-    def missed(self) -> dict[str, list[LeftOut]]:
+    def missed(self) -> dict[str, list[OmittedScenario]]:
         """What did not run by the reason, the most severe first; at last what was not chosen."""
         worst = {severity: -place for place, severity in enumerate(SEVERITIES)}
-        found: dict[str, list[LeftOut]] = {}
+        found: dict[str, list[OmittedScenario]] = {}
         for row in sorted(
             self.did_not_run, key=lambda r: (not r.because, worst.get(r.severity, 0))
         ):
@@ -145,7 +145,7 @@ class RunReport:
         )
 
     @property
-    def phases(self) -> Sequence[Phase]:
+    def phases(self) -> Sequence[PhaseSummary]:
         return self.extent.phases if self.extent else ()
 
     @property

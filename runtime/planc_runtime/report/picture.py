@@ -14,9 +14,9 @@ from dataclasses import dataclass, field
 from itertools import pairwise
 from typing import Any
 
-from planc_runtime.history.summary import FaultSummary
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.lanes import class_of
+from planc_runtime.results.summary import FaultSummary
 
 LETTER = 7.0
 """Width of a letter in a bar, in pixels."""

@@ -6,18 +6,18 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from planc_runtime.history.summary import (
-    ExpectationSummary,
-    FaultSummary,
-    ScenarioSummary,
-    ScenarioVerdict,
-)
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.cycle import named
 from planc_runtime.report.lanes import UNKNOWN, Scene
 from planc_runtime.report.properties import meaning
 from planc_runtime.report.text import in_short, seconds
+from planc_runtime.results.summary import (
+    ExpectationSummary,
+    FaultSummary,
+    ScenarioSummary,
+    ScenarioVerdict,
+)
 
 LINKS = 3
 """Of a cycle's arrows, how many are told in the sentence; all are in the picture."""

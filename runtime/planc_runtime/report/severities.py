@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections import Counter
 
-from planc_runtime.report.extent import DID_NOT_RUN
 from planc_runtime.report.model import GRAVEST_FIRST, RunReport
+from planc_runtime.results.manifest import DID_NOT_RUN
 from planc_vocabulary.severities import SEVERITIES
 
 USUAL = "medium"

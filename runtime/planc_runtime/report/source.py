@@ -7,9 +7,9 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from planc_runtime.history.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
 KEPT = "source.plan"
 NOT_REACHED = "not reached"

@@ -17,16 +17,16 @@ from typing import Any
 
 from pydantic import Field
 
-from planc_runtime.history.summary import (
+from planc_runtime.history.verdict import Result
+from planc_runtime.interfaces.text_conversion import scalar_text
+from planc_runtime.interfaces.unit_formatting import show, show_literal
+from planc_runtime.report.model import GRAVEST_FIRST, PlanReport, ScenarioReport
+from planc_runtime.results.summary import (
     ExpectationSummary,
     Record,
     ScenarioSummary,
     ScenarioVerdict,
 )
-from planc_runtime.history.verdict import Result
-from planc_runtime.interfaces.text_conversion import scalar_text
-from planc_runtime.interfaces.unit_formatting import show, show_literal
-from planc_runtime.report.model import GRAVEST_FIRST, PlanReport, ScenarioReport
 
 ROWS = 100
 """Of one table; what is beyond them stands in the scenarios' own summaries."""

@@ -5,12 +5,12 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from planc_runtime.history.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.text_conversion import head_lines
-from planc_runtime.report.extent import DID_NOT_RUN
 from planc_runtime.report.model import GRAVEST_FIRST, RunReport
+from planc_runtime.results.manifest import DID_NOT_RUN
+from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.quoting import quoted
 
 SENTENCE = 300

@@ -19,10 +19,10 @@ from functools import cached_property
 from itertools import islice
 from pathlib import Path
 
-from planc_runtime.history.summary import FILE_NAME
 from planc_runtime.report.figures import Figure, Key, figures, keyed, name_of
 from planc_runtime.report.measured import FOLDER as COVERAGE
 from planc_runtime.report.model import PlanReport
+from planc_runtime.results.summary import FILE_NAME
 from planc_vocabulary.formats import TRENDS, TooNew
 
 FILE = "trends.sqlite"

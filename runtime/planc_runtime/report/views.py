@@ -8,7 +8,6 @@ from itertools import islice
 from pathlib import Path
 from urllib.parse import quote
 
-from planc_runtime.history.summary import ExpectationSummary, FaultSummary, ScenarioSummary
 from planc_runtime.report import cycle, metric, picture, source
 from planc_runtime.report.drawing import Shares, drawing, shares_of
 from planc_runtime.report.embed import PICTURES, embedded
@@ -19,6 +18,7 @@ from planc_runtime.report.model import GRAVEST_FIRST, PlanReport, ScenarioReport
 from planc_runtime.report.sentences import Sentences, sentences
 from planc_runtime.report.tables import Table, tables
 from planc_runtime.report.text import seconds
+from planc_runtime.results.summary import ExpectationSummary, FaultSummary, ScenarioSummary
 
 MOST_PICTURES = 12
 LARGEST_PICTURE = 2 * 1024 * 1024

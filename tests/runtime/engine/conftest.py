@@ -13,8 +13,8 @@ import pytest
 
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.run import run_scenario
-from planc_runtime.history.summary import ScenarioSummary
 from planc_runtime.plan.sourcemap import module_map
+from planc_runtime.results.summary import ScenarioSummary
 
 SERVICE = (Path(__file__).parent / "tiny.py").read_text(encoding="utf-8")
 HEAD = """

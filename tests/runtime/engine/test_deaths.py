@@ -9,7 +9,7 @@ import pytest
 from tests.runtime.engine.conftest import HEAD
 
 from planc_runtime.engine.watching.deaths import ending
-from planc_runtime.history.summary import ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
 FRAIL = """
 import sys

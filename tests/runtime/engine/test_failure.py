@@ -8,15 +8,15 @@ from hypothesis import strategies as st
 
 from planc_runtime.engine.folder import file_name
 from planc_runtime.engine.verdicts.failure import headline, render
-from planc_runtime.history.summary import (
+from planc_runtime.history.verdict import Result
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.results.summary import (
     ExpectationSummary,
     FaultSummary,
     ScenarioSummary,
     ScenarioVerdict,
     StatementSummary,
 )
-from planc_runtime.history.verdict import Result
-from planc_runtime.interfaces.fault_evidence import InjectionStatus
 
 
 def summary(verdict: str, because: str, **fields: object) -> ScenarioSummary:

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from planc_runtime.engine.modules import project_path
-from planc_runtime.history.summary import ScenarioVerdict
+from planc_runtime.results.summary import ScenarioVerdict
 
 WEB = """
 import asyncio

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.history.summary import ScenarioVerdict
+from planc_runtime.results.summary import ScenarioVerdict
 
 SCRIPT = """
 import http.server, json, os, sys

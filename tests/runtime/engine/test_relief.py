@@ -13,7 +13,7 @@ from planc_runtime.engine.verdicts.relief import STILL, Lens
 from planc_runtime.engine.watching.cpu_waits import Period
 from planc_runtime.engine.watching.strain import PERIOD, Strain
 from planc_runtime.history import Outcome, Timeline
-from planc_runtime.history.summary import ScenarioVerdict
+from planc_runtime.results.summary import ScenarioVerdict
 from support.histories import history, op
 
 BREATHLESS = (0.0, 1000.0)

@@ -13,7 +13,7 @@ import pytest
 from tests.runtime.faults.conftest import TalkingProject
 
 from planc_runtime.engine.verdicts.failure import ScenarioFailed
-from planc_runtime.history.summary import ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
 CRASH = """
 async with s.run(load, seconds=8.0) as run:

@@ -11,9 +11,9 @@ from tests.ground_truth.runner import SERVICES, run_plan
 
 import planc_runtime.api as planc
 from planc_runtime.engine.verdicts.concerns import is_guarantee
-from planc_runtime.history.summary import ScenarioSummary
 from planc_runtime.report.collect import read_plan
 from planc_runtime.report.tables import tables
+from planc_runtime.results.summary import ScenarioSummary
 
 
 def tried(summary: ScenarioSummary) -> dict[float, str]:

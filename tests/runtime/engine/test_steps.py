@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.history.summary import ScenarioVerdict
+from planc_runtime.results.summary import ScenarioVerdict
 
 
 def test_what_a_call_returns_can_be_expected_and_used(play: Any) -> None:

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from tests.runtime.engine.conftest import HEAD
 
-from planc_runtime.history.summary import ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
 MOODY = """
 import tiny

@@ -20,9 +20,9 @@ from planc_runtime.backends.sim.world import SimWorld
 from planc_runtime.engine.events import EventLog
 from planc_runtime.errors import CannotRun
 from planc_runtime.history import History
-from planc_runtime.history.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.linux.detection import network_mode
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
 FOREVER = """
 async with s.run(load, seconds=3600.0) as run:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from planc_runtime.history.summary import ScenarioVerdict
+from planc_runtime.results.summary import ScenarioVerdict
 
 CHAOS = """
 def chaos(target: planc.Expr) -> planc.Action:  # chaos.plan:1

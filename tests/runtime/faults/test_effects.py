@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.history.summary import FaultSummary, ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.summary import FaultSummary, ScenarioSummary, ScenarioVerdict
 
 N2, N3 = 'planc.node(store, "n2")', 'planc.node(store, "n3")'
 BETWEEN = f"planc.links_to({N2}, {N3})"

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.history.summary import ScenarioVerdict
+from planc_runtime.results.summary import ScenarioVerdict
 
 N2 = 'planc.node(store, "n2")'
 NODES = {

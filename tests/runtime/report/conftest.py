@@ -9,7 +9,9 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.history.summary import (
+from planc_runtime.history.verdict import Result
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.results.summary import (
     ExpectationSummary,
     FaultSummary,
     NodeSummary,
@@ -18,8 +20,6 @@ from planc_runtime.history.summary import (
     StatementSummary,
     WorkloadSummary,
 )
-from planc_runtime.history.verdict import Result
-from planc_runtime.interfaces.fault_evidence import InjectionStatus
 
 Leave = Callable[..., Path]
 

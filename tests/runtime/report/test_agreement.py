@@ -12,9 +12,9 @@ from hypothesis import strategies as st
 from lxml import etree, html
 from tests.runtime.report.conftest import summary
 
-from planc_runtime.history.summary import ScenarioVerdict
 from planc_runtime.report import assemble, markdown
 from planc_runtime.report.text import totals
+from planc_runtime.results.summary import ScenarioVerdict
 
 Leave = Callable[..., Path]
 

@@ -14,8 +14,9 @@ from typing import Any
 import pytest
 
 from planc_runtime.errors import CannotRun
-from planc_runtime.history.summary import ScenarioSummary, ScenarioVerdict
-from planc_runtime.report import assemble, begin, files
+from planc_runtime.report import assemble, begin_run
+from planc_runtime.results import write_errors
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
 Leave = Callable[..., Path]
 
@@ -114,7 +115,7 @@ def test_a_new_run_replaces_its_own_plans_only(leave: Leave, reports: Path) -> N
     leave(plan="consensus/first")
     leave(plan="web/gateway")
     assemble(reports)
-    begin(reports, ["consensus/first"])
+    begin_run(reports, ["consensus/first"])
     assert [plan.key for plan in assemble(reports).run.plans] == ["web/gateway"]
     assert not (reports / "consensus/first/junit.xml").exists()
 
@@ -124,7 +125,7 @@ def test_no_key_reaches_out_of_the_reports(reports: Path, key: str) -> None:
     outside = reports.parent / "outside" / "scenarios"
     outside.mkdir(parents=True)
     (reports / "scenarios").mkdir(parents=True)
-    begin(reports, [key])
+    begin_run(reports, [key])
     assert outside.exists()
     assert (reports / "scenarios").exists()
 
@@ -132,7 +133,7 @@ def test_no_key_reaches_out_of_the_reports(reports: Path, key: str) -> None:
 def test_a_file_in_the_way_is_said_in_plain_words(tmp_path: Path) -> None:
     (tmp_path / "reports").write_text("")
     with pytest.raises(CannotRun, match="could not be written") as caught:
-        begin(tmp_path / "reports", [])
+        begin_run(tmp_path / "reports", [])
     assert "--reports DIR" in caught.value.help
 
 
@@ -158,7 +159,7 @@ def test_a_full_disk_leaves_the_old_file_whole(
 def test_a_device_that_is_really_full(tmp_path: Path) -> None:
     with (
         pytest.raises(CannotRun, match="No space left"),
-        files.reporting(tmp_path),
+        write_errors.explain_write_errors(tmp_path),
         open("/dev/full", "w") as full,
     ):
         full.write("x" * 100_000)

@@ -18,8 +18,8 @@ from typing import Any
 import pytest
 from tests.runtime.report.conftest import failed, summary
 
-from planc_runtime.history.summary import NodeSummary
 from planc_runtime.report import assemble
+from planc_runtime.results.summary import NodeSummary
 
 sync_api = pytest.importorskip("playwright.sync_api", reason="pip install planc[test]")
 

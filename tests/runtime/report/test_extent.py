@@ -9,7 +9,7 @@ from typing import Any
 
 from lxml import etree, html
 
-from planc_runtime.report import LeftOut, assemble, begin, leave_out
+from planc_runtime.report import OmittedScenario, assemble, begin_run, record_omitted
 from planc_runtime.report.__main__ import main
 
 Leave = Callable[..., Path]
@@ -27,7 +27,7 @@ def headline(reports: Path) -> str:
 
 def test_other_plans_are_no_part_of_a_run(leave: Leave, reports: Path) -> None:
     leave(plan="shop/stock", verdict="failed")
-    begin(reports, ["shop/till"])
+    begin_run(reports, ["shop/till"])
     leave(plan="shop/till")
     assemble(reports)
 
@@ -45,10 +45,11 @@ def test_other_plans_are_no_part_of_a_run(leave: Leave, reports: Path) -> None:
 
 
 def test_what_was_left_out_did_not_run(leave: Leave, reports: Path) -> None:
-    begin(reports, ["shop/till"])
+    begin_run(reports, ["shop/till"])
     leave(plan="shop/till")
-    leave_out(
-        reports, [LeftOut(plan="shop/till", title="the <b>sum</b> is right", line="till.plan:9")]
+    record_omitted(
+        reports,
+        [OmittedScenario(plan="shop/till", title="the <b>sum</b> is right", line="till.plan:9")],
     )
     assemble(reports)
 
@@ -59,7 +60,7 @@ def test_what_was_left_out_did_not_run(leave: Leave, reports: Path) -> None:
 
 
 def test_a_run_that_never_began_leaves_no_green(leave: Leave, reports: Path) -> None:
-    begin(reports, ["shop/till"])
+    begin_run(reports, ["shop/till"])
     leave(plan="shop/till")
     leave(plan="shop/stock")
     assemble(reports)
@@ -77,7 +78,7 @@ def test_a_run_that_never_began_leaves_no_green(leave: Leave, reports: Path) -> 
     assert main([str(reports)]) == 1, "made again they say the same"
     assert headline(reports) == "did not run"
 
-    begin(reports, ["shop/till"])
+    begin_run(reports, ["shop/till"])
     leave(plan="shop/till")
     assemble(reports)
     assert headline(reports) == "1 passed"
@@ -95,14 +96,14 @@ def test_runs_with_planted_bugs_are_runs_of_their_own(leave: Leave, reports: Pat
 def test_what_was_not_reached_is_neither_green_nor_gone(leave: Leave, reports: Path) -> None:
     leave(plan="shop/stock")
     assemble(reports)
-    begin(reports, ["shop/till"])
+    begin_run(reports, ["shop/till"])
     leave(plan="shop/till", title="sums")
-    leave_out(
+    record_omitted(
         reports,
         [
-            LeftOut(plan="shop/till", title="sums", because="it ended"),
-            LeftOut(plan="shop/stock", title="counts", severity="low", because="it ended"),
-            LeftOut(plan="shop/other", title="nobody asked"),
+            OmittedScenario(plan="shop/till", title="sums", because="it ended"),
+            OmittedScenario(plan="shop/stock", title="counts", severity="low", because="it ended"),
+            OmittedScenario(plan="shop/other", title="nobody asked"),
         ],
     )
     assemble(reports)

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from lxml import html
 
-from planc_runtime.report import assemble, begin, gates
+from planc_runtime.report import assemble, begin_run, gates
 
 Leave = Callable[..., Path]
 EVIL = "<script>alert(1)</script> | <!-- end of gates -->"
@@ -91,7 +91,7 @@ def test_what_they_say_is_text(judged: Path) -> None:
 
 def test_a_new_run_is_not_held_to_the_gates_of_the_last(judged: Path, leave: Leave) -> None:
     gates.add(judged)
-    begin(judged, ["consensus/first"])
+    begin_run(judged, ["consensus/first"])
     leave()
     assemble(judged)
     assert rows(judged) == []

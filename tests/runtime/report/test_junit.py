@@ -10,9 +10,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 from lxml import etree
 
-from planc_runtime.history.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.report import assemble, junit
 from planc_runtime.report.model import PlanReport, ScenarioReport
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
 Leave = Callable[..., Path]
 SCHEMA = etree.XMLSchema(etree.parse(Path(__file__).with_name("junit.xsd")))

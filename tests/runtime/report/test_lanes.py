@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 from tests.runtime.report.conftest import summary
 
-from planc_runtime.history.summary import FaultSummary, NodeSummary
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.exposure import hits
 from planc_runtime.report.lanes import Scene, read_scene
+from planc_runtime.results.summary import FaultSummary, NodeSummary
 
 DIED = 8.351180117904873
 """As a summary has it; the event log has six digits of it, and so an earlier moment."""

@@ -1,8 +1,8 @@
 """The sentence that explains a lost write."""
 
-from planc_runtime.history.summary import FaultSummary, ScenarioSummary
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.sentences import _loss
+from planc_runtime.results.summary import FaultSummary, ScenarioSummary
 
 
 def test_a_lost_write_is_explained_by_the_fault_that_followed_it() -> None:

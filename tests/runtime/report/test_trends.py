@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from lxml import html
 
-from planc_runtime.report import assemble, begin
+from planc_runtime.report import assemble, begin_run
 from planc_runtime.report.spark import spark
 from planc_runtime.report.trends import FILE, Run, Trend
 
@@ -19,7 +19,7 @@ Leave = Callable[..., Path]
 
 def run(leave: Leave, reports: Path, number: int, text: str = "expect p99 latency < 1s") -> Any:
     """Leave the n-th run: every third one failed, and each took longer."""
-    begin(reports, ["consensus/first"])
+    begin_run(reports, ["consensus/first"])
     bad = number % 3 == 2
     expectation = {
         "line": "first.plan:34",
@@ -65,7 +65,7 @@ def test_what_is_no_longer_expected_is_not_shown(leave: Leave, reports: Path) ->
 
 def test_what_a_green_would_have_noticed_is_a_line_of_its_own(leave: Leave, reports: Path) -> None:
     for noticed in (50, 40):
-        begin(reports, ["consensus/first"])
+        begin_run(reports, ["consensus/first"])
         expectation = {
             "line": "first.plan:34",
             "text": "expect history is linearizable",
@@ -96,7 +96,7 @@ def test_a_file_that_is_damaged_or_gone_costs_the_trend_only(
 def courses(leave: Leave, reports: Path, values: list[float], better: str = "lower") -> Any:
     """Return what the summary of the last run says of a measure's way here."""
     for number, value in enumerate(values):
-        begin(reports, ["consensus/first"])
+        begin_run(reports, ["consensus/first"])
         data = {"value": value, "unit": "s", "better": better}
         text = "expect p99 latency < 1s"
         leave(
@@ -127,7 +127,7 @@ def test_few_runs_tell_nothing_yet(leave: Leave, reports: Path) -> None:
 def test_each_value_that_a_search_tried_has_a_way_of_its_own(leave: Leave, reports: Path) -> None:
     """Throughput falls at 200/s from the sixth run on, and at 100/s it does not."""
     for number in range(10):
-        begin(reports, ["consensus/first"])
+        begin_run(reports, ["consensus/first"])
         found = {100.0: 95 + number % 3, 200.0: (190 if number < 5 else 120) + number % 3}
         tried = [
             {

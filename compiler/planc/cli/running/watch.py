@@ -7,11 +7,7 @@ import threading
 from collections.abc import Callable, Sequence
 
 from planc.cli.console import print_error
-from planc.cli.errors import UsageError
-from planc.cli.project import Compiled, Project, compiled, put_in_place, show
-from planc.cli.running.events import Outcome, Progress
-from planc.cli.running.selecting import Wanted
-from planc.cli.running.session import Ended, Session, Watcher, stopping
+from planc.errors import UsageError
 from planc.impact.plan_fingerprints import (
     PlanFingerprint,
     Stamps,
@@ -20,13 +16,17 @@ from planc.impact.plan_fingerprints import (
     modified_files,
     read_stamps,
 )
+from planc.project.project import Compiled, Project, compiled_plans, show_diagnostics, write_modules
+from planc.runner.result import RunProgress, ScenarioResult
+from planc.runner.selection import ScenarioFilter
+from planc.runner.session import PytestSession, RunObserver, RunResult, on_stop_signal
 
 PAUSE = 0.1
 """Seconds between two looks at the files."""
 _FEW = 3
 """Files that are named when they change."""
 
-Run = Callable[[Compiled, Wanted, "Watch"], bool]
+Run = Callable[[Compiled, ScenarioFilter, "Watch"], bool]
 """Runs the wanted scenarios, shows what came of them and says whether it came to its end;
 raises UsageError."""
 
@@ -39,7 +39,7 @@ class Watch:
         self._paths = paths
         self._format = output_format
         self._over = threading.Event()
-        self._session: Session | None = None
+        self._session: PytestSession | None = None
         self._read: set[str] = set()
         """What the plans were made of when they were last looked at."""
         self._seen: Stamps = {}
@@ -48,7 +48,7 @@ class Watch:
 
     def go_on(self, run: Run) -> None:
         """Run all, then what edits touch, until `stop`."""
-        with stopping(self.stop):
+        with on_stop_signal(self.stop):
             while not self._over.is_set():
                 self._seen = self._look()
                 try:
@@ -68,7 +68,7 @@ class Watch:
         """Say whether something was written since the last turn began."""
         return bool(modified_files(self._seen, self._look()))
 
-    def carry_out(self, session: Session) -> Ended:
+    def carry_out(self, session: PytestSession) -> RunResult:
         """Run a session, and end it early when what it runs is no longer what is there."""
         self._session = session
         session.watcher = _Looking(session.watcher, self)
@@ -90,8 +90,8 @@ class Watch:
             **self._seen,
         }
         if not result.has_errors:
-            put_in_place(result)
-        show(result, self._format)
+            write_modules(result)
+        show_diagnostics(result, self._format)
         if result.has_errors:
             return
         now = fingerprint_plans(result)
@@ -99,7 +99,7 @@ class Watch:
         if not any(touched.values()):
             print("what was edited changes no scenario")
             return
-        if run(compiled(result), lambda plan, each: each.test in touched[plan.source], self):
+        if run(compiled_plans(result), lambda plan, each: each.test in touched[plan.source], self):
             self._ran |= now
 
     def _look(self) -> Stamps:
@@ -123,14 +123,14 @@ class Watch:
 class _Looking:
     """Shows a run as somebody else does, and looks at the files meanwhile."""
 
-    def __init__(self, inner: Watcher, watch: Watch) -> None:
+    def __init__(self, inner: RunObserver, watch: Watch) -> None:
         self._inner = inner
         self._watch = watch
 
-    def ended(self, outcome: Outcome) -> None:
+    def ended(self, outcome: ScenarioResult) -> None:
         self._inner.ended(outcome)
 
-    def tick(self, progress: Progress) -> None:
+    def tick(self, progress: RunProgress) -> None:
         self._inner.tick(progress)
         if self._watch.edited():
             self._watch.outdated()

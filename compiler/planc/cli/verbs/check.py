@@ -36,9 +36,9 @@ def _is_plain(argument: str) -> bool:
 
 
 def _with_options(arguments: Sequence[str]) -> int:
-    from planc.cli.machine import require
-    from planc.cli.parser import Parser
-    from planc.cli.project import Project
+    from planc.cli.arguments import Parser
+    from planc.project.host_capabilities import require_backend
+    from planc.project.project import Project
 
     parser = Parser("check", "Find mistakes in plans.")
     parser.paths()
@@ -46,7 +46,7 @@ def _with_options(arguments: Sequence[str]) -> int:
     parser.output_format()
     options = parser.read(arguments)
     if options.on:
-        require(options.on)
+        require_backend(options.on)
     on = [options.on] if options.on else []
     return _conclude(Project.of(options.paths).check(options.paths, on), options.output_format)
 
@@ -57,7 +57,7 @@ def _conclude(result: Result, output_format: str) -> int:
             number = len(result.plans)
             print(f"{number} file{'' if number == 1 else 's'} checked: nothing to report")
         return CLEAN
-    from planc.cli.project import show
+    from planc.project.project import show_diagnostics
 
-    show(result, output_format)
+    show_diagnostics(result, output_format)
     return FINDINGS if result.has_errors else CLEAN

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from planc.cli import CLEAN, FINDINGS
-from planc.cli.parser import FOR_PEOPLE, Parser
-from planc.cli.project import Project, put_in_place, show
+from planc.cli.arguments import HUMAN_FORMATS, Parser
+from planc.project.project import Project, show_diagnostics, write_modules
 
 if TYPE_CHECKING:
     from planc.pipeline import Result
@@ -22,7 +22,7 @@ def main(arguments: Sequence[str]) -> int:
     options = parser.read(arguments)
     result = Project.of(options.paths).generate(options.paths)
     if result.has_errors:
-        show(result, options.output_format, "compile")
+        show_diagnostics(result, options.output_format, "compile")
         return FINDINGS
     if options.diff:
         return _differences(result)
@@ -47,7 +47,7 @@ def _compare(result: Result, output_format: str) -> int:
 
     drifts = pipeline.drift(result)
     result.add(complaints(result, drifts))
-    show(result, output_format, "compile")
+    show_diagnostics(result, output_format, "compile")
     if not drifts and output_format == "full":
         number = sum(plan.text is not None for plan in result.plans)
         print(f"{number} module{'' if number == 1 else 's'} up to date")
@@ -55,11 +55,11 @@ def _compare(result: Result, output_format: str) -> int:
 
 
 def _write(result: Result, output_format: str) -> int:
-    drifts = put_in_place(result)
-    show(result, output_format, "compile")
+    drifts = write_modules(result)
+    show_diagnostics(result, output_format, "compile")
     if result.has_errors:
         return FINDINGS
-    if output_format not in FOR_PEOPLE:
+    if output_format not in HUMAN_FORMATS:
         return CLEAN
     for each in drifts:
         print(f"{'removed' if each.kind == 'orphaned' else 'wrote'} {each.path}")

@@ -15,13 +15,13 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from planc.cli import CLEAN, FINDINGS
+from planc.cli.arguments import Parser, one_of
 from planc.cli.console import colored
-from planc.cli.errors import UsageError, suggestion
-from planc.cli.parser import Parser, one_of
-from planc.cli.paths import SUFFIX
-from planc.cli.project import Project
 from planc.diff.change import Verdict
 from planc.diff.render import FORMATS, RenderContext, render
+from planc.errors import UsageError, suggestion
+from planc.project.plan_paths import SUFFIX
+from planc.project.project import Project
 
 if TYPE_CHECKING:
     from planc.diff import Comparison, Snapshot

@@ -10,8 +10,8 @@ import subprocess
 import sys
 from collections.abc import Sequence
 
-from planc.cli.machine import require
-from planc.cli.parser import Parser
+from planc.cli.arguments import Parser
+from planc.project.host_capabilities import require_backend
 
 MODULE = "planc_runtime.doctor"
 
@@ -25,6 +25,6 @@ def main(arguments: Sequence[str]) -> int:
         "--format", choices=("text", "json"), default="text", help="output format (default: text)"
     )
     options = parser.read(arguments)
-    require("local")
+    require_backend("local")
     command = [sys.executable, "-m", MODULE, "--format", options.format]
     return subprocess.run(command, check=False).returncode

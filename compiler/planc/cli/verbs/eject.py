@@ -8,9 +8,9 @@ from pathlib import Path
 
 from planc import model as m
 from planc.cli import CLEAN, FINDINGS
-from planc.cli.errors import UsageError, suggestion
-from planc.cli.parser import Parser
-from planc.cli.project import Project, resolved
+from planc.cli.arguments import Parser
+from planc.errors import UsageError, suggestion
+from planc.project.project import Project, resolve_plans
 
 FOLDER = "ejected"
 
@@ -24,7 +24,7 @@ def main(arguments: Sequence[str]) -> int:
     )
     options = parser.read(arguments)
     project = Project.of(options.paths)
-    found = resolved(project, options.paths)
+    found = resolve_plans(project, options.paths)
     if found is None:
         return FINDINGS
     plan, scenario, test = _find(list(found.plans.values()), options.scenario)

@@ -12,11 +12,11 @@ import sys
 from collections.abc import Sequence
 
 from planc.cli import CLEAN, FINDINGS
-from planc.cli.errors import UsageError, suggestion
-from planc.cli.parser import Parser
-from planc.cli.paths import SUFFIX
-from planc.cli.project import Project, resolved
+from planc.cli.arguments import Parser
 from planc.diagnostics.codes import Code, all_codes, find_code
+from planc.errors import UsageError, suggestion
+from planc.project.plan_paths import SUFFIX
+from planc.project.project import Project, resolve_plans
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -47,7 +47,7 @@ def _plan(path: str) -> int:
     from planc.show.plan_prose import explain
     from planc.show.source_text import SourceText
 
-    found = resolved(Project.of([path]), [path])
+    found = resolve_plans(Project.of([path]), [path])
     if found is None:
         return FINDINGS
     if not found.plans:

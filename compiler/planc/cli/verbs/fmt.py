@@ -8,14 +8,14 @@ from itertools import zip_longest
 from typing import TextIO
 
 from planc.cli import CLEAN, FINDINGS
+from planc.cli.arguments import HUMAN_FORMATS, Parser
 from planc.cli.console import colored
-from planc.cli.errors import UsageError
-from planc.cli.parser import FOR_PEOPLE, Parser
-from planc.cli.project import Project
-from planc.cli.rewriting import rewrite
 from planc.diagnostics import Diagnostic, Diagnostics
 from planc.diagnostics.render import render
+from planc.errors import UsageError
 from planc.format import NotFormatted, format_file
+from planc.project.plan_writer import rewrite
+from planc.project.project import Project
 from planc.source import SourceFile, load
 from planc.source.load import decode
 
@@ -34,7 +34,7 @@ def main(arguments: Sequence[str]) -> int:
     )
     parser.output_format()
     options = parser.read(arguments)
-    if options.diff and options.output_format not in FOR_PEOPLE:
+    if options.diff and options.output_format not in HUMAN_FORMATS:
         raise UsageError(
             f"--diff is a format of its own, it cannot be {options.output_format}",
             f"planc fmt --check --output-format {options.output_format}",
@@ -59,7 +59,7 @@ class _Formatting:
         self.check = check
         self.diff = diff
         self.output_format = output_format
-        self.for_people = output_format in FOR_PEOPLE
+        self.for_people = output_format in HUMAN_FORMATS
         self.changed = 0
         self.found: list[Diagnostic] = []
         self.sources: dict[str, SourceFile] = {}

@@ -9,18 +9,18 @@ from dataclasses import asdict
 from pathlib import Path
 
 from planc.cli import CLEAN
+from planc.cli.arguments import Parser, one_of, whole_number
 from planc.cli.console import rich_console
-from planc.cli.errors import UsageError
-from planc.cli.parser import Parser, one_of, whole_number
-from planc.cli.project import CompiledPlan, Project, compiled, key_of
-from planc.cli.rows import Row, catalogue, covered
-from planc.cli.running.gate import percent
-from planc.cli.running.place import shown
+from planc.errors import UsageError
+from planc.gates.thresholds import percent
 from planc.impact.file_kinds import FileKind, is_in_test_folder, kind_of, top_folder
 from planc.impact.gaps.coverage_reader import ProjectCoverage, read_coverage, unmeasured_scenarios
 from planc.impact.gaps.uncovered_code import Gap, find_gaps
 from planc.impact.scenario_dependencies import Dependencies, find_dependencies
 from planc.impact.work_tree import WorkTree
+from planc.project.catalogue import CatalogueRow, read_catalogue, rows_with_scenarios
+from planc.project.project import CompiledPlan, Project, compiled_plans, key_of
+from planc.runner.report_dir import display_path
 from planc_vocabulary import limits
 
 FORMATS = ("text", "json")
@@ -45,9 +45,9 @@ def main(arguments: Sequence[str]) -> int:
     project = Project.find()
     tree, reports = WorkTree(project), project.reports(options.reports)
     result = project.check([])
-    plans = compiled(result).plans
-    said = catalogue(project)
-    rows = None if said is None else covered(plans, said)
+    plans = compiled_plans(result).plans
+    said = read_catalogue(project)
+    rows = None if said is None else rows_with_scenarios(plans, said)
     readings = read_coverage(
         tree, reports, dict.fromkeys(key_of(plan.path) for plan in result.plans)
     )
@@ -55,7 +55,7 @@ def main(arguments: Sequence[str]) -> int:
         if rows and options.format == "text":
             _show_rows(rows, options.most)
         raise UsageError(
-            f"{shown(reports)} says nothing of code that was run", f"measure it: {_MEASURE}"
+            f"{display_path(reports)} says nothing of code that was run", f"measure it: {_MEASURE}"
         )
     by_scenario = find_dependencies(tree, tree.paths, [plan.source for plan in plans])
     sources = _sources(tree, readings, by_scenario, posixpath.normpath(project.config.plans))
@@ -173,7 +173,7 @@ def _said(gap: Gap) -> str:
     return f"{gap.path}  {'edited since it ran' if gap.edited else 'never loaded'}"
 
 
-def _show_rows(rows: Sequence[Row] | None, most: int) -> None:
+def _show_rows(rows: Sequence[CatalogueRow] | None, most: int) -> None:
     if rows is None:
         print("planc.yaml names no `catalogue`: nothing says what plans should cover")
         return

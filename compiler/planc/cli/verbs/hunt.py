@@ -12,12 +12,9 @@ from random import SystemRandom
 from typing import TYPE_CHECKING
 
 from planc.cli import CANNOT_RUN
-from planc.cli.errors import UsageError, suggestion
+from planc.cli.arguments import Parser, require_within, whole_number
 from planc.cli.hunt_progress import Display
-from planc.cli.machine import require
-from planc.cli.parser import Parser, limited, whole_number
-from planc.cli.project import Project
-from planc.cli.running.session import stopping
+from planc.errors import UsageError, suggestion
 from planc.files import write_whole
 from planc.hunt import summary
 from planc.hunt.base_scenario import Start
@@ -27,6 +24,9 @@ from planc.hunt.findings import Finds
 from planc.hunt.parameter_variation import ranges
 from planc.hunt.scenario_loader import starts_of
 from planc.hunt.search import Hunt, Score, Tries
+from planc.project.host_capabilities import require_backend
+from planc.project.project import Project
+from planc.runner.session import on_stop_signal
 from planc.vocabulary.units import UNITS
 from planc_vocabulary import limits
 from planc_vocabulary.plants import OnePlant
@@ -40,7 +40,7 @@ USUAL = 600.0
 
 def main(arguments: Sequence[str]) -> int:
     options = _parser().read(arguments)
-    require(options.on)
+    require_backend(options.on)
     project = Project.of(options.paths)
     compiled = project.compile(options.paths, "full")
     if compiled is None:
@@ -104,7 +104,7 @@ def _go(options: argparse.Namespace, project: Project, made: Callable[[Tries], H
         if options.lasts is not None or options.runs is None:
             until = time.monotonic() + (options.lasts or USUAL)
         stack.callback(display.clear)
-        stack.enter_context(stopping(trying.stop))
+        stack.enter_context(on_stop_signal(trying.stop))
         return made(trying).go(
             options.n or workers,
             options.runs,
@@ -151,7 +151,7 @@ def _seconds(text: str) -> float:
         value = 0.0
     if not 0 < value < float("inf"):
         raise UsageError(f"`{text}` is no time", "write it as 90s, 10m or 8h")
-    limited(limits.DURATION, value, text)
+    require_within(limits.DURATION, value, text)
     return value
 
 

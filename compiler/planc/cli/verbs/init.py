@@ -8,8 +8,8 @@ from importlib.resources.abc import Traversable
 from pathlib import Path
 
 from planc.cli import CLEAN
-from planc.cli.errors import UsageError
-from planc.cli.parser import Parser
+from planc.cli.arguments import Parser
+from planc.errors import UsageError
 
 
 def main(arguments: Sequence[str]) -> int:

@@ -12,16 +12,16 @@ from collections.abc import Iterable, Sequence
 from pathlib import Path
 
 from planc.cli import CLEAN, FINDINGS
+from planc.cli.arguments import DOCUMENT_FORMATS, Parser
 from planc.cli.console import colored
-from planc.cli.errors import UsageError
-from planc.cli.parser import DOCUMENTS, Parser
-from planc.cli.project import Project
-from planc.cli.rewriting import rewrite
 from planc.diagnostics import Diagnostics, Severity
 from planc.diagnostics.codes import bring
 from planc.diagnostics.render import render
+from planc.errors import UsageError
 from planc.lint import RuleFailed, Selection, UnknownRule
 from planc.pipeline.linting import Linted, lint_files, mend
+from planc.project.plan_writer import rewrite
+from planc.project.project import Project
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -92,9 +92,9 @@ def _rows(project: Project) -> Iterable[str] | None:
     """Return the rows of the project's catalogue, if planc.yaml names one."""
     if project.config.catalogue is None:
         return None
-    from planc.cli.rows import catalogue
+    from planc.project.catalogue import read_catalogue
 
-    return catalogue(project)
+    return read_catalogue(project)
 
 
 def _inside(root: str, path: Path) -> str:
@@ -109,7 +109,7 @@ def _show(linted: Linted, files: int, output_format: str) -> None:
     plain = output_format == "full"
     if linted.fixed and plain:
         print(f"{linted.fixed} finding{'' if linted.fixed == 1 else 's'} fixed")
-    if every or output_format in DOCUMENTS:
+    if every or output_format in DOCUMENT_FORMATS:
         text = render(every, linted.sources, output_format, color=colored(sys.stdout), verb="lint")
         print(text, end="")
     elif plain:

@@ -8,11 +8,11 @@ from dataclasses import asdict
 from typing import Any
 
 from planc.cli import CLEAN, FINDINGS
+from planc.cli.arguments import Parser, one_of
 from planc.cli.console import rich_console
-from planc.cli.errors import UsageError
-from planc.cli.parser import Parser, one_of
-from planc.cli.project import Compiled, CompiledPlan, Project, compiled, show
-from planc.cli.rows import Row, catalogue, covered, markdown
+from planc.errors import UsageError
+from planc.project.catalogue import CatalogueRow, markdown, read_catalogue, rows_with_scenarios
+from planc.project.project import Compiled, CompiledPlan, Project, compiled_plans, show_diagnostics
 
 FORMATS = ("text", "json", "markdown")
 
@@ -30,14 +30,14 @@ def main(arguments: Sequence[str]) -> int:
     if options.format == "markdown" and not options.rows:
         raise UsageError("`--format markdown` is for rows", "add `--rows`")
     project = Project.of(options.paths)
-    said = catalogue(project) if options.rows else None
+    said = read_catalogue(project) if options.rows else None
     result = project.check(options.paths)
     if result.has_errors:
-        show(result, "full")
+        show_diagnostics(result, "full")
         return FINDINGS
-    found = compiled(result)
+    found = compiled_plans(result)
     if options.rows:
-        _show_rows(covered(found.plans, said), options.format)
+        _show_rows(rows_with_scenarios(found.plans, said), options.format)
     elif options.format == "json":
         print(json.dumps([as_json(plan) for plan in found.plans], indent=2))
     else:
@@ -49,7 +49,7 @@ def as_json(plan: CompiledPlan) -> dict[str, Any]:
     return {**asdict(plan), "module": None}
 
 
-def _show_rows(rows: Sequence[Row], form: str) -> None:
+def _show_rows(rows: Sequence[CatalogueRow], form: str) -> None:
     if form == "json":
         print(json.dumps([asdict(row) for row in rows], indent=2))
         return

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from planc.cli.crash import version
-from planc.cli.errors import UsageError
-from planc.cli.parser import Parser
+from planc.cli.arguments import Parser
+from planc.cli.crash_report import version
+from planc.errors import UsageError
 
 
 def main(arguments: Sequence[str]) -> int:

@@ -10,20 +10,20 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from planc.cli import CLEAN, FINDINGS
+from planc.cli.arguments import Parser, backend_name, expression, whole_number
 from planc.cli.console import rich_console
-from planc.cli.errors import UsageError
-from planc.cli.machine import require
-from planc.cli.parser import Parser, backend_name, expression, whole_number
-from planc.cli.project import Compiled, Project
-from planc.cli.running import matrix_files
-from planc.cli.running.catches import catches_in
-from planc.cli.running.controls import FOLDER as CONTROLS
-from planc.cli.running.controls import try_controls
-from planc.cli.running.gone import JUNIT
-from planc.cli.running.matrix import build
-from planc.cli.running.matrix_table import show
-from planc.cli.running.place import alone, shown
-from planc.cli.running.planting import Planting
+from planc.cli.output.bug_matrix import show
+from planc.errors import UsageError
+from planc.mutation.controls.batch_runner import FOLDER as CONTROLS
+from planc.mutation.controls.batch_runner import try_controls
+from planc.mutation.planted import report
+from planc.mutation.planted.campaign import PlantedBugCampaign
+from planc.mutation.planted.matrix import build
+from planc.project.host_capabilities import require_backend
+from planc.project.project import Compiled, Project
+from planc.runner.report_dir import display_path, lock_exclusively
+from planc.runner.stale_results import JUNIT
+from planc.runner.violations import read_violations
 from planc_vocabulary import limits
 
 
@@ -40,13 +40,13 @@ def main(arguments: Sequence[str]) -> int:
     if options.k and not options.controls:
         raise UsageError("`-k` needs `--controls`", "name the plans to run instead")
     for backend in backends:
-        require(backend)
+        require_backend(backend)
     compiled = project.compile(options.paths, options.output_format)
     if compiled is None:
         return FINDINGS
     compiled.require_modules()
     folder = project.reports(options.reports) / "mutate"
-    with alone(folder):
+    with lock_exclusively(folder):
         if options.controls:
             return try_controls(project, compiled, backends, options, folder / CONTROLS)
         if options.source:
@@ -54,20 +54,20 @@ def main(arguments: Sequence[str]) -> int:
 
             options.on = backends[0]
             return try_changes(project, compiled, options, folder)
-        planting = Planting(project.root, folder, options.seed, options.n)
+        planting = PlantedBugCampaign(project.root, folder, options.seed, options.n)
         return _find_bugs(compiled, planting, backends)
 
 
-def _find_bugs(compiled: Compiled, planting: Planting, backends: Sequence[str]) -> int:
+def _find_bugs(compiled: Compiled, planting: PlantedBugCampaign, backends: Sequence[str]) -> int:
     folder = planting.folder
     runs = planting.run(compiled, backends)
-    matrix = build(compiled, runs, lambda bug, outcome: catches_in(folder / outcome.folder))
+    matrix = build(compiled, runs, lambda bug, outcome: read_violations(folder / outcome.folder))
     _keep_from_collectors(folder)
     show(rich_console(), matrix)
     if list(backends) == ["sim"] and any(row.skipped for row in matrix.rows):
         print("`--on sim,local` tries on real processes what the simulator skips")
-    for path in matrix_files.write(matrix, folder):
-        print(f"report: {shown(path)}")
+    for path in report.write(matrix, folder):
+        print(f"report: {display_path(path)}")
     return FINDINGS if matrix.findings else CLEAN
 
 

@@ -10,8 +10,8 @@ import sys
 from collections.abc import Sequence
 from pathlib import Path
 
-from planc.cli.errors import UsageError
-from planc.cli.parser import Parser, whole_number
+from planc.cli.arguments import Parser, whole_number
+from planc.errors import UsageError
 from planc_vocabulary import limits
 
 MODULE = "planc_runtime.recheck"

@@ -12,45 +12,46 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from planc.cli import CLEAN, FINDINGS
-from planc.cli.console import rich_console, width_of_text
-from planc.cli.errors import UsageError
-from planc.cli.machine import require
-from planc.cli.project import Compiled, Project
-from planc.cli.rows import catalogue
-from planc.cli.running import determinism, left_out, verdicts
-from planc.cli.running.chosen import chosen_tests, without_tests
-from planc.cli.running.concluding import NO_TESTS, broken, conclude
-from planc.cli.running.display import watching
-from planc.cli.running.gating import pass_gates
-from planc.cli.running.gone import forget
-from planc.cli.running.options import (
-    parser_of_run,
+from planc.cli.console import rich_console, text_width
+from planc.cli.output import verdicts
+from planc.cli.output.gates import pass_gates
+from planc.cli.output.progress import progress_display
+from planc.cli.output.run_summary import NO_TESTS, broken, conclude
+from planc.cli.run_options import (
+    ignored_options,
     pytest_options,
-    refuse_contradictions,
-    side_by_side,
+    real_time_concurrency,
+    reject_conflicts,
+    run_parser,
     split,
-    without_effect,
 )
-from planc.cli.running.phases import check_phases, in_phases
-from planc.cli.running.place import opened_log, settle, taken
-from planc.cli.running.profile import choose, complete, gates_of
-from planc.cli.running.selecting import Selection, Wanted, at_least, since
-from planc.cli.running.session import Ended, Session, Settings, stopping
-from planc.cli.running.terminal import Terminal
-from planc.cli.running.warm import Warm
+from planc.cli.run_profiles import choose, complete, gates_of
+from planc.errors import UsageError
+from planc.project.catalogue import read_catalogue
+from planc.project.host_capabilities import require_backend
+from planc.project.project import Compiled, Project
+from planc.runner import determinism, filter_expressions
+from planc.runner.forkserver import ForkServer
+from planc.runner.phases import check_phases, in_phases
+from planc.runner.report_dir import lock_or_side_dir, open_log, settle
+from planc.runner.selection import ScenarioFilter, Selection, at_least, since
+from planc.runner.session import PytestSession, RunRequest, RunResult, on_stop_signal
+from planc.runner.stale_results import remove_stale_junit
+from planc.runner.terminal_control import Terminal
+from planc.runner.test_ids import chosen_tests, without_tests
 from planc_vocabulary.places import Place
 
 if TYPE_CHECKING:
     import argparse
 
-    from planc.cli.running.events import Outcome
     from planc.config.schema import Gates
     from planc.impact.line_coverage_store import RunConditions
+    from planc.runner.result import ScenarioResult
 
 
 def main(arguments: Sequence[str]) -> int:
     own, extra = split(arguments)
-    options = parser_of_run().read(own)
+    options = run_parser().read(own)
     if "--pdb" in extra:
         options.pdb = True
         extra.remove("--pdb")
@@ -58,9 +59,9 @@ def main(arguments: Sequence[str]) -> int:
     project = Project.of(paths)
     profile = choose(project.config, options.profile)
     complete(options, project.config, profile)
-    require(options.on)
-    refuse_contradictions(options)
-    for warning in without_effect(options):
+    require_backend(options.on)
+    reject_conflicts(options)
+    for warning in ignored_options(options):
         print(f"warning: {warning}", file=sys.stderr)
     if options.watch:
         _watch(options, extra, project, paths)
@@ -72,22 +73,22 @@ def main(arguments: Sequence[str]) -> int:
     compiled.require_modules()
     check_phases(options.phases or (), compiled, project)
     selection = _selected(options, project, compiled)
-    wanted, rows = gates_of(project.config, profile), catalogue(project)
+    wanted, rows = gates_of(project.config, profile), read_catalogue(project)
     if options.fail_on_unavailable:
         wanted = wanted.model_copy(update={"unavailable_rate": 0.0})
     if not selection.compiled.plans:
-        with taken(reports) as place:
+        with lock_or_side_dir(reports) as place:
             return _run_nothing(options, project, selection, wanted, place.folder)
     settings = _settings(options, project, selection, extra)
     if options.pdb and settings.terminal is None:
         raise UsageError("there is no terminal for a debugger", "leave out `--pdb`")
-    with taken(reports) as place:
+    with lock_or_side_dir(reports) as place:
         settings.reports, settings.held = place.folder, place.lock
         if options.check_determinism:
             status, last = _run_twice(settings, project, place, selection.compiled, options.phases)
             # A scenario that was skipped twice says nothing about determinism.
             gates = type(wanted)().model_copy(update={"unavailable_rate": wanted.unavailable_rate})
-            console = rich_console(width=width_of_text())
+            console = rich_console(width=text_width())
             gated = pass_gates(
                 project,
                 gates,
@@ -103,15 +104,17 @@ def main(arguments: Sequence[str]) -> int:
         with _remembering(options, project, place, compiled) as outcomes:
             ended = _run(settings, project, place, options.phases, options.dask)
             outcomes += ended.outcomes
-        if ended.status == NO_TESTS and left_out.were_meant(
+        if ended.status == NO_TESTS and filter_expressions.matches_any(
             selection.left_out, options.k, options.m
         ):
             print("none of those that can be affected is among the chosen ones")
             return _run_nothing(options, project, selection, wanted, settings.reports)
         if selection.left_out and ended.outcomes:
-            left_out.report(settings.reports, selection.left_out)
+            filter_expressions.report(settings.reports, selection.left_out)
         status = conclude(ended, settings, selection.compiled, repeat=options.repeat)
-        if note := verdicts.crowding(ended.outcomes, side_by_side(options), os.cpu_count() or 1):
+        if note := verdicts.crowding(
+            ended.outcomes, real_time_concurrency(options), os.cpu_count() or 1
+        ):
             print(note)
         if options.plant:
             verdicts.show_missed(options.plant.replace(",", "` or `"), ended.outcomes)
@@ -127,7 +130,7 @@ def main(arguments: Sequence[str]) -> int:
             compiled,
             ended.outcomes,
             settings.reports,
-            rich_console(width=width_of_text()),
+            rich_console(width=text_width()),
             status,
         )
 
@@ -140,11 +143,11 @@ def _run_nothing(
     reports: Path,
 ) -> int:
     """Say that no scenario can be affected. Who deletes a plan affects none, and weakens them."""
-    forget(reports, project.root)
+    remove_stale_junit(reports, project.root)
     because = f"no chosen scenario can be affected by what changed since {options.changed_since}"
-    left_out.report(reports, selection.left_out, because)
+    filter_expressions.report(reports, selection.left_out, because)
     gates = type(wanted)(weakening=wanted.weakening)
-    console = rich_console(width=width_of_text())
+    console = rich_console(width=text_width())
     return pass_gates(
         project, gates, None, options.profile, selection.compiled, (), reports, console, CLEAN
     )
@@ -152,7 +155,7 @@ def _run_nothing(
 
 def _remembering(
     options: argparse.Namespace, project: Project, place: Place, compiled: Compiled
-) -> contextlib.AbstractContextManager[list[Outcome]]:
+) -> contextlib.AbstractContextManager[list[ScenarioResult]]:
     if not options.coverage or place.aside:
         return contextlib.nullcontext([])
     from planc.impact.line_coverage_store import record_measurements
@@ -174,18 +177,18 @@ def _watch(
     """Run what edits touch until somebody ends it. Gates are for whole runs: none is judged."""
     from planc.cli.running.watch import Watch
 
-    def run(compiled: Compiled, touched: Wanted, watch: Watch) -> bool:
+    def run(compiled: Compiled, touched: ScenarioFilter, watch: Watch) -> bool:
         selection = _selected(options, project, compiled).narrowed(touched)
         if not selection.compiled.plans:
             print("what was edited changes none of the scenarios that were chosen")
             return True
         settings = _settings(options, project, selection, extra)
         settings.warm = warm
-        with taken(settings.reports) as place:
+        with lock_or_side_dir(settings.reports) as place:
             settings.reports, settings.held = place.folder, place.lock
-            forget(settings.reports, project.root)
-            with opened_log(settings.reports) as log, watching() as watcher:
-                ended = watch.carry_out(Session(settings, watcher, log))
+            remove_stale_junit(settings.reports, project.root)
+            with open_log(settings.reports) as log, progress_display() as watcher:
+                ended = watch.carry_out(PytestSession(settings, watcher, log))
             settle(place, settings, ended)
         if not ended.interrupted:
             conclude(ended, settings, selection.compiled, repeat=options.repeat)
@@ -193,21 +196,21 @@ def _watch(
 
     with contextlib.ExitStack() as stack:
         # Workers of pytest-xdist start afresh in any case.
-        environment = Settings((), project.root, options.on, project.root).environment()
-        warm = None if options.n else stack.enter_context(Warm(project.root, environment))
+        environment = RunRequest((), project.root, options.on, project.root).environment()
+        warm = None if options.n else stack.enter_context(ForkServer(project.root, environment))
         Watch(project, paths, options.output_format).go_on(run)
 
 
 def _run(
-    settings: Settings,
+    settings: RunRequest,
     project: Project,
     place: Place,
     phases: Sequence[str] | None = None,
     dask: str | None = None,
-) -> Ended:
-    forget(settings.reports, project.root)
+) -> RunResult:
+    remove_stale_junit(settings.reports, project.root)
     if dask:
-        from planc.cli.running.spread import spread
+        from planc.runner.dask_executor import spread
 
         ended = spread(project, settings, dask)
     elif phases:
@@ -218,20 +221,20 @@ def _run(
     return ended
 
 
-def _run_once(settings: Settings) -> Ended:
-    with opened_log(settings.reports) as log, watching() as watcher:
-        session = Session(settings, watcher, log)
-        with stopping(session.stop):
+def _run_once(settings: RunRequest) -> RunResult:
+    with open_log(settings.reports) as log, progress_display() as watcher:
+        session = PytestSession(settings, watcher, log)
+        with on_stop_signal(session.stop):
             return session.run()
 
 
 def _run_twice(
-    settings: Settings,
+    settings: RunRequest,
     project: Project,
     place: Place,
     compiled: Compiled,
     phases: Sequence[str] | None,
-) -> tuple[int, Sequence[Outcome]]:
+) -> tuple[int, Sequence[ScenarioResult]]:
     """Run everything a second time, with other hashes, and say where that was not the same."""
     settings.traced = True
     with tempfile.TemporaryDirectory(prefix="planc-") as folder:
@@ -271,8 +274,8 @@ def _selected(options: argparse.Namespace, project: Project, compiled: Compiled)
 
 def _settings(
     options: argparse.Namespace, project: Project, selection: Selection, extra: Sequence[str]
-) -> Settings:
-    return Settings(
+) -> RunRequest:
+    return RunRequest(
         modules=selection.compiled.modules,
         reports=project.reports(options.reports),
         backend=options.on,

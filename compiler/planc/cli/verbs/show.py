@@ -7,9 +7,9 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from planc.cli import CLEAN, FINDINGS
-from planc.cli.errors import UsageError, suggestion
-from planc.cli.parser import Parser, one_of
-from planc.cli.project import Project, resolved
+from planc.cli.arguments import Parser, one_of
+from planc.errors import UsageError, suggestion
+from planc.project.project import Project, resolve_plans
 from planc.show import Diagrams, SourceText, build_diagrams
 
 if TYPE_CHECKING:
@@ -30,7 +30,7 @@ def main(arguments: Sequence[str]) -> int:
         help="how it is drawn (default: text)",
     )
     options = parser.read(arguments)
-    found = resolved(Project.of(options.paths), options.paths)
+    found = resolve_plans(Project.of(options.paths), options.paths)
     if found is None:
         return FINDINGS
     plans = chosen(list(found.plans.values()), options.scenario)

@@ -8,11 +8,11 @@ from dataclasses import dataclass, field
 from functools import cache, partial
 from pathlib import Path
 
-from planc.cli.project import CompiledPlan, CompiledScenario
-from planc.cli.running.coverage import lines_covered
 from planc.impact.gaps import go_coverage
 from planc.impact.line_coverage_store import read_coverage_data
 from planc.impact.work_tree import WorkTree
+from planc.project.project import CompiledPlan, CompiledScenario
+from planc_runtime.results.line_coverage import read_line_coverage
 from planc_vocabulary.blobs import blob
 
 
@@ -50,7 +50,7 @@ def read_coverage(tree: WorkTree, reports: Path, keys: Iterable[str]) -> Project
     for folder in folders:
         blobs = _record(folder / "coverage/sources.json")
         entered = cache(partial(_entered, folder))
-        for name, lines in lines_covered([folder / "coverage.xml"]).files.items():
+        for name, lines in read_line_coverage([folder / "coverage.xml"]).files.items():
             path = _project_path(tree, there, name, blobs.get(name))
             if path is None:
                 continue

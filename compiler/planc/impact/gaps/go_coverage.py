@@ -9,7 +9,7 @@ import tempfile
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from planc.cli.errors import UsageError
+from planc.errors import UsageError
 from planc.impact.work_tree import WorkTree
 
 _MODULE = re.compile(r"^module\s+\"?([^\s\"]+)", re.MULTILINE)

@@ -7,24 +7,24 @@ from pathlib import Path
 
 from planc import model as m
 from planc.cache import Inputs
-from planc.cli.project import Compiled
-from planc.cli.running.coverage import lines_covered
-from planc.cli.running.session import Settings
 from planc.diff.code_references import SUFFIX, code_references, files_of
 from planc.pipeline.outputs import generated_from
 from planc.pipeline.snapshots import snapshot
+from planc.project.project import Compiled
+from planc.runner.session import RunRequest
+from planc_runtime.results.line_coverage import read_line_coverage
 
 CoveredLines = Mapping[str, Mapping[str, set[int]]]
 """By a plan's key, the lines of each file that its nodes ran."""
 
 
-def read_covered_lines(compiled: Compiled, settings: Settings) -> CoveredLines:
+def read_covered_lines(compiled: Compiled, settings: RunRequest) -> CoveredLines:
     """Return what a measured run has left of the Python below its root."""
     found: dict[str, dict[str, set[int]]] = {}
     root = settings.root.resolve()
     for plan in compiled.plans:
         found[plan.key] = {}
-        for name, lines in lines_covered(
+        for name, lines in read_line_coverage(
             [settings.reports / plan.key / "coverage.xml"]
         ).files.items():
             path, hit = (root / name).resolve(), {line for line in lines if lines[line]}

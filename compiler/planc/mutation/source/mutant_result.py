@@ -6,8 +6,8 @@ import json
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from planc.cli.running.session import Ended
 from planc.mutation.source.operators import Mutant
+from planc.runner.session import RunResult
 
 UNNOTICED, UNSURE = "not noticed", "can't tell"
 FAILED, BROKEN, ENDLESS = "failed", "error", "endless"
@@ -31,7 +31,7 @@ class MutantResult:
         return self.verdict in _HOW
 
 
-def classify_run(change: Mutant, ended: Ended) -> MutantResult:
+def classify_run(change: Mutant, ended: RunResult) -> MutantResult:
     """Read a run; one that was interrupted has taken too long."""
     for verdict in (FAILED, ENDLESS, BROKEN, "inconclusive"):
         if verdict == ENDLESS and ended.interrupted:

@@ -12,12 +12,8 @@ from dataclasses import replace
 from pathlib import Path
 
 from planc.cli import CLEAN, FINDINGS
-from planc.cli.errors import UsageError
-from planc.cli.project import Compiled, CompiledPlan, Project
-from planc.cli.running.place import LOG, shown
-from planc.cli.running.session import Ended, Settings, stopping
-from planc.cli.running.together import Together
-from planc.cli.running.verdicts import totals
+from planc.cli.output.verdicts import totals
+from planc.errors import UsageError
 from planc.files import write_whole
 from planc.mutation.source import mutant_result
 from planc.mutation.source.covered_lines import (
@@ -29,6 +25,10 @@ from planc.mutation.source.covered_lines import (
 from planc.mutation.source.mutant_result import MutantResult
 from planc.mutation.source.operators import Mutant, generate_mutants, sample_mutants
 from planc.mutation.source.project_copies import ProjectCopies, is_inside_copy
+from planc.project.project import Compiled, CompiledPlan, Project
+from planc.runner.executors import SubprocessExecutor
+from planc.runner.report_dir import LOG, display_path
+from planc.runner.session import RunRequest, RunResult, on_stop_signal
 
 FILE = "source.json"
 LEAST_PATIENCE = 60.0
@@ -44,7 +44,7 @@ def try_changes(
 ) -> int:
     """Run everything healthy and measured, then with one change after the other."""
     workers = options.n or ((os.cpu_count() or 1) if options.on == "sim" else 1)
-    base = Settings(
+    base = RunRequest(
         modules=compiled.modules,
         reports=folder / "healthy",
         backend=options.on,
@@ -60,7 +60,7 @@ def try_changes(
             base,
             ProjectCopies(base.root, Path(scratch), project.reports(options.reports)),
         )
-        with stopping(runs.stop):
+        with on_stop_signal(runs.stop):
             possible = runs.possible()
             if possible is None:
                 return FINDINGS
@@ -70,17 +70,17 @@ def try_changes(
                 found = list(pool.map(runs.tried, wanted))
     print(mutant_result.summary(found))
     write_whole(path, mutant_result.as_json(found))
-    print(f"report: {shown(path)}")
+    print(f"report: {display_path(path)}")
     return CLEAN
 
 
 class _Runs:
-    def __init__(self, compiled: Compiled, base: Settings, copies: ProjectCopies) -> None:
+    def __init__(self, compiled: Compiled, base: RunRequest, copies: ProjectCopies) -> None:
         self._compiled = compiled
         self._base = base
         self._copies = copies
-        self._all = Together()
-        self._each: list[Together] = []
+        self._all = SubprocessExecutor()
+        self._each: list[SubprocessExecutor] = []
         """One for each run, which can so be stopped alone."""
         self._files: list[str] = []
         self._ran: CoveredLines = {}
@@ -163,7 +163,7 @@ class _Runs:
                 self._run(replace(self._in(copy, plans), coverage=False)).wall > self._patience / 3
             )
 
-    def _in(self, copy: Path, plans: Sequence[CompiledPlan]) -> Settings:
+    def _in(self, copy: Path, plans: Sequence[CompiledPlan]) -> RunRequest:
         base = self._base
         return replace(
             base,
@@ -173,9 +173,9 @@ class _Runs:
             python_path=self._copies.python_path(copy, self._files),
         )
 
-    def _run(self, settings: Settings) -> Ended:
+    def _run(self, settings: RunRequest) -> RunResult:
         """Run to the end, or interrupt what takes too long; raises UsageError when all were."""
-        alone, over = Together(), threading.Event()
+        alone, over = SubprocessExecutor(), threading.Event()
         self._each.append(alone)
         self._all.check()
 
@@ -194,14 +194,14 @@ class _Runs:
         return ended
 
 
-def _is_green(ended: Ended, settings: Settings, name: str) -> bool:
+def _is_green(ended: RunResult, settings: RunRequest, name: str) -> bool:
     """Tell of a run without a change, and say whether all went well in it."""
     print(f"ran {name}: {totals(ended.outcomes) or 'no scenario ran'}", flush=True)
     wrong = [each for each in ended.outcomes if not each.green]
     for each in wrong:
         print(f"  {each.verdict}  {each.line}  {each.title}: {each.because}")
     if wrong or not ended.outcomes:
-        print(f"  its output is in {shown(settings.reports / LOG)}")
+        print(f"  its output is in {display_path(settings.reports / LOG)}")
     return bool(ended.outcomes) and not wrong
 
 

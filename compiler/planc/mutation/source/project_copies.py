@@ -13,7 +13,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from planc.cli.errors import UsageError
+from planc.errors import UsageError
 from planc.mutation.source.operators import Mutant
 
 _EXCLUDED = (".git", "__pycache__", ".tox", ".nox", ".mypy_cache", ".ruff_cache")

@@ -17,11 +17,11 @@ from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.generated.asking import Source
 from planc_runtime.errors import CannotRun, Inconclusive, StepFailed
-from planc_runtime.history.summary import ExpectationSummary
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.expr import Expr, Known
 from planc_runtime.plan.show import show
 from planc_runtime.plan.spot import Spot
+from planc_runtime.results.summary import ExpectationSummary
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage

@@ -5,10 +5,10 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from planc_runtime.history.summary import ExpectationSummary, ScenarioSummary
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.text_conversion import head_lines
+from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
 from planc_vocabulary.quoting import quoted
 
 SHOWN = 30

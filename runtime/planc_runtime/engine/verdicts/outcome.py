@@ -23,7 +23,14 @@ from planc_runtime.errors import (
     StepFailed,
 )
 from planc_runtime.history.arrivals import Noted
-from planc_runtime.history.summary import (
+from planc_runtime.history.verdict import Concern, Result
+from planc_runtime.interfaces.backend import HasRemarks, ReportsBreakage, ReportsUnsupported
+from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.plan.scenario import ScenarioDeclaration
+from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.sourcemap import PlanLine, locate, statements_after, statements_of
+from planc_runtime.plan.spot import Spot
+from planc_runtime.results.summary import (
     ExpectationSummary,
     NodeSummary,
     OmissionSummary,
@@ -32,13 +39,6 @@ from planc_runtime.history.summary import (
     StatementSummary,
     WorkloadSummary,
 )
-from planc_runtime.history.verdict import Concern, Result
-from planc_runtime.interfaces.backend import HasRemarks, ReportsBreakage, ReportsUnsupported
-from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.scenario import ScenarioDeclaration
-from planc_runtime.plan.scope import Missing, Scope
-from planc_runtime.plan.sourcemap import PlanLine, locate, statements_after, statements_of
-from planc_runtime.plan.spot import Spot
 from planc_runtime.workloads import Load
 
 if TYPE_CHECKING:

@@ -10,9 +10,9 @@ from planc_runtime.faults.ledger import BY_START
 from planc_runtime.history.history import History
 from planc_runtime.history.judged import judged_form
 from planc_runtime.history.operation import READS
-from planc_runtime.history.summary import FaultSummary
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.results.summary import FaultSummary
 
 OF_MESSAGES = frozenset({"at-least-once", "exactly-once", "queue-total"})
 _OF_DATA = OF_MESSAGES | {"linearizable", "set-total", "counter-total"}

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.history.summary import ScenarioSummary
+from planc_runtime.results.summary import ScenarioSummary
 
 HEAD = """
 import planc_runtime.api as planc

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from planc_runtime.engine.workshop import door
-from planc_runtime.history.summary import ScenarioVerdict
+from planc_runtime.results.summary import ScenarioVerdict
 
 
 def notes(project: Any) -> list[str]:

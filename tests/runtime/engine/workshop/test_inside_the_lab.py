@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.history.summary import ScenarioVerdict
 from planc_runtime.linux.detection import network_mode
 from planc_runtime.linux.netns.rpc_server import ROOT, USERNS
+from planc_runtime.results.summary import ScenarioVerdict
 
 KNOCKING = """
 import ctypes, os, socket, struct

@@ -1,0 +1,53 @@
+"""Schedules the runs: each scenario once healthy, and once under each relevant control."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from planc.mutation.controls.evaluation import evaluate, wanted_runs
+from planc.mutation.controls.results import Results, ScenarioControls
+from planc.mutation.controls.scenario_run import ScenarioRun
+from planc_vocabulary.controls.settings import SURVEY
+
+
+@dataclass(frozen=True, slots=True)
+class Batch:
+    """The scenarios that one pytest session runs under one control."""
+
+    control: str
+    reports: Path
+    tests: Mapping[str, str] = field(default_factory=dict)
+    """The argument of `--control` by `PLAN::TEST`. If it is empty, all chosen scenarios run."""
+
+
+Runner = Callable[[str, Sequence[Batch]], Sequence[Sequence[Path]]]
+"""Runs batches on a backend, and returns the scenario folders of each."""
+
+
+def run_campaign(run: Runner, backends: Sequence[str], root: Path) -> Results:
+    """Run each scenario on the first backend that does not skip it."""
+    results: dict[str, ScenarioControls] = {}
+    for position, backend in enumerate(backends):
+        skipped = {test: SURVEY for test, result in results.items() if result.skipped}
+        if position and not skipped:
+            break
+        folder = root / f"on-{backend}" if position else root
+        [folders] = run(backend, [Batch(SURVEY, folder / "healthy", skipped)])
+        healthy = sorted(map(ScenarioRun.read, folders), key=_plan_order)
+        wanted: dict[str, dict[str, str]] = {}
+        for each in healthy:
+            for control, argument in wanted_runs(each).items():
+                wanted.setdefault(control, {})[each.test] = argument
+        batches = [Batch(control, folder / control, tests) for control, tests in wanted.items()]
+        controlled: dict[str, dict[str, ScenarioRun]] = {each.test: {} for each in healthy}
+        for batch, ran in zip(batches, run(backend, batches), strict=True):
+            for each in map(ScenarioRun.read, ran):
+                controlled.setdefault(each.test, {})[batch.control] = each
+        results |= {each.test: evaluate(each, controlled[each.test], root) for each in healthy}
+    return Results(tuple(results.values()))
+
+
+def _plan_order(run: ScenarioRun) -> tuple[str, int]:
+    return run.field("plan"), int(run.field("line").rpartition(":")[2] or 0)

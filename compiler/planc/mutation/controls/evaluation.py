@@ -1,0 +1,108 @@
+"""Compares the runs of a scenario under controls with its healthy run."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from urllib.parse import quote
+
+from planc.mutation.controls.results import Pair, Result, ScenarioControls
+from planc.mutation.controls.scenario_run import CheckResult, ScenarioRun
+
+_JUDGED = ("passed", "failed", "inconclusive")
+
+
+def wanted_runs(healthy: ScenarioRun) -> dict[str, str]:
+    """Return the argument of `--control` for each control that is worth a run."""
+    return {} if _unproven(healthy) else dict(healthy.record.get("runs", {}))
+
+
+def _unproven(healthy: ScenarioRun) -> bool:
+    """Return whether the whole run is in doubt, as when a fault was not applied."""
+    results = {check.result for check in healthy.checks.values()}
+    return healthy.verdict not in _JUDGED or (healthy.verdict != "passed" and results <= {"passed"})
+
+
+def evaluate(
+    healthy: ScenarioRun, controlled: Mapping[str, ScenarioRun], root: Path
+) -> ScenarioControls:
+    """`controlled` holds the runs by control, and `root` is the folder of the results."""
+    pairs = () if healthy.verdict == "skipped" else tuple(_pairs(healthy, controlled, root))
+    return ScenarioControls(
+        plan=healthy.field("plan"),
+        line=healthy.field("line"),
+        title=healthy.field("title") + _case(healthy),
+        backend=healthy.field("backend"),
+        healthy=healthy.verdict,
+        because=healthy.because,
+        replay=healthy.field("replay"),
+        report=_page(healthy, root),
+        pairs=pairs,
+    )
+
+
+def _case(run: ScenarioRun) -> str:
+    _, bracket, case = run.field("test").partition("[")
+    return f" [{case}" if bracket else ""
+
+
+def _page(run: ScenarioRun, root: Path) -> str:
+    page = run.folder.parent.parent.relative_to(root) / "index.html"
+    return f"{quote(page.as_posix())}#{quote(run.folder.name)}"
+
+
+def _pairs(
+    healthy: ScenarioRun, controlled: Mapping[str, ScenarioRun], root: Path
+) -> Iterator[Pair]:
+    entries = healthy.record.get("expectations", {})
+    for line, check in healthy.checks.items():
+        entry = entries.get(line, {})
+        if not entry.get("controls"):
+            yield Pair(line, check.text, "", Result.NO_CONTROL, entry.get("exempt", ""))
+        for control, terms in entry.get("controls", {}).items():
+            run = controlled.get(control)
+            obstacle = _health_problem(check, healthy) or terms["obstacle"]
+            if obstacle or run is None:
+                reason = obstacle or "the run under the control did not take place"
+                result = Result.NOT_APPLIED if obstacle else Result.INCONCLUSIVE
+                yield Pair(line, check.text, control, result, reason)
+            else:
+                result, detail = _outcome(line, healthy, run, shared=terms["shared"])
+                replay, page = run.field("replay"), _page(run, root)
+                yield Pair(line, check.text, control, result, detail, replay, page)
+
+
+def _health_problem(check: CheckResult, healthy: ScenarioRun) -> str:
+    if check.result != "passed":
+        return f"the expectation does not pass on the healthy system: {check.result}"
+    return f"the healthy run proves nothing: {healthy.because}" if _unproven(healthy) else ""
+
+
+def _outcome(
+    line: str, healthy: ScenarioRun, run: ScenarioRun, *, shared: bool
+) -> tuple[Result, str]:
+    if run.verdict == "skipped":
+        return Result.NOT_APPLIED, f"the run was skipped: {run.because}"
+    if not run.record:
+        return Result.INCONCLUSIVE, f"the run ended with `{run.verdict}`: {run.because}"
+    if idle := run.record["idle"]:
+        return Result.NOT_APPLIED, idle
+    check, reached = run.checks.get(line), line in run.record["reached"]
+    if check is not None and reached and check.result == "failed":
+        return Result.DETECTED, check.measured
+    if shared and (other := _new_failure(healthy, run)) is not None:
+        return Result.COVERED, f"the scenario fails at {other.line}: {other.text}"
+    if check is None:
+        return Result.NOT_APPLIED, f"the scenario ended before this line: {run.because}"
+    if not reached:
+        return Result.NOT_APPLIED, "the control did not affect the requests that this line checks"
+    if neutralized := run.record["neutralized"]:
+        return Result.NOT_APPLIED, neutralized
+    return Result.SURVIVED if check.result == "passed" else Result.INCONCLUSIVE, check.measured
+
+
+def _new_failure(healthy: ScenarioRun, run: ScenarioRun) -> CheckResult | None:
+    """Return an expectation or a step that fails only under the control."""
+    before = {line for line, check in healthy.checks.items() if check.result != "passed"}
+    failed = (each for each in run.checks.values() if each.result == "failed")
+    return next((each for each in failed if each.line not in before), None)

@@ -1,0 +1,39 @@
+"""Single tests, named as a failure's replay command names them: `plans/x.plan::test_name[case]`."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Sequence
+from pathlib import Path
+
+from planc.errors import UsageError, suggestion
+from planc.project.project import Compiled
+from planc.runner.selection import MARK
+
+
+def without_tests(arguments: Sequence[str]) -> list[str]:
+    """Return the paths alone, each once."""
+    return list(dict.fromkeys(argument.partition(MARK)[0] for argument in arguments))
+
+
+def chosen_tests(arguments: Sequence[str], compiled: Compiled, root: Path) -> list[str]:
+    """Return the tests that were named, by their plans' paths in the project.
+
+    A plan that is also named by itself is wanted whole.
+    """
+    sources = {os.path.realpath(root / plan.source): plan for plan in compiled.plans}
+    found = []
+    for argument in arguments:
+        path, _, test = argument.partition(MARK)
+        plan = sources.get(os.path.realpath(path))
+        if not test or path in arguments or plan is None:
+            continue
+        known = [scenario.test for scenario in plan.scenarios]
+        function = test.partition("[")[0]
+        if function not in known:
+            raise UsageError(
+                f"`{path}` has no test `{function}`",
+                suggestion(function, known, f"its tests: {', '.join(known)}"),
+            )
+        found.append(f"{plan.source}{MARK}{test}")
+    return found
