@@ -15,12 +15,13 @@ from pygments.token import Operator, Token
 
 from planc.highlight import PlanLexer
 from planc.source.load import from_text
+from planc.syntax.lexer import LITERALS
 from planc.syntax.words import read_words
-from planc_grammar.tables import SOFT_NAMES, load_tables
+from planc_grammar.tables import SOFT_NAMES
 
 ROOT = Path(__file__).parents[1]
 PLANS = sorted((ROOT / "plans").rglob("*.plan"))
-KEYWORDS = {kind for word, kind in load_tables().literals.items() if word.isalpha()}
+KEYWORDS = {kind for word, kind in LITERALS.items() if word.isalpha()}
 PIECES = ["plan", "covers", "a-b", "{", "}", '"', '"""', "\\", "#", "5ms", "/s", "at", "\n", " "]
 
 

@@ -9,7 +9,9 @@ from __future__ import annotations
 import os
 
 
-def write_whole(path: str | os.PathLike[str], text: str, *, errors: str = "strict") -> None:
+def write_whole(
+    path: str | os.PathLike[str], text: str, *, errors: str = "strict", mode: int | None = None
+) -> None:
     """Put `text` in the place of what a file holds, through links, with the permissions it has.
 
     Written aside, in the same folder, and renamed. Raises OSError, and then nothing has changed.
@@ -20,7 +22,9 @@ def write_whole(path: str | os.PathLike[str], text: str, *, errors: str = "stric
     try:
         with open(aside, "w", encoding="utf-8", errors=errors, newline="\n") as file:
             file.write(text)
-        if os.path.exists(target):
+        if mode is not None:
+            os.chmod(aside, mode)
+        elif os.path.exists(target):
             os.chmod(aside, os.stat(target).st_mode & 0o7777)
         os.replace(aside, target)
     except BaseException:

@@ -12,6 +12,7 @@ from planc_vocabulary.faults import FAULTS
 
 PATH = Path(__file__).with_name("plan.lark")
 _BEHIND = re.compile(r"^( +)\| .*-> flip_bits$", re.MULTILINE)
+_ALIAS = re.compile(r"-> (\w+)$", re.MULTILINE)
 _TOKEN = re.compile(r"\{(\w+)\}|([\[\]])|([^\s\[\]{}]+)")
 _RULES = {
     "nodes": "targets",
@@ -25,7 +26,8 @@ _RULES = {
 def grammar() -> str:
     """Return the whole grammar."""
     text = PATH.read_text("utf-8")
-    missing = [kind for kind in FAULTS if not re.search(rf"-> {kind}$", text, re.MULTILINE)]
+    aliases = set(_ALIAS.findall(text))
+    missing = [kind for kind in FAULTS if kind not in aliases]
     last = _BEHIND.search(text)
     assert last is not None, "the rules of faults of disks are gone"
     lines = "".join(f"\n{last[1]}| {_rule(kind):<45} -> {kind}" for kind in missing)

@@ -9,8 +9,8 @@ import pytest
 
 from planc.source.load import from_text
 from planc.syntax import parse
+from planc.syntax.lexer import LITERALS
 from planc_grammar.reference import Entry, read_pages, render_all
-from planc_grammar.tables import load_tables
 
 FOLDER = Path(__file__).parents[2] / "docs" / "reference"
 MARK = "python -m planc_grammar.reference -->"
@@ -36,6 +36,6 @@ def test_pages_are_made_from_the_grammar() -> None:
 
 def test_every_keyword_stands_in_an_example() -> None:
     examples = " ".join(entry.plan for entry in ENTRIES)
-    words = {word for word in load_tables().literals if word.isalpha()} - {"library"}
+    words = {word for word in LITERALS if word.isalpha()} - {"library"}
 
     assert words - set(re.findall(r"[a-z]+", examples)) == set()

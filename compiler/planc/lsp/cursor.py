@@ -11,13 +11,12 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 
 from planc.source import SourceFile
-from planc.syntax.lexer import END, OPEN_TEXT, UNCLOSED, TooDeep
-from planc.syntax.machine import Machine, accepted
+from planc.syntax.lalr import LalrParser
+from planc.syntax.lexer import END, OPEN_TEXT, UNCLOSED, Row, TooDeep
 from planc.syntax.parser import TreeBuilder
 from planc.syntax.recovery import Recovery
 from planc.syntax.texts import scan_text
 from planc.syntax.words import RecordingLexer, Word
-from planc_grammar.tables import Row
 
 _PARTIAL = re.compile(r"[A-Za-z_][\w-]*$|[A-Za-z_]\w*$")
 _NUMBER = re.compile(r"(?<![\w.])\d[\d_]*(?:\.\d+)?[A-Za-zµμ/%]*$")
@@ -110,43 +109,43 @@ class _UpTo(RecordingLexer):
 def _look(before: str, offset: int) -> Cursor | None:
     source = SourceFile("", before + _PLACEHOLDER)
     lexer = _UpTo(source, 0, len(source.text), len(before))
-    machine = Machine(lexer, TreeBuilder(source, []), "file")
-    mending = _Mending(machine, len(before))
+    parser = LalrParser(lexer, TreeBuilder(source, []), "file")
+    mending = _Mending(source, len(before))
     with suppress(_AtCursor, TooDeep):
-        machine.run(mending.on_error)
+        parser.run(mending.on_error)
     if lexer.comments and lexer.comments[-1].span.end > len(before):
         return None
     if mending.inside is not None:
-        return _in_text(source, machine, lexer, mending.inside, offset)
-    return _described(machine, lexer, len(before), offset)
+        return _in_text(source, parser, lexer, mending.inside, offset)
+    return _described(parser, lexer, len(before), offset)
 
 
 class _Mending:
-    def __init__(self, machine: Machine, cursor: int) -> None:
-        self.recovery = Recovery(lambda start, end: machine.span(start, end))
+    def __init__(self, source: SourceFile, cursor: int) -> None:
+        self.recovery = Recovery(source.span)
         self.cursor = cursor
         self.inside: int | None = None
 
-    def on_error(self, machine: Machine, kind: str) -> str:
-        lexer = machine.lexer
+    def on_error(self, parser: LalrParser, kind: str) -> str:
+        lexer = parser.lexer
         if kind == OPEN_TEXT and lexer.end >= self.cursor:
             self.inside = lexer.start
             raise _AtCursor
         lexer.undo_bracket()
-        machine.settle()
-        return self.recovery.resume(machine, kind)
+        parser.reduce_defaults()
+        return self.recovery.resume(parser, kind)
 
-    def stop(self, machine: Machine, kind: str) -> str:
+    def stop(self, parser: LalrParser, kind: str) -> str:
         """End at the first mistake: in an interpolation there is nothing to go on with."""
-        if kind == OPEN_TEXT and machine.lexer.end >= self.cursor:
-            self.inside = machine.lexer.start
+        if kind == OPEN_TEXT and parser.lexer.end >= self.cursor:
+            self.inside = parser.lexer.start
         raise _AtCursor
 
 
-def _described(machine: Machine, lexer: RecordingLexer, cut: int, offset: int) -> Cursor:
+def _described(parser: LalrParser, lexer: RecordingLexer, cut: int, offset: int) -> Cursor:
     words = [word for word in lexer.words if word.start < cut]
     found = Cursor(cut, offset)
-    found.expected = accepted(machine.rows, machine.states)
+    found.expected = parser.expected()
     found.statement = _statement(words)
     opened = [place for kind, place in lexer.brackets if kind == "LBRACE" and place < cut]
     found.blocks = [_statement([word for word in words if word.start < at]) for at in opened]
@@ -162,25 +161,25 @@ def _statement(words: list[Word]) -> list[Word]:
 
 
 def _in_text(
-    source: SourceFile, machine: Machine, lexer: RecordingLexer, start: int, offset: int
+    source: SourceFile, parser: LalrParser, lexer: RecordingLexer, start: int, offset: int
 ) -> Cursor:
     """Describe a place in a text: in one of its interpolations, or in its plain part."""
     cut = len(source.text) - len(_PLACEHOLDER)
     shape = scan_text(source.text, start, len(source.text))
-    found = _described(machine, lexer, start, offset)
+    found = _described(parser, lexer, start, offset)
     found.start = cut
     if shape.open_hole is None:
         found.text, found.expected = start, frozenset()
         return found
     hole = _UpTo(source, shape.open_hole + 1, len(source.text), cut)
     hole.inside_text = True
-    inner = Machine(hole, TreeBuilder(source, []), "interpolation")
-    mending = _Mending(inner, cut)
+    inner = LalrParser(hole, TreeBuilder(source, []), "interpolation")
+    mending = _Mending(source, cut)
     with suppress(_AtCursor, TooDeep):
         inner.run(mending.stop)
     if mending.inside is not None:
         found.text, found.expected = mending.inside, frozenset()
         return found
-    found.expected = accepted(inner.rows, inner.states)
+    found.expected = inner.expected()
     found.statement = [word for word in hole.words if word.start < cut]
     return found

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from planc.lsp.positions import Places
 from planc.lsp.project import Project
 from planc.lsp.view import View
-from planc_grammar.tables import load_tables
+from planc.syntax.lexer import LITERALS
 
 TYPES = (
     "keyword", "namespace", "class", "struct", "interface", "event", "function", "method",
@@ -35,7 +35,7 @@ _OF_KINDS = {
     "node": ("variable", 0),
 }  # fmt: skip
 _KEYWORDS = frozenset(
-    kind for word, kind in load_tables().literals.items() if word[0].isalpha()
+    kind for word, kind in LITERALS.items() if word[0].isalpha()
 )  # fmt: skip
 _INDEX = {name: index for index, name in enumerate(TYPES)}
 Token = tuple[int, int, int, int]

@@ -16,8 +16,8 @@ from planc.lsp.binding import names_of
 from planc.lsp.names import Names
 from planc.source import SourceFile
 from planc.syntax.depth import check_depth
+from planc.syntax.lalr import LalrParser
 from planc.syntax.lexer import TooDeep
-from planc.syntax.machine import Machine
 from planc.syntax.nodes import Broken, Comment, Header, Node
 from planc.syntax.parser import MOST_ERRORS, TreeBuilder
 from planc.syntax.recovery import Recovery
@@ -49,7 +49,7 @@ class Piece:
         mending = _Mending(builder, self.broken)
         items: list[Node] = []
         try:
-            items = Machine(lexer, builder, "file").run(mending.on_error)
+            items = LalrParser(lexer, builder, "file").run(mending.on_error)
         except (TooDeep, _GivenUp):
             self.broken.append(Broken(self.source.span(0, len(self.text))))
         if lexer.long or builder.long_texts:
@@ -80,14 +80,16 @@ class _Mending:
         self.broken = broken
         self.errors = 0
 
-    def on_error(self, machine: Machine, kind: str) -> str:
+    def on_error(self, parser: LalrParser, kind: str) -> str:
         self.errors += 1
         if self.errors > MOST_ERRORS:
             raise _GivenUp
-        machine.lexer.undo_bracket()
-        machine.settle()
-        found = self.recovery.resume(machine, kind)
-        self.broken += [each for each in machine.values[-2:] if isinstance(each, Broken)]
+        parser.lexer.undo_bracket()
+        parser.reduce_defaults()
+        found = self.recovery.resume(parser, kind)
+        self.broken += [
+            each.value for each in parser.symbols[-2:] if isinstance(each.value, Broken)
+        ]
         return found
 
 

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import cache
 
-from planc.syntax.machine import accepted_after
-from planc_grammar.tables import SOFT_NAMES, kinds, load_tables
+from planc.syntax.lalr import expected_after
+from planc.syntax.lexer import LITERALS
+from planc_grammar.tables import SOFT_NAMES, kinds
 
 _VALUE = frozenset({"NUMBER", "QUANTITY", "TEXT", "LPAR", "LSQB", "TRUE"})
 _STATEMENT = frozenset({"EXPECT", "CRASH", "RUN"})
@@ -25,7 +26,7 @@ _NAMES = {
     "_ROW": "a row of the table",
     "_RECORD": "a record",
 }
-_WORDS = {kind: word for word, kind in load_tables().literals.items()}
+_WORDS = {kind: word for word, kind in LITERALS.items()}
 
 _FEW = 3
 _BRACKETS = kinds("LBRACE RBRACE _RECORD LPAR RPAR LSQB RSQB SEMICOLON DOT NOT AND OR")
@@ -49,7 +50,7 @@ _HEADS: dict[str, str] = {
 @cache
 def words_of(place: str) -> frozenset[str]:
     """Return the keywords that can begin a line in such a block; "" is the top of a file."""
-    found = accepted_after("file", head_of(place))
+    found = expected_after(head_of(place))
     return frozenset(_WORDS[kind] for kind in found if _WORDS.get(kind, "-")[0].isalpha())
 
 

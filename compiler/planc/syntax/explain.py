@@ -18,7 +18,7 @@ from planc.source.file import SourceFile
 from planc.syntax.examples import examples
 from planc.syntax.expected import describe, keywords, words_of
 from planc.syntax.first_words import unknown_word
-from planc.syntax.machine import Machine, accepted
+from planc.syntax.lalr import LalrParser
 from planc.syntax.meant import Line, said_otherwise, stands
 from planc.syntax.repairs import repaired
 from planc.syntax.situation import Situation
@@ -27,9 +27,9 @@ from planc_grammar.habits import load_strangers
 from planc_grammar.mistakes import Mistake, load_mistakes
 
 
-def explain(source: SourceFile, machine: Machine, kind: str) -> tuple[Diagnostic, Line]:
+def explain(source: SourceFile, parser: LalrParser, kind: str) -> tuple[Diagnostic, Line]:
     """Return the diagnostic for the token at which the parser cannot go on, and its line."""
-    here = Situation(source, machine, kind)
+    here = Situation(source, parser, kind)
     for check in _CHECKS:
         if found := check(here):
             return found, here.line
@@ -99,9 +99,9 @@ def misspelt(here: Situation) -> Diagnostic | None:
     """Offer the keyword that the word before was meant to be, if the line can be read with it."""
     place, line = here.word_before, here.line
     word = here.source.text[place.start : place.end]
-    if not word.isidentifier() or len(here.machine.states) < 2:
+    if not word.isidentifier() or len(here.parser.states) < 2:
         return None
-    below = accepted(here.machine.rows, here.machine.states[:-1])
+    below = here.parser.expected(before_last=True)
     meant = nearest(word, keywords(below))
     if meant is None or meant == word or not line.start <= place.start < line.end:
         return None

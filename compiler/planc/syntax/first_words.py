@@ -8,7 +8,6 @@ from planc.diagnostics.diagnostic import Diagnostic, Edit
 from planc.diagnostics.nearest import did_you_mean, nearest
 from planc.source.span import Span
 from planc.syntax.expected import keywords, places_of
-from planc.syntax.machine import accepted
 from planc.syntax.situation import Situation
 
 
@@ -18,8 +17,8 @@ def unknown_word(here: Situation) -> Diagnostic | None:
         return _wrong_first_word(here, here.place, here.lexer.value, here.expected)
     before = here.word_before
     word = here.source.text[before.start : before.end]
-    if word.isidentifier() and here.machine.states[1:] and _is_first(here, before.start):
-        below = accepted(here.machine.rows, here.machine.states[:-1]) - {"BROKEN"}
+    if word.isidentifier() and here.parser.states[1:] and _is_first(here, before.start):
+        below = here.parser.expected(before_last=True) - {"BROKEN"}
         if "NAME" in below and len(keywords(below)) > 3:
             return _wrong_first_word(here, before, word, below)
     return None

@@ -9,12 +9,16 @@ texts.
 from __future__ import annotations
 
 import re
+from typing import Any
 
 from planc.diagnostics.diagnostic import Diagnostic
 from planc.source.file import SourceFile
 from planc.syntax.nodes import Comment
+from planc.syntax.parser_cache import load_parser
 from planc.syntax.texts import scan_text
-from planc_grammar.tables import Row, load_tables
+
+Row = dict[str, tuple[Any, Any]]
+"""One state of Lark's parse table: the action and its argument for each symbol."""
 
 END = "$END"
 UNCLOSED = "_UNCLOSED"
@@ -24,12 +28,14 @@ OPEN_TEXT = "_OPEN_TEXT"
 BAD = "_BAD"
 """A sign the language does not have."""
 
-_TABLES = load_tables()
-_LITERALS = _TABLES.literals
-_KEYWORDS = frozenset(kind for word, kind in _LITERALS.items() if word[0].isalpha())
+_TERMINALS = load_parser().terminals
+_PATTERNS = {each.name: each.pattern.value for each in _TERMINALS if each.pattern.type == "re"}
+LITERALS = {each.pattern.value: each.name for each in _TERMINALS if each.pattern.type == "str"}
+"""The name of each fixed terminal by its text: "crash" is "CRASH", and "(" is "LPAR"."""
+_KEYWORDS = frozenset(kind for word, kind in LITERALS.items() if word[0].isalpha())
 _NAMES_WHEN_CALLED = frozenset({"PLAY", "CONNECT", "ISOLATION"})
 """Keywords that came when plans may have had faults and operations of these names."""
-_DASHED = re.compile(_TABLES.patterns["DASHED"])
+_DASHED = re.compile(_PATTERNS["DASHED"])
 _LINE_BREAK = re.compile(r"\s*")
 
 _CONTINUES = frozenset(
@@ -52,16 +58,16 @@ _OTHER_SIGNS = r"[^\x00-\x7f“”„«»‘’]\w*|'[^'\n]*'?|`[^`\n]*`?|."
 
 
 def _master_pattern() -> re.Pattern[str]:
-    signs = [sign for sign in _LITERALS if not sign[0].isalpha()]
+    signs = [sign for sign in LITERALS if not sign[0].isalpha()]
     signs.sort(key=len, reverse=True)
     parts = [
         r"(?P<NEWLINE>\n)",
-        *(f"(?P<{name}>{_TABLES.patterns[name]})" for name in ("QUANTITY", "NUMBER")),
-        *(f"(?P<{name}>{_TABLES.patterns[name]})" for name in ("PERCENTILE", "NAME")),
+        *(f"(?P<{name}>{_PATTERNS[name]})" for name in ("QUANTITY", "NUMBER")),
+        *(f"(?P<{name}>{_PATTERNS[name]})" for name in ("PERCENTILE", "NAME")),
         r'(?P<TEXT>")',
         r"(?P<COMMENT>\#[^\n]*)",
         f"(?P<BAD>{_BAD_SIGNS})",
-        f"(?P<COMPARE>{_TABLES.patterns['COMPARE']})",
+        f"(?P<COMPARE>{_PATTERNS['COMPARE']})",
         f"(?P<SIGN>{'|'.join(map(re.escape, signs))})",
         f"(?P<OTHER>{_OTHER_SIGNS})",
     ]
@@ -152,7 +158,7 @@ class Lexer:
 
     def _word(self, match: re.Match[str], row: Row) -> str:
         start, end = match.span("NAME")
-        kind = _LITERALS.get(self.text[start:end], "NAME")
+        kind = LITERALS.get(self.text[start:end], "NAME")
         if kind in _NAMES_WHEN_CALLED and self.text.startswith("(", end) and "NAME" in row:
             kind = "NAME"
         elif kind not in row:
@@ -177,7 +183,7 @@ class Lexer:
         return self._take(kind, start, end)
 
     def _sign(self, sign: str, start: int, row: Row) -> str:
-        kind = _LITERALS[sign]
+        kind = LITERALS[sign]
         if kind == "LBRACE" and kind not in row:
             kind = "_RECORD"
         if kind in ("LBRACE", "_RECORD", "LPAR", "LSQB"):

@@ -13,8 +13,8 @@ from dataclasses import dataclass
 from planc.diagnostics.diagnostic import Diagnostic, Edit
 from planc.source.file import SourceFile
 from planc.syntax.expected import head_of, words_of
+from planc.syntax.lalr import accepts_line
 from planc.syntax.lexer import Lexer, TooDeep
-from planc.syntax.machine import accepts_after
 from planc_grammar.habits import Habit, load_habits
 
 _TEXT = re.compile(r'"((?:[^"\\\n]|\\.)*)"')
@@ -147,7 +147,7 @@ def stands(text: str, inside: str) -> bool:
     """Say whether these lines could stand in a block of the kind `inside`."""
     text += " }" * (text.count("{") - text.count("}"))
     try:
-        return accepts_after(head_of(inside), Lexer(SourceFile("", text), 0, len(text)))
+        return accepts_line(head_of(inside), Lexer(SourceFile("", text), 0, len(text)))
     except TooDeep:
         return False
 

@@ -14,8 +14,8 @@ from planc.diagnostics.diagnostic import Diagnostic
 from planc.source.file import SourceFile
 from planc.source.span import Span
 from planc.syntax.build_base import Option
+from planc.syntax.lalr import Builder, LalrParser, Symbol, map_inlined
 from planc.syntax.lexer import END, UNCLOSED, Lexer, TooDeep
-from planc.syntax.machine import Builder, Machine
 from planc.syntax.meant import Line, indented_below
 from planc.syntax.node import Node
 from planc.syntax.nodes import Broken
@@ -24,38 +24,38 @@ BuilderOf = Callable[[SourceFile], Builder]
 
 
 def read_as_meant(
-    machine: Machine, line: Line, told: Diagnostic, builder_of: BuilderOf
+    parser: LalrParser, line: Line, told: Diagnostic, builder_of: BuilderOf
 ) -> str | None:
     """Read a line as `told` says it should be; return the kind of the token after it.
 
     None, and nothing has changed, if the diagnostic does not know or the line is not whole.
     """
     text = _mended(line, told)
-    base = max((i for i, end in enumerate(machine.ends) if end <= line.start), default=-1)
-    if text is None or base < 0 or machine.rows[machine.states[base]].get("BROKEN", 0) <= 0:
+    base = max((i for i, each in enumerate(parser.symbols) if each.end <= line.start), default=-1)
+    if text is None or base < 0 or not parser.can_start_item(base):
         return None
     for number, sentence in enumerate(text.split("\n")):
         if number:
-            machine.feed("_NL", "\n", line.end, line.end)
-            base = len(machine.states) - 1
-        if not _read_sentence(machine, base, line, sentence.strip(), builder_of):
-            return machine.lexer.next(machine.row) if number else None
-    return machine.lexer.next(machine.row)
+            parser.feed("_NL", "\n", line.end, line.end)
+            base = len(parser.states) - 1
+        if not _read_sentence(parser, base, line, sentence.strip(), builder_of):
+            return parser.lexer.next(parser.row) if number else None
+    return parser.lexer.next(parser.row)
 
 
 def _read_sentence(
-    machine: Machine, base: int, line: Line, sentence: str, builder_of: BuilderOf
+    parser: LalrParser, base: int, line: Line, sentence: str, builder_of: BuilderOf
 ) -> bool:
     """Read one sentence above the `base` of the stacks, as if it stood in the line."""
     whole = line.source.text
     source = SourceFile(line.source.path, whole[: line.start] + sentence + whole[line.end :])
     lexer = Lexer(source, line.start, line.start + len(sentence))
-    reader = Machine(lexer, builder_of(source), "file")
-    reader.states, reader.values = machine.states[: base + 1], machine.values[: base + 1]
-    reader.starts, reader.ends = machine.starts[: base + 1], machine.ends[: base + 1]
+    reader = LalrParser(lexer, builder_of(source), "file")
+    reader.states[:] = parser.states[: base + 1]
+    reader.symbols[:] = parser.symbols[: base + 1]
     if not _read(reader, base + 1):
         return False
-    _take_over(machine, reader, base, line)
+    _take_over(parser, reader, base, line)
     return True
 
 
@@ -70,7 +70,7 @@ def _mended(line: Line, told: Diagnostic) -> str | None:
     return text if told.fix else None
 
 
-def _read(reader: Machine, base: int) -> bool:
+def _read(reader: LalrParser, base: int) -> bool:
     """Read all words of a line above `base` symbols, and close what is complete at its end."""
     lexer = reader.lexer
     try:
@@ -84,37 +84,37 @@ def _read(reader: Machine, base: int) -> bool:
         return all(opened == "LBRACE" for opened, _ in lexer.brackets)
     if not reader.accepts("_NL"):
         return False
-    reader.finish("_NL", base)
+    reader.reduce_above(base, "_NL")
     return True
 
 
-def _take_over(machine: Machine, reader: Machine, base: int, line: Line) -> None:
-    """Give the machine what the reader made of the line, in the place of what it had."""
+def _take_over(parser: LalrParser, reader: LalrParser, base: int, line: Line) -> None:
+    """Give the parser what the reader made of the line, in the place of what it had."""
     span = line.source.span(line.start, line.end)
-    added = reader.values[base + 1 :]
-    machine.states[base + 1 :] = reader.states[base + 1 :]
-    machine.values[base + 1 :] = [_moved(value, span) for value in added]
-    machine.starts[base + 1 :] = [line.start] * len(added)
-    machine.ends[base + 1 :] = [line.end] * len(added)
-    lexer = machine.lexer
+    parser.states[base + 1 :] = reader.states[base + 1 :]
+    parser.symbols[base + 1 :] = [
+        Symbol(map_inlined(each.value, lambda value: _moved(value, span)), line.start, line.end)
+        for each in reader.symbols[base + 1 :]
+    ]
+    lexer = parser.lexer
     opened = [("LBRACE", line.end - 1) for _ in reader.lexer.brackets]
-    lexer.brackets[machine.open_blocks - len(opened) :] = opened
+    lexer.brackets[parser.open_blocks - len(opened) :] = opened
     lexer.start = lexer.end = lexer.position = line.end
     lexer.kind = "LBRACE" if opened else reader.lexer.kind
     if opened and not line.text.endswith("{"):
-        _leave_unclosed(machine, line)
+        _leave_unclosed(parser, line)
 
 
-def _leave_unclosed(machine: Machine, line: Line) -> None:
+def _leave_unclosed(parser: LalrParser, line: Line) -> None:
     """Pass over a block by indentation alone: no brace closes it, so none may be missed."""
     inside = indented_below(line)
-    lexer, text = machine.lexer, line.source.text
+    lexer, text = parser.lexer, line.source.text
     end = text.find("\n", line.end) + len(inside)
     if not inside or text[end:].lstrip().startswith("}"):
         return
     span = line.source.span(line.end, end)
-    machine.feed("BROKEN", Broken(span), line.end, end)
-    machine.feed("RBRACE", "}", end, end)
+    parser.feed("BROKEN", Broken(span), line.end, end)
+    parser.feed("RBRACE", "}", end, end)
     lexer.brackets.pop()
     lexer.start = lexer.end = lexer.position = end
     lexer.kind = "RBRACE"

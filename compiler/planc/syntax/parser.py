@@ -8,8 +8,8 @@ from planc.diagnostics.diagnostic import Diagnostic
 from planc.source.file import SourceFile
 from planc.syntax.build_declarations import Declarations
 from planc.syntax.file_order import check_order
+from planc.syntax.lalr import LalrParser
 from planc.syntax.lexer import Lexer, TooDeep, Unopened
-from planc.syntax.machine import Machine, Method
 from planc.syntax.nodes import Declaration, Expr, File, Header, Node
 
 if TYPE_CHECKING:
@@ -84,7 +84,7 @@ class _Parse:
         before = list(self.found)
         while True:
             try:
-                return lexer, Machine(lexer, self.builder, "file").run(self.on_error)
+                return lexer, LalrParser(lexer, self.builder, "file").run(self.on_error)
             except Unopened as missing:
                 before.append(missing.told)
                 self.found[:] = before
@@ -93,32 +93,32 @@ class _Parse:
                 lexer = Lexer(self.source, 0, len(self.source.text))
                 lexer.unopened = unopened
 
-    def on_error(self, machine: Machine, kind: str) -> str:
+    def on_error(self, parser: LalrParser, kind: str) -> str:
         self.errors += 1
         if self.errors > MOST_ERRORS:
-            raise _TooManyErrors(machine.lexer.start)
-        machine.lexer.undo_bracket()
-        machine.settle()
+            raise _TooManyErrors(parser.lexer.start)
+        parser.lexer.undo_bracket()
+        parser.reduce_defaults()
         from planc.syntax.mended import read_as_meant
 
-        told, line = _explained(self.source, machine, kind)
+        told, line = _explained(self.source, parser, kind)
         following = None
         if line.start not in self.mended:
-            following = read_as_meant(machine, line, told, lambda source: TreeBuilder(source, []))
+            following = read_as_meant(parser, line, told, lambda source: TreeBuilder(source, []))
         if following is not None:
             self.mended.add(line.start)
             # Whatever was said of the line before is said by this one message.
             said = [each for each in self.found if line.start <= each.span.start < line.end]
             self.found[:] = [each for each in self.found if each not in said]
         self.found.append(told)
-        return following or self.resume(machine, kind)
+        return following or self.resume(parser, kind)
 
-    def resume(self, machine: Machine, kind: str) -> str:
+    def resume(self, parser: LalrParser, kind: str) -> str:
         if self.recovery is None:
             from planc.syntax.recovery import Recovery
 
             self.recovery = Recovery(self.builder.span)
-        return self.recovery.resume(machine, kind)
+        return self.recovery.resume(parser, kind)
 
     def too_deep(self, position: int) -> None:
         self.builder.report(
@@ -130,11 +130,11 @@ class _Parse:
         )
 
 
-def _explained(source: SourceFile, machine: Machine, kind: str) -> tuple[Diagnostic, Line]:
+def _explained(source: SourceFile, parser: LalrParser, kind: str) -> tuple[Diagnostic, Line]:
     """Say what is wrong; the table of mistakes is read when the first one is made."""
     from planc.syntax.explain import explain
 
-    return explain(source, machine, kind)
+    return explain(source, parser, kind)
 
 
 class _TooManyErrors(Exception):
@@ -149,22 +149,19 @@ class TreeBuilder(Declarations):
     def __init__(self, source: SourceFile, found: list[Diagnostic]) -> None:
         super().__init__(source, found)
         self.long_texts = False
-        self._methods: list[Method | None] | None = None
-        """Shared by all interpolations: looking them up costs more than parsing one."""
 
     def parse_hole(self, start: int, end: int) -> Expr | None:
         lexer = Lexer(self.source, start, end, inside_text=True)
         self.long_texts |= end - start > 150
-        machine = Machine(lexer, self, "interpolation", self._methods)
-        self._methods = machine.methods
+        parser = LalrParser(lexer, self, "interpolation")
         try:
-            return cast(Expr, machine.run(self._wrong_hole))
+            return cast(Expr, parser.run(self._wrong_hole))
         except _WrongHole as wrong:
             self.found.append(wrong.diagnostic)
             return None
 
-    def _wrong_hole(self, machine: Machine, kind: str) -> str:
-        raise _WrongHole(_explained(self.source, machine, kind)[0])
+    def _wrong_hole(self, parser: LalrParser, kind: str) -> str:
+        raise _WrongHole(_explained(self.source, parser, kind)[0])
 
 
 class _WrongHole(Exception):

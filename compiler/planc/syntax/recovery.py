@@ -16,8 +16,8 @@ import re
 from collections.abc import Callable
 
 from planc.source.span import Span
+from planc.syntax.lalr import LalrParser
 from planc.syntax.lexer import UNCLOSED, Lexer
-from planc.syntax.machine import BLOCK_STATES, Machine
 from planc.syntax.nodes import Broken
 from planc.syntax.texts import scan_text
 
@@ -28,49 +28,49 @@ _FILLERS = (("TEXT", '""'), ("QUANTITY", "0s"), ("NUMBER", "0"))
 
 
 class Recovery:
-    """Repairs a machine's stacks; `span` makes the spans of the broken stretches."""
+    """Repairs a parser's stacks; `span` makes the spans of the broken stretches."""
 
     def __init__(self, span: Callable[[int, int], Span]) -> None:
         self.span = span
         self.latest = -1
         """Where the latest error was; a second one there means that its word must go."""
 
-    def resume(self, machine: Machine, kind: str) -> str:
-        """Bring the machine to a state in which the parse goes on; return the next token's kind."""
+    def resume(self, parser: LalrParser, kind: str) -> str:
+        """Bring the parser to a state in which the parse goes on; return the next token's kind."""
         if kind == UNCLOSED:
-            return self.close_braces(machine)
-        lexer = machine.lexer
+            return self.close_braces(parser)
+        lexer = parser.lexer
         again = lexer.start <= self.latest
         self.latest = max(lexer.start, self.latest)
         in_bracket = bool(lexer.brackets) and lexer.brackets[-1][0] != "LBRACE"
         lexer.position = lexer.start
-        if kind == "RBRACE" and not machine.open_blocks and machine.accepts("_NL", "BROKEN"):
+        if kind == "RBRACE" and not parser.open_blocks and parser.accepts("_NL", "BROKEN"):
             # What stands before a brace that closes nothing is complete: only the brace is broken.
-            machine.feed("_NL", "", lexer.start, lexer.start)
-        if again or (kind == "RBRACE" and not machine.open_blocks):
+            parser.feed("_NL", "", lexer.start, lexer.start)
+        if again or (kind == "RBRACE" and not parser.open_blocks):
             lexer.position = max(lexer.end, lexer.start + 1)
         elif in_bracket and self.first_in_line(lexer):
             lexer.position = lexer.text.rfind("\n", 0, lexer.start)
-            del lexer.brackets[machine.open_blocks :]
-        elif not in_bracket and self.reach_block(machine):
-            return lexer.next(machine.row)
-        self.break_statement(machine)
-        return lexer.next(machine.row)
+            del lexer.brackets[parser.open_blocks :]
+        elif not in_bracket and self.reach_block(parser):
+            return lexer.next(parser.row)
+        self.break_statement(parser)
+        return lexer.next(parser.row)
 
     def first_in_line(self, lexer: Lexer) -> bool:
         """Say whether the offending token is in a later line than the one before it."""
         return "\n" in lexer.text[lexer.previous_end : lexer.start]
 
-    def reach_block(self, machine: Machine) -> bool:
+    def reach_block(self, parser: LalrParser) -> bool:
         """Skip to the `{` that ends this line if the parser could take a block there."""
-        lexer = machine.lexer
+        lexer = parser.lexer
         position = self.block_in_line(lexer)
         if position is None:
             return False
-        if not machine.accepts("LBRACE"):
+        if not parser.accepts("LBRACE"):
             for kind, value in _FILLERS:
-                if machine.accepts(kind, "LBRACE"):
-                    machine.feed(kind, value, lexer.previous_end, lexer.previous_end)
+                if parser.accepts(kind, "LBRACE"):
+                    parser.feed(kind, value, lexer.previous_end, lexer.previous_end)
                     break
             else:
                 return False
@@ -87,20 +87,20 @@ class Recovery:
         code = code.rstrip()
         return lexer.start + len(code) - 1 if code.endswith("{") else None
 
-    def break_statement(self, machine: Machine) -> None:
+    def break_statement(self, parser: LalrParser) -> None:
         """Cut the stacks to where a statement may begin, put BROKEN there, skip the statement."""
-        lexer = machine.lexer
+        lexer = parser.lexer
         braces = 0
-        while machine.row.get("BROKEN", 0) <= 0:
-            if machine.states[-1] in BLOCK_STATES:
+        while not parser.can_start_item():
+            if parser.at_block_start:
                 braces += 1
-            machine.drop()
-        start = machine.ends[-1]
+            parser.pop()
+        start = parser.symbols[-1].end
         braces += sum(kind == "_RECORD" for kind, _ in lexer.brackets)
-        del lexer.brackets[machine.open_blocks :]
+        del lexer.brackets[parser.open_blocks :]
         self.skip(lexer, braces)
         span = self.span(min(start, lexer.position), lexer.position)
-        machine.shift(machine.row["BROKEN"] - 1, Broken(span), span.start, span.end)
+        parser.feed("BROKEN", Broken(span), span.start, span.end)
 
     def skip(self, lexer: Lexer, braces: int) -> None:
         """Move the lexer to the end of the statement in which `braces` braces are open."""
@@ -129,16 +129,16 @@ class Recovery:
         lexer.end = position
         lexer.kind = "BROKEN"
 
-    def close_braces(self, machine: Machine) -> str:
+    def close_braces(self, parser: LalrParser) -> str:
         """Close every block that is open; the statement in the midst of which it ends is broken."""
-        lexer = machine.lexer
+        lexer = parser.lexer
         position = lexer.start
-        if not machine.accepts("RBRACE"):
+        if not parser.accepts("RBRACE"):
             lexer.position = position
-            self.break_statement(machine)
-        while machine.accepts("RBRACE"):
-            machine.feed("RBRACE", "}", position, position)
+            self.break_statement(parser)
+        while parser.accepts("RBRACE"):
+            parser.feed("RBRACE", "}", position, position)
         lexer.brackets.clear()
         lexer.position = lexer.end = position
         lexer.kind = "RBRACE"
-        return lexer.next(machine.row)
+        return lexer.next(parser.row)

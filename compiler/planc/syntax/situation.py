@@ -6,8 +6,8 @@ import re
 
 from planc.source.file import SourceFile
 from planc.source.span import Span
+from planc.syntax.lalr import LalrParser
 from planc.syntax.lexer import END
-from planc.syntax.machine import BLOCK_STATES, Machine, accepted
 from planc.syntax.meant import Line, line_at
 from planc_grammar.mistakes import Facts
 
@@ -23,13 +23,13 @@ _ENOUGH = 200
 class Situation:
     """The parser cannot go on at a token of kind `kind`."""
 
-    def __init__(self, source: SourceFile, machine: Machine, kind: str) -> None:
+    def __init__(self, source: SourceFile, parser: LalrParser, kind: str) -> None:
         self.source = source
-        self.machine = machine
-        self.lexer = machine.lexer
+        self.parser = parser
+        self.lexer = parser.lexer
         self.kind = kind
         self.start, self.end = self.lexer.start, self.lexer.end
-        self.expected = accepted(machine.rows, machine.states) - {"BROKEN"}
+        self.expected = parser.expected() - {"BROKEN"}
         self.facts = Facts(
             kind="_NL" if self.line_ends else kind,
             found="\n" if self.line_ends else self.lexer.value,
@@ -45,7 +45,7 @@ class Situation:
         if self.kind in ("_NL", END):
             return True
         in_bracket = bool(self.lexer.brackets) and self.lexer.brackets[-1][0] != "LBRACE"
-        if in_bracket or "_NL" in self.expected or self.machine.states[-1] in BLOCK_STATES:
+        if in_bracket or "_NL" in self.expected or self.parser.at_block_start:
             return False
         text, end = self.source.text, self.lexer.previous_end
         if text[end - 1 : end] == "\n":

@@ -89,7 +89,7 @@ def open_text(here: Situation) -> Diagnostic | None:
 
 def stray_brace(here: Situation) -> Diagnostic | None:
     """A `}` at the top of a file."""
-    if here.kind != "RBRACE" or here.machine.open_blocks:
+    if here.kind != "RBRACE" or here.parser.open_blocks:
         return None
     if line := _unopened(here):
         raise Unopened(here.source.text.index("\n", line.end), _brace_missing(line))

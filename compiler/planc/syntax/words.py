@@ -5,11 +5,10 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from planc.source.file import SourceFile
-from planc.syntax.lexer import END, UNCLOSED, Lexer
-from planc.syntax.machine import Machine
+from planc.syntax.lalr import LalrParser
+from planc.syntax.lexer import END, UNCLOSED, Lexer, Row
 from planc.syntax.nodes import Comment
 from planc.syntax.parser import TreeBuilder
-from planc_grammar.tables import Row
 
 
 class Word(NamedTuple):
@@ -43,9 +42,9 @@ _NO_WORDS = frozenset({END, UNCLOSED})
 def read_words(source: SourceFile) -> tuple[list[Word], tuple[Comment, ...]]:
     """Return the words and the comments of a file that parses without a diagnostic."""
     lexer = RecordingLexer(source, 0, len(source.text))
-    Machine(lexer, TreeBuilder(source, []), "file").run(_no_errors)
+    LalrParser(lexer, TreeBuilder(source, []), "file").run(_no_errors)
     return lexer.words, tuple(lexer.comments)
 
 
-def _no_errors(machine: Machine, kind: str) -> str:
-    raise ValueError(f"the file does not parse: {kind} at {machine.lexer.start}")
+def _no_errors(parser: LalrParser, kind: str) -> str:
+    raise ValueError(f"the file does not parse: {kind} at {parser.lexer.start}")

@@ -13,15 +13,16 @@ from pathlib import Path
 import pytest
 
 from planc.source.load import from_text
+from planc.syntax.lexer import LITERALS
 from planc.syntax.words import read_words
 from planc_grammar.editors.files import TEXTMATE
-from planc_grammar.tables import SOFT_NAMES, load_tables
+from planc_grammar.tables import SOFT_NAMES
 
 ROOT = Path(__file__).parents[3]
 FOLDER = ROOT / "tests/grammar/textmate"
 INSTALL = "npm install --prefix tests/grammar/textmate --no-package-lock"
 PLANS = sorted((ROOT / "plans").rglob("*.plan"))
-KEYWORDS = {kind for word, kind in load_tables().literals.items() if word.isalpha()}
+KEYWORDS = {kind for word, kind in LITERALS.items() if word.isalpha()}
 COLOURED = ("keyword", "constant.language")
 
 PLAN = """plan "The {n1.name} of \\"it\\" {{x}}" { # why

@@ -11,13 +11,13 @@ from pathlib import Path
 import pytest
 
 from planc.highlight import PlanLexer
+from planc.syntax.lexer import LITERALS
 from planc_grammar.editors.files import STAMP, TEXTMATE, TREE_SITTER, WORDS, digest, files
 from planc_grammar.editors.lexicon import all_words, words
-from planc_grammar.tables import load_tables
 from planc_grammar.words import load_words
 
 MADE_ANEW = "run `python -m planc_grammar.editors` and commit what it writes"
-KEYWORDS = {word for word in load_tables().literals if word.isalpha()}
+KEYWORDS = {word for word in LITERALS if word.isalpha()}
 """Those of the parser's own tables, which are made from the Lark grammar."""
 
 

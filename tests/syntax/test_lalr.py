@@ -1,7 +1,6 @@
-"""Our loop over Lark's tables reads what Lark's own parser reads, and nothing else.
+"""The cached parser with planc's callbacks, compared with a newly built, unmodified Lark parser.
 
-Lark's parser is fed with the terminals that our lexer found, so that the two loops are compared
-and not the two lexers.
+Both parsers receive the tokens of planc's lexer, so the comparison does not involve Lark's lexer.
 """
 
 from __future__ import annotations
@@ -18,8 +17,8 @@ from hypothesis import strategies as st
 from tests.support.plans import plan_texts
 
 from planc.source.load import from_text
+from planc.syntax.lalr import LalrParser
 from planc.syntax.lexer import END, Lexer
-from planc.syntax.machine import Machine
 from planc_grammar.build import open_lark
 
 PLANS = sorted((Path(__file__).parents[2] / "plans").rglob("*.plan"))
@@ -28,11 +27,11 @@ MANY = settings(max_examples=60, deadline=None, suppress_health_check=list(Healt
 Terminals = list[tuple[str, str]]
 
 
-class Stranger(Exception):
-    """What is read is no sentence."""
+class Rejected(Exception):
+    """The tokens are not a sentence of the grammar."""
 
 
-class Trees:
+class PlainBuilder:
     """A builder whose nodes are plain data: the method's name and the children."""
 
     def method(self, name: str) -> Any:
@@ -42,8 +41,8 @@ class Trees:
         return None
 
 
-class Listed:
-    """Terminals that stand in a list, given out as a lexer does."""
+class ReplayLexer:
+    """A lexer that returns the tokens of a list."""
 
     def __init__(self, terminals: Terminals) -> None:
         self.rest = iter(terminals)
@@ -58,12 +57,12 @@ class Listed:
         return False
 
 
-def ours(terminals: Terminals) -> Any:
-    def refuse(machine: Machine, kind: str) -> str:
-        raise Stranger(kind)
+def parse_with_adapter(terminals: Terminals) -> Any:
+    def reject(parser: LalrParser, kind: str) -> str:
+        raise Rejected(kind)
 
-    machine = Machine(Listed(terminals), Trees(), "file")  # type: ignore[arg-type]
-    return _plain(machine.run(refuse))
+    parser = LalrParser(ReplayLexer(terminals), PlainBuilder(), "file")  # type: ignore[arg-type]
+    return _plain(parser.run(reject))
 
 
 @cache
@@ -71,7 +70,7 @@ def lark() -> Any:
     return open_lark()
 
 
-def larks(terminals: Terminals) -> Any:
+def parse_with_lark(terminals: Terminals) -> Any:
     from lark import Token, UnexpectedToken
 
     parser = lark().parse_interactive("", start="file")
@@ -80,7 +79,7 @@ def larks(terminals: Terminals) -> Any:
             parser.feed_token(Token(kind, value))
         return _plain(parser.feed_eof())
     except UnexpectedToken as error:
-        raise Stranger(error.token.type) from error
+        raise Rejected(error.token.type) from error
 
 
 def _plain(value: Any) -> Any:
@@ -92,49 +91,49 @@ def _plain(value: Any) -> Any:
 
 
 def terminals_of(text: str) -> Terminals:
-    """Return the terminals of a text without mistakes."""
+    """Return the terminals of a text without errors."""
     found: Terminals = []
 
-    class Noted(Lexer):
+    class Recorder(Lexer):
         def next(self, row: Any) -> str:
             kind = super().next(row)
             if kind != END:
                 found.append((kind, str(self.value)))
             return kind
 
-    def refuse(machine: Machine, kind: str) -> str:
-        raise AssertionError(f"{kind} at {machine.lexer.start}")
+    def reject(parser: LalrParser, kind: str) -> str:
+        raise AssertionError(f"{kind} at {parser.lexer.start}")
 
     source = from_text(text)
-    Machine(Noted(source, 0, len(source.text)), Trees(), "file").run(refuse)
+    LalrParser(Recorder(source, 0, len(source.text)), PlainBuilder(), "file").run(reject)
     return found
 
 
-def agree(terminals: Terminals) -> None:
-    assert outcome(ours, terminals) == outcome(larks, terminals)
+def assert_same_result(terminals: Terminals) -> None:
+    assert outcome(parse_with_adapter, terminals) == outcome(parse_with_lark, terminals)
 
 
 def outcome(parse: Callable[[Terminals], Any], terminals: Terminals) -> Any:
     try:
         return parse(terminals)
-    except Stranger as stranger:
-        return f"stopped at {stranger}"
+    except Rejected as rejected:
+        return f"stopped at {rejected}"
 
 
 @pytest.mark.parametrize("path", PLANS, ids=lambda path: path.stem)
 def test_a_plan_gives_the_tree_that_lark_gives(path: Path) -> None:
-    agree(terminals_of(path.read_text("utf-8")))
+    assert_same_result(terminals_of(path.read_text("utf-8")))
 
 
 @MANY
 @given(plan_texts(), st.randoms(use_true_random=False))
-def test_a_plan_with_terminals_moved_is_refused_where_lark_refuses_it(
+def test_a_plan_with_moved_tokens_is_rejected_where_lark_rejects_it(
     text: str, rng: random.Random
 ) -> None:
     terminals = terminals_of(text)
-    agree(terminals)
+    assert_same_result(terminals)
     for _ in range(rng.randrange(3)):
         terminals.insert(rng.randrange(len(terminals) + 1), rng.choice(terminals))
     if len(terminals) > 1 and rng.random() < 0.5:
         del terminals[rng.randrange(len(terminals))]
-    agree(terminals)
+    assert_same_result(terminals)

@@ -1,0 +1,118 @@
+"""Per-user cache of the serialized Lark parser.
+
+Building the parser takes about a second, and loading it takes a few hundredths. The first process
+that needs the parser saves it in `$XDG_CACHE_HOME/planc/parser`. The file name is a hash of the
+Lark version and the grammar, so no other version ever opens the file.
+
+The file holds JSON instead of Lark's pickle, because CI jobs often place the cache directory inside
+the checkout, and loading a pickle can execute code. A file that is corrupt, or that another user
+could have written, is ignored. If the cache is not writable, each process builds its own parser.
+"""
+
+from __future__ import annotations
+
+import gc
+import json
+import os
+import stat
+from contextlib import suppress
+from functools import cache
+from pathlib import Path
+
+import lark
+from lark import Lark
+from lark.grammar import Rule
+from lark.lexer import TerminalDef
+
+from planc.cache import content_hash
+from planc.files import write_whole
+from planc_grammar.build import open_lark, parser_inputs
+
+_FORMAT = "planc-parser-1"
+_MAX_FILES = 16
+"""Number of saved parsers to keep. Each installed version of planc or Lark needs its own."""
+
+
+@cache
+def load_parser() -> Lark:
+    """Return the parser of this process. Build and save it if the cache has no valid copy."""
+    path = cache_path()
+    text = _read(path) if path else None
+    if text is not None:
+        # Lark raises arbitrary exceptions for data that it did not serialize.
+        with suppress(Exception):
+            return _deserialize(text)
+    text = _serialize(open_lark())
+    if path:
+        _write(path, text)
+    # Deserialize a new parser too, so that the first run behaves like every later run.
+    return _deserialize(text)
+
+
+def cache_path() -> Path | None:
+    """Return the cache file for this Lark version and grammar, or None without a home directory."""
+    base = os.environ.get("XDG_CACHE_HOME", "")
+    if not os.path.isabs(base):
+        base = os.path.expanduser("~/.cache")
+    if not os.path.isabs(base):
+        return None
+    key = content_hash("\0".join([_FORMAT, lark.__version__, *parser_inputs()]).encode())
+    return Path(base, "planc", "parser", f"{key}.json")
+
+
+def _checksum(path: Path, text: str) -> str:
+    """Hash the content together with the file name, so that a renamed file is invalid."""
+    return content_hash(f"{path.name}\n{text}".encode())
+
+
+def _read(path: Path) -> str | None:
+    try:
+        with path.open(encoding="utf-8") as file:
+            if not _is_private(os.fstat(file.fileno())):
+                return None
+            checksum, _, text = file.read().partition("\n")
+    except (OSError, ValueError):
+        return None
+    return text if checksum == _checksum(path, text) else None
+
+
+def _is_private(info: os.stat_result) -> bool:
+    """Return whether only this user or root can have written the file."""
+    if not hasattr(os, "geteuid"):
+        return True
+    return info.st_uid in (0, os.geteuid()) and not info.st_mode & (stat.S_IWGRP | stat.S_IWOTH)
+
+
+def _write(path: Path, text: str) -> None:
+    """Save the parser atomically, so that concurrent first runs never see a partial file."""
+    with suppress(OSError):
+        path.parent.mkdir(parents=True, exist_ok=True)
+        # `write_whole` would follow a symbolic link and overwrite its target.
+        if path.is_symlink():
+            path.unlink()
+        write_whole(path, f"{_checksum(path, text)}\n{text}", mode=0o644)
+        saved = sorted(path.parent.glob("*.json"), key=lambda file: file.stat().st_mtime_ns)
+        for old in saved[:-_MAX_FILES]:
+            old.unlink()
+
+
+def _serialize(parser: Lark) -> str:
+    """Return the data of `Lark.save` as JSON."""
+    data, memo = parser.memo_serialize([TerminalDef, Rule])
+    return json.dumps({"data": data, "memo": memo}, separators=(",", ":"))
+
+
+def _deserialize(text: str) -> Lark:
+    # Loading allocates 100,000 objects and frees none. Garbage collection would double its time.
+    collecting = gc.isenabled()
+    gc.disable()
+    try:
+        saved = json.loads(text)
+        # JSON turns the numbers of rules and states into strings where they are keys.
+        table = saved["data"]["parser"]["parser"]
+        table["states"] = {int(number): row for number, row in table["states"].items()}
+        saved["memo"] = {int(number): value for number, value in saved["memo"].items()}
+        return Lark.load(saved)
+    finally:
+        if collecting:
+            gc.enable()
