@@ -155,3 +155,15 @@ def test_no_soup_of_words_makes_the_parser_fail(words: list[str]) -> None:
 @given(st.text())
 def test_no_text_makes_the_parser_fail(text: str) -> None:
     parsed(text.encode("utf-8", "replace").decode())
+
+
+def test_a_fix_that_ends_inside_a_statement_does_not_raise() -> None:
+    text = 'plan "x"\nscenario "s" {store\n  over 9s {\n    at 1s  delay links of n1 by 50ms'
+
+    assert parse(from_text(text))[1]
+
+
+def test_the_depth_limit_applies_to_a_last_line_without_a_newline() -> None:
+    _, diagnostics = parse(from_text('plan "x"\nlet a = ' + "not " * 3000 + "true"))
+
+    assert [each.code for each in diagnostics] == ["PLC0153"]

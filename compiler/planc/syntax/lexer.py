@@ -229,7 +229,7 @@ class Lexer:
         if start - self.statement_start > _LONG:
             self.long = True
         if following >= limit:
-            self.position = limit
+            self.position = self.statement_start = limit
             return None
         if start in self.unopened and "LBRACE" in row:
             self.brackets.append(("LBRACE", start))
@@ -261,6 +261,7 @@ class Lexer:
         )
 
     def _at_end(self) -> str:
+        self.long |= self.limit - self.statement_start > _LONG
         if self.brackets:
             return self._take(UNCLOSED, self.limit, self.limit)
         return self._take(END, self.limit, self.limit)

@@ -112,6 +112,8 @@ def _leave_unclosed(parser: LalrParser, line: Line) -> None:
     end = text.find("\n", line.end) + len(inside)
     if not inside or text[end:].lstrip().startswith("}"):
         return
+    if not parser.accepts("BROKEN", "RBRACE"):
+        return
     span = line.source.span(line.end, end)
     parser.feed("BROKEN", Broken(span), line.end, end)
     parser.feed("RBRACE", "}", end, end)
