@@ -16,8 +16,8 @@ from pygments.token import Operator, Token
 from planc.highlight import PlanLexer
 from planc.source.load import from_text
 from planc.syntax.lexer import LITERALS
-from planc.syntax.words import read_words
-from planc_grammar.tables import SOFT_NAMES
+from planc.syntax.tokens import read_tokens
+from planc_grammar.terminal_sets import SOFT_NAMES
 
 ROOT = Path(__file__).parents[1]
 PLANS = sorted((ROOT / "plans").rglob("*.plan"))
@@ -71,7 +71,7 @@ def _guesses(text: str) -> Iterator[tuple[str, bool]]:
     """Yield the words, and whether the lexer coloured just what the parser took for keywords."""
     tokens = PlanLexer().get_tokens_unprocessed(text)
     coloured = {at for at, kind, _ in tokens if kind in Token.Keyword or kind is Operator.Word}
-    for word in read_words(from_text(text))[0]:
+    for word in read_tokens(from_text(text))[0]:
         if word.text.isidentifier() and word.kind not in SOFT_NAMES:
             yield word.text, (word.start in coloured) == (word.kind in KEYWORDS)
 

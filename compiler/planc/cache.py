@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 FORMAT = "planc-cache-1"
 FOLDER = os.path.join(".planc", "cache")
-_DERIVES = (".py", ".toml", ".json", ".lark", ".jinja")
+_SOURCE_SUFFIXES = (".py", ".toml", ".json", ".lark", ".jinja")
 """Files of the compiler that decide what comes out of it."""
 
 
@@ -62,7 +62,7 @@ def _files(root: str) -> list[bytes]:
         folder = waiting.pop()
         with os.scandir(folder) as entries:
             for entry in entries:
-                if entry.name.endswith(_DERIVES):
+                if entry.name.endswith(_SOURCE_SUFFIXES):
                     info = entry.stat()
                     found.append(f"{entry.path} {info.st_size} {info.st_mtime_ns}\n".encode())
                 elif "." not in entry.name and entry.name != "__pycache__" and entry.is_dir():
@@ -109,7 +109,7 @@ class Entry:
         words = state.split(" ")
         self.clean = "clean" in words
         """There is nothing in it to tell the user."""
-        self.whole = "whole" in words
+        self.complete = "whole" in words
         """Every phase was gone through."""
         self.library = "library" in words
         """It is of a library."""
@@ -141,35 +141,37 @@ class Cache:
         except (OSError, ValueError):
             return None
         first, *lines = head.split("\n")
-        if first != f"{FORMAT} {self.compiler} {_shown(plan)}" or not all(map(self._holds, lines)):
+        if first != f"{FORMAT} {self.compiler} {_hex_path(plan)}" or not all(
+            map(self._is_current, lines)
+        ):
             return None
         state, _, text = rest.partition("\n")
         return Entry(state, text)
 
-    def _holds(self, line: str) -> bool:
+    def _is_current(self, line: str) -> bool:
         return line == self._line(_path_in(line))
 
     def _line(self, path: str) -> str:
         """Describe a file as it is now; its path is hexadecimal, for it may hold anything."""
-        return f"{_shown(path)} {self.inputs.hash(path)} {_shown(self.inputs.place(path))}"
+        return f"{_hex_path(path)} {self.inputs.hash(path)} {_hex_path(self.inputs.place(path))}"
 
     def put(self, plan: str, files: Iterable[str], value: Any, *, state: str) -> None:
         """Keep `value`, made from `files`; a cache that cannot be written is no reason to fail."""
         import json
 
-        from planc.files import write_whole
+        from planc.atomic_write import write_atomically
 
-        lines = [f"{FORMAT} {self.compiler} {_shown(plan)}", *map(self._line, files), ""]
+        lines = [f"{FORMAT} {self.compiler} {_hex_path(plan)}", *map(self._line, files), ""]
         text = "\n".join([*lines, state, json.dumps(value, separators=(",", ":"))])
         path = self._path(plan)
         try:
             os.makedirs(self.folder, exist_ok=True)
-            write_whole(path, text)
+            write_atomically(path, text)
         except OSError:
             return
 
 
-def _shown(path: str) -> str:
+def _hex_path(path: str) -> str:
     return os.fsencode(path).hex() or "-"
 
 

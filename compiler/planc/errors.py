@@ -18,6 +18,6 @@ class UsageError(Exception):
 
 def suggestion(word: str, known: Iterable[str], otherwise: str = "") -> str:
     """Return "did you mean `x`?", or another help where nothing known is near."""
-    from planc.diagnostics.nearest import did_you_mean
+    from planc.diagnostics.spelling import did_you_mean
 
     return did_you_mean(word, known) or otherwise

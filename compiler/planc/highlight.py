@@ -22,9 +22,9 @@ from pygments.token import (
     Whitespace,
 )
 
-from planc_grammar.words import load_words
+from planc_grammar.keywords import load_keywords
 
-_WORDS = load_words()
+_WORDS = load_keywords()
 _groups: Any = bygroups  # which has no types
 _NOT_INSIDE = r"(?<![\w.-])"
 _NO_NAME_FOLLOWS = r"(?![\w(.-])(?!\s*[=:,)])"

@@ -16,7 +16,7 @@ from typing import Any
 
 from lark import Lark, logger
 
-from planc_grammar.text import PATH, grammar
+from planc_grammar.grammar_source import PATH, grammar
 
 FOLDER = Path(__file__).parent
 # The compiler feeds the parser from its own lexer. "basic" is the Lark lexer that loads fastest.
@@ -28,7 +28,7 @@ _OPTIONS: dict[str, Any] = {
 }
 
 
-def open_lark() -> Lark:
+def build_parser() -> Lark:
     """Build the parser from the grammar, which takes about a second."""
     return Lark(grammar(), source_path=str(PATH), import_paths=[str(FOLDER)], **_OPTIONS)
 
@@ -44,7 +44,7 @@ def find_conflicts() -> list[str]:
     logger.addHandler(collector)
     logger.setLevel(logging.DEBUG)
     try:
-        open_lark()
+        build_parser()
     finally:
         logger.removeHandler(collector)
         logger.setLevel(level)

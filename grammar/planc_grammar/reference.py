@@ -133,7 +133,7 @@ def _parts_of(page: Page) -> list[str]:
             for name, form in _alternatives(entry.rules):
                 if _is_part(name):
                     found.setdefault(name, []).append(form)
-    return [f"<{_spoken(name)}> = {' | '.join(forms)}" for name, forms in found.items()]
+    return [f"<{_display_name(name)}> = {' | '.join(forms)}" for name, forms in found.items()]
 
 
 def _is_part(name: str) -> bool:
@@ -159,7 +159,7 @@ def _alternatives(rules: list[str]) -> Iterator[tuple[str, str]]:
             yield name, form
 
 
-def _spoken(name: str) -> str:
+def _display_name(name: str) -> str:
     return name.lower().strip("_").replace("_", " ")
 
 
@@ -167,7 +167,7 @@ def _readable(body: str) -> str:
     def word(match: re.Match[str]) -> str:
         if match[1] is not None:
             return match[1]
-        return _PARTS.get(match[2], f"<{_spoken(match[2])}>")
+        return _PARTS.get(match[2], f"<{_display_name(match[2])}>")
 
     body = re.sub(r"_items\{(\w+)\}", r"\1*", body)
     return re.sub(r'"([^"]*)"|(\w+)', word, body)
@@ -201,7 +201,7 @@ _PART_RULES = frozenset(
 )  # fmt: skip
 """Rules that are parts of lines; all others are lines."""
 
-_BESIDE = (
+_OTHER_PAGES = (
     "[properties of histories](properties.md)",
     "[measures and windows](measures.md)",
     "[functions and fields](functions.md)",
@@ -241,7 +241,7 @@ def render_index(pages: list[Page]) -> str:
         f"- [{page.name}]({page.file_name}): {'; '.join(entry.title for entry in page.entries)}"
         for page in pages
     ]
-    parts += ["", f"The words that stand in them: {', '.join(_BESIDE)}.", "", _HOW_TO_READ]
+    parts += ["", f"The words that stand in them: {', '.join(_OTHER_PAGES)}.", "", _HOW_TO_READ]
     return "\n".join(parts) + "\n"
 
 

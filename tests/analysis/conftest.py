@@ -12,7 +12,7 @@ from planc import model as m
 from planc.diagnostics import Diagnostic
 from planc.pipeline import check, models
 
-STORE = resources.files("planc_grammar.mistakes").joinpath("store.plan").read_text("utf-8")
+STORE = resources.files("planc_grammar.error_examples").joinpath("store.plan").read_text("utf-8")
 Codes = Callable[[str], list[tuple[str, int]]]
 Model = Callable[[str], m.Plan]
 

@@ -9,11 +9,11 @@ import pytest
 
 from planc.diagnostics import all_codes
 from planc.pipeline import check
-from planc_grammar.mistakes import Mistake, load_mistakes
+from planc_grammar.error_examples import ErrorExample, load_error_examples
 
 RANGES = ("names", "types", "declarations", "scenarios", "backends")
-MISTAKES = [mistake for name in RANGES for mistake in load_mistakes(name)]
-STORE = resources.files("planc_grammar.mistakes").joinpath("store.plan").read_text("utf-8")
+MISTAKES = [mistake for name in RANGES for mistake in load_error_examples(name)]
+STORE = resources.files("planc_grammar.error_examples").joinpath("store.plan").read_text("utf-8")
 SHOWN_ELSEWHERE = {
     "PLC0233": "tests/analysis/test_paths.py",  # a symbolic link
     "PLC0234": "tests/golden/cases/use-cycle",
@@ -28,7 +28,7 @@ SHOWN_ELSEWHERE = {
 @pytest.mark.parametrize(
     "mistake", MISTAKES, ids=[f"{each.code}-{i}" for i, each in enumerate(MISTAKES)]
 )
-def test_mistake_gives_its_diagnostic(mistake: Mistake, tmp_path: Path) -> None:
+def test_mistake_gives_its_diagnostic(mistake: ErrorExample, tmp_path: Path) -> None:
     files = {"store.plan": STORE, **mistake.other, "example.plan": mistake.plan}
     for name, text in files.items():
         (tmp_path / name).write_text(text)
@@ -49,9 +49,9 @@ def test_mistake_gives_its_diagnostic(mistake: Mistake, tmp_path: Path) -> None:
         assert len(found) == 1, told
 
 
-@pytest.mark.parametrize("number", range(len(load_mistakes("syntax"))))
+@pytest.mark.parametrize("number", range(len(load_error_examples("syntax"))))
 def test_what_parses_badly_is_analysed_all_the_same(number: int, tmp_path: Path) -> None:
-    mistake = load_mistakes("syntax")[number]
+    mistake = load_error_examples("syntax")[number]
     (tmp_path / "store.plan").write_text(STORE)
     (tmp_path / "example.plan").write_text(mistake.plan)
 

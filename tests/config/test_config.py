@@ -12,8 +12,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from planc.config import Config, ConfigError, find_root, load_config, read_plain
-from planc.config.flat import flat
-from planc.config.reading import read
+from planc.config.flatten import flatten_config
+from planc.config.validation import read
 
 
 def load(tmp_path: Path, text: str) -> Config:
@@ -31,7 +31,7 @@ def test_the_other_ending_and_a_mark_of_windows(tmp_path: Path) -> None:
     (tmp_path / "planc.yml").write_bytes(b"\xef\xbb\xbfbackend: local\r\nlint:\r\n  ignore: []\r\n")
 
     assert load_config(tmp_path).backend == "local"
-    assert flat(tmp_path).values["backend"] == "local"
+    assert flatten_config(tmp_path).values["backend"] == "local"
     assert find_root(tmp_path) == str(tmp_path)
 
     (tmp_path / "planc.yaml").write_text("backend: sim\n")

@@ -12,7 +12,7 @@ from planc.diagnostics.render import render
 from planc.pipeline import check
 from planc.source import Span
 from planc.source.load import from_text
-from planc_grammar.mistakes import load_mistakes
+from planc_grammar.error_examples import load_error_examples
 
 SOURCE = from_text('plan "x"\nscenario "größe" {\n  wait 5\n  wait 5\n}\n', "ordner/a b.plan")
 FIRST = SOURCE.text.index("5\n")
@@ -104,7 +104,7 @@ def test_what_several_commands_found_is_kept_side_by_side() -> None:
 
 @pytest.mark.parametrize("name", ["names", "types", "declarations", "scenarios"])
 def test_every_mistake_there_is_can_be_told(name: str, tmp_path: Path) -> None:
-    for number, mistake in enumerate(load_mistakes(name)):
+    for number, mistake in enumerate(load_error_examples(name)):
         for path, text in {**mistake.other, f"example{number}.plan": mistake.plan}.items():
             (tmp_path / path).write_text(text)
     found = check([tmp_path], root=tmp_path, cache=False).diagnostics

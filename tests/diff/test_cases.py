@@ -14,7 +14,7 @@ import pytest
 
 from planc.diff import Comparison, Snapshot, Verdict, compare
 from planc.diff.render import RenderContext, render
-from planc.pipeline.snapshots import snapshots
+from planc.pipeline.diff_snapshots import snapshots
 
 CASES = Path(__file__).parent / "cases"
 UPDATE = bool(os.environ.get("PLANC_UPDATE_GOLDEN"))

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from planc.diff import Change, Verdict, compare
-from planc.pipeline.snapshots import snapshots
+from planc.pipeline.diff_snapshots import snapshots
 
 PLAN = """plan "A till"
 

@@ -17,7 +17,7 @@ import pytest
 
 from planc.diff import Snapshot, compare
 from planc.diff.change import combine_verdicts as joined_verdict
-from planc.pipeline.snapshots import snapshot
+from planc.pipeline.diff_snapshots import snapshot
 
 Predicate = Callable[[Any], bool]
 Made = tuple[str, Predicate]

@@ -14,7 +14,7 @@ from hypothesis import strategies as st
 
 from planc.diff import Comparison, Snapshot, Verdict, compare
 from planc.format import format_source
-from planc.pipeline.snapshots import snapshot
+from planc.pipeline.diff_snapshots import snapshot
 
 CASES = Path(__file__).parent / "cases"
 BASE = CASES / "threshold-loosened" / "previous"

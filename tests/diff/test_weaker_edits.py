@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from planc.diff import Verdict, compare
-from planc.pipeline.snapshots import snapshots
+from planc.pipeline.diff_snapshots import snapshots
 
 PLAN = """plan "p"
 service app {

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from planc.syntax.build_declarations import Declarations
 from planc.syntax.lalr import builder_method
 from planc.syntax.parser_cache import load_parser
+from planc.syntax.tree_builder.declarations import Declarations
 from planc_grammar import build
 
 

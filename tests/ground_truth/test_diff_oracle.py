@@ -17,7 +17,7 @@ from string import Template
 import pytest
 
 from planc.diff import Verdict, compare
-from planc.pipeline.snapshots import snapshots
+from planc.pipeline.diff_snapshots import snapshots
 
 from .families.plans import REGISTER, plan
 from .families.registers import CRASHES, REPLICATED

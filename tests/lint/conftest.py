@@ -9,12 +9,12 @@ import pytest
 
 from planc.lint import Selection
 from planc.lint.examples import CATALOGUE, FILES
-from planc.pipeline.linting import Linted, lint_files
+from planc.pipeline.lint_driver import LintResult, lint_files
 
 collect_ignore = ["cases"]
 """The cases are plans, which pytest would collect."""
 
-Lint = Callable[..., Linted]
+Lint = Callable[..., LintResult]
 
 PYTHON = {
     "drawing.py": "import random\n\n\ndef some_key_is_there(history):\n"
@@ -28,7 +28,7 @@ PYTHON = {
 def lint(tmp_path: Path) -> Lint:
     """Lint a text beside the files that the examples stand on."""
 
-    def call(text: str, *rules: str, files: Iterable[tuple[str, str]] = ()) -> Linted:
+    def call(text: str, *rules: str, files: Iterable[tuple[str, str]] = ()) -> LintResult:
         for name, content in (*FILES.items(), *PYTHON.items(), *files):
             (tmp_path / name).write_text(content, "utf-8")
         (tmp_path / "a.plan").write_text(text, "utf-8")

@@ -15,7 +15,7 @@ import pytest
 from planc.diagnostics.render import render
 from planc.lint import Selection, all_rules
 from planc.lint.examples import CATALOGUE
-from planc.pipeline.linting import Linted, lint_files, mend
+from planc.pipeline.lint_driver import LintResult, apply_fixes, lint_files
 
 CASES = Path(__file__).parent / "cases"
 UPDATE = bool(os.environ.get("PLANC_UPDATE_GOLDEN"))
@@ -32,7 +32,7 @@ def select(name: str) -> Selection:
 
 
 @cache
-def linted(name: str, which: str) -> Linted:
+def linted(name: str, which: str) -> LintResult:
     paths = [f"{name}/{which}.plan"]
     return lint_files(str(CASES), paths, select(name), catalogue=CATALOGUE)
 
@@ -67,7 +67,7 @@ def test_good(name: str) -> None:
 @pytest.mark.parametrize("name", [name for name in NAMES if all_rules()[name].fixable])
 def test_fixed(name: str) -> None:
     path = f"{name}/bad.plan"
-    mended = mend(str(CASES), [path], select(name))
+    mended = apply_fixes(str(CASES), [path], select(name))
 
     assert mended.fixed
     expect(CASES / name / "fixed.plan", mended.texts[path])

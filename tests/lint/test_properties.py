@@ -17,8 +17,8 @@ from planc.diff import Verdict, compare
 from planc.format import format_source
 from planc.lint import all_rules
 from planc.lint.examples import LIBRARY
-from planc.pipeline.linting import lint_files, mend
-from planc.pipeline.snapshots import snapshot
+from planc.pipeline.diff_snapshots import snapshot
+from planc.pipeline.lint_driver import apply_fixes, lint_files
 from support.plans import plan_texts
 
 QUICK = settings(max_examples=60, deadline=None, suppress_health_check=list(HealthCheck))
@@ -32,7 +32,7 @@ def test_any_plan_is_linted(text: str) -> None:
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, "a.plan").write_text(text, "utf-8")
         linted = lint_files(folder, ["a.plan"])
-        mended = mend(folder, ["a.plan"])
+        mended = apply_fixes(folder, ["a.plan"])
 
     assert not {each.code for each in linted.found} - set(all_rules())
     assert len(mended.errors) <= len(linted.errors)
@@ -67,9 +67,9 @@ def test_scenarios_of_all_cases_beside_each_other(picked: list[int]) -> None:
         (root / "kv.plan").write_text(LIBRARY, "utf-8")
         (root / "a.plan").write_text(text, "utf-8")
         before = snapshot(folder, ["a.plan"])
-        mended = mend(folder, ["a.plan"])
+        mended = apply_fixes(folder, ["a.plan"])
         (root / "a.plan").write_text(mended.texts.get("a.plan", text), "utf-8")
-        again = mend(folder, ["a.plan"])
+        again = apply_fixes(folder, ["a.plan"])
         after = snapshot(folder, ["a.plan"])
 
     assert not again.texts
@@ -84,10 +84,10 @@ def test_a_fix_changes_no_meaning_and_is_made_once(name: str, tmp_path: Path) ->
     (tmp_path / "a.plan").write_text((CASES / name / "bad.plan").read_text("utf-8"), "utf-8")
     root = str(tmp_path)
     before = snapshot(root, ["a.plan"])
-    first = mend(root, ["a.plan"])
+    first = apply_fixes(root, ["a.plan"])
     (tmp_path / "a.plan").write_text(first.texts["a.plan"], "utf-8")
 
-    assert not mend(root, ["a.plan"]).texts
+    assert not apply_fixes(root, ["a.plan"]).texts
     assert not [each for each in first.found if each.fix]
     changes = compare(before, snapshot(root, ["a.plan"])).changes
     assert {each.verdict for each in changes} <= {Verdict.NEUTRAL}, [c.text for c in changes]

@@ -11,7 +11,7 @@ from types import ModuleType
 import pytest
 from tests.lint.conftest import Lint
 
-from planc.config.reading import read
+from planc.config.validation import read
 from planc.diagnostics import all_codes
 from planc.lint import Rule, all_rules
 from planc.lint.examples import plan_of

@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 from lsprotocol import types as lsp
 
 from planc.lsp.buffers import Buffer
-from planc.lsp.positions import Encoding, Places
+from planc.lsp.positions import Encoding, PositionMap
 from planc.lsp.project import Project
 from planc.source.load import from_text
 
@@ -29,7 +29,7 @@ def position(text: str, offset: int, encoding: str) -> lsp.Position:
     return lsp.Position(len(lines) - 1, len(lines[-1].encode(codec)) // size)
 
 
-def places(text: str) -> list[int]:
+def positions(text: str) -> list[int]:
     """Return all offsets but those between a carriage return and its line feed."""
     return [x for x in range(len(text) + 1) if text[x - 1 : x + 1] != "\r\n" or x == 0]
 
@@ -39,7 +39,7 @@ def test_changes_of_ranges(text: str, encoding: str, data: st.DataObject) -> Non
     project = Project("/nowhere")
     buffer = Buffer(project, "a.plan", text, 1, Encoding(encoding))
     for _ in range(data.draw(st.integers(1, 5))):
-        start, end = sorted(data.draw(st.tuples(*2 * [st.sampled_from(places(text))])))
+        start, end = sorted(data.draw(st.tuples(*2 * [st.sampled_from(positions(text))])))
         new = data.draw(TEXTS)
         where = lsp.Range(position(text, start, encoding), position(text, end, encoding))
         buffer.change(lsp.TextDocumentContentChangePartial(where, new))
@@ -50,7 +50,7 @@ def test_changes_of_ranges(text: str, encoding: str, data: st.DataObject) -> Non
 @given(TEXTS, st.sampled_from(sorted(SIZES)))
 def test_places_there_and_back(text: str, encoding: str) -> None:
     source = from_text("plan " + text)
-    told = Places(source, Encoding(encoding))
+    told = PositionMap(source, Encoding(encoding))
     for offset in range(len(source.text) + 1):
         assert told.position(offset) == position(source.text, offset, encoding)
         assert told.offset(told.position(offset)) == offset

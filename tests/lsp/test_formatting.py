@@ -24,9 +24,9 @@ MESS = ("", "", " # x", "  # longer", "\n# z", "\n\n", "\n   # w\n\n\n")
 def formatted(text: str, within: tuple[int, int] | None = None) -> str:
     project = Project("/nowhere")
     project.open("a.plan", text)
-    view = project.view("a.plan")
-    result = view.source.text
-    for start, end, new in [*changes(view, within)][::-1]:
+    document = project.document("a.plan")
+    result = document.source.text
+    for start, end, new in [*changes(document, within)][::-1]:
         result = result[:start] + new + result[end:]
     return result
 
@@ -64,13 +64,13 @@ def test_only_what_differs_is_changed() -> None:
     text = 'plan "x"\n\nlet a=1\n\ncluster c {\n  nodes 3 of raft\n}\n\nlet b = 2\nlet c  = 3\n'
     project = Project("/nowhere")
     project.open("a.plan", text)
-    view = project.view("a.plan")
-    assert [(text[start:end], new) for start, end, new in changes(view)] == [
+    document = project.document("a.plan")
+    assert [(text[start:end], new) for start, end, new in changes(document)] == [
         ("let a=1\n", "let a = 1\n"),
         ("let c  = 3\n", "let c = 3\n"),
     ]
     here = text.index("let b"), text.index("let b") + 5
-    assert [*changes(view, here)] == []
+    assert [*changes(document, here)] == []
 
 
 @pytest.mark.parametrize("text", ["", "let a = = 1", 'plan "x"\nplan "y"\nlet a=1', "let a=1\n"])

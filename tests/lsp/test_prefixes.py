@@ -10,11 +10,11 @@ import pytest
 pytest.importorskip("pygls", reason="pip install -e '.[lsp]'")
 
 from planc.lsp.completion import complete
-from planc.lsp.hints import hints
 from planc.lsp.hover import hover
-from planc.lsp.positions import Encoding, Places
+from planc.lsp.inlay_hints import hints
+from planc.lsp.positions import Encoding, PositionMap
 from planc.lsp.project import Project
-from planc.lsp.signatures import signature
+from planc.lsp.signature_help import signature
 
 ROOT = Path(__file__).parents[2]
 PLANS = sorted((ROOT / "plans").rglob("*.plan"))
@@ -33,10 +33,10 @@ def test_no_prefix_is_without_an_answer(path: Path) -> None:
     for _ in range(6):
         end = chance.randrange(len(text))
         project.open(name, text[:end])
-        view = project.view(name)
-        places = Places(view.source, Encoding())
+        document = project.document(name)
+        positions = PositionMap(document.source, Encoding())
         for offset in (end, chance.randrange(end + 1)):
-            complete(project, view, places, offset, snippets=True, markdown=True)
+            complete(project, document, positions, offset, snippets=True, markdown=True)
             hover(project, name, offset)
-            signature(project, view, offset)
-        list(hints(project, view, 0, end))
+            signature(project, document, offset)
+        list(hints(project, document, 0, end))

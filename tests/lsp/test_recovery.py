@@ -11,12 +11,12 @@ import pytest
 pytest.importorskip("pygls", reason="pip install -e '.[lsp]'")
 
 from planc.diagnostics import Diagnostic
-from planc.lsp.checking import Checker
+from planc.lsp.diagnostics_worker import ProjectChecker
+from planc.lsp.document import Document
 from planc.lsp.hover import hover
 from planc.lsp.outline import Outline
-from planc.lsp.positions import Encoding, Places
+from planc.lsp.positions import Encoding, PositionMap
 from planc.lsp.project import Project
-from planc.lsp.view import View
 from planc.source.load import from_text
 
 ROOT = Path(__file__).parents[2]
@@ -34,13 +34,13 @@ def half_written(text: str, chance: random.Random) -> tuple[str, int]:
             return text[:place] + text[end:], place
 
 
-def outline(view: View) -> dict[int, list[str]]:
+def outline(document: Document) -> dict[int, list[str]]:
     """Return what the outline shows, by piece."""
-    found: dict[int, list[str]] = {each.index: [] for each in view.placed}
-    for each in Outline(view, Places(view.source, Encoding())).symbols():
-        offset = view.source.line_starts[each.range.start.line]
+    found: dict[int, list[str]] = {each.index: [] for each in document.positioned}
+    for each in Outline(document, PositionMap(document.source, Encoding())).symbols():
+        offset = document.source.line_starts[each.range.start.line]
         inside = [inner.name for inner in each.children or ()]
-        found[view.at(offset).index].append(f"{each.name} {inside}")
+        found[document.at(offset).index].append(f"{each.name} {inside}")
     return found
 
 
@@ -51,23 +51,23 @@ def test_the_other_blocks_stand(path: Path) -> None:
     chance = random.Random(name)
     project, broken = Project(str(ROOT)), Project(str(ROOT))
     project.open(name, whole)
-    before = project.view(name)
+    before = project.document(name)
     for _ in range(3):
         text, place = half_written(whole, chance)
         broken.open(name, text)
-        after = broken.view(name)
+        after = broken.document(name)
         hurt = before.at(place).index
         shown = [each for names in outline(after).values() for each in names]
         for index, names in outline(before).items():
             assert index == hurt or set(names) <= set(shown), place
         for symbol, found in before.symbols.items():
-            if found.placed.index != hurt:
+            if found.positioned.index != hurt:
                 assert told(broken, name, symbol) == told(project, name, symbol), place
 
 
 def told(project: Project, path: str, symbol: str) -> str:
     """Return the first line of what is told where a name is declared."""
-    found = hover(project, path, project.view(path).symbols[symbol].start)
+    found = hover(project, path, project.document(path).symbols[symbol].start)
     assert found is not None
     return found[0].partition("\n")[0]
 
@@ -77,7 +77,7 @@ def test_mistakes_in_other_blocks_are_still_told(path: Path) -> None:
     name = path.relative_to(ROOT).as_posix()
     whole = from_text(path.read_text("utf-8")).text
     text, place = half_written(whole, random.Random(name))
-    found = Checker(str(ROOT)).check({name: text + WRONG}, [name]).found[name]
+    found = ProjectChecker(str(ROOT)).check({name: text + WRONG}, [name]).found[name]
     assert any(each.span.start > len(text) and "3MB" in source(each, text) for each in found), place
 
 

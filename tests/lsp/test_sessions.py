@@ -15,8 +15,8 @@ import pytest
 pytest.importorskip("pygls", reason="pip install -e '.[lsp]'")
 
 from lsp.conftest import LIBRARY, PLAN
-from lsp.wire import Gone, Wire, place, session
-from planc.lsp.checking import LENGTH, Request
+from lsp.rpc_client import Gone, Wire, place, session
+from planc.lsp.diagnostics_worker import LENGTH, Request
 
 ENCODING, LARGE = "PLC0004", "PLC0005"
 CHILDREN = Path("/proc/self/task").exists()
@@ -109,8 +109,8 @@ def test_two_folders_are_two_projects(tmp_path: Path) -> None:
         assert [each["uri"] for each in here] == [
             (tmp_path / "one" / "plans" / "systems" / "kv.plan").as_uri()
         ]
-        places = wire.call("workspace/symbol", query="nothlost")
-        assert {each["location"]["uri"] for each in places} == {first, second}
+        positions = wire.call("workspace/symbol", query="nothlost")
+        assert {each["location"]["uri"] for each in positions} == {first, second}
 
 
 def test_two_editors_in_one_folder(tmp_path: Path) -> None:

@@ -105,7 +105,7 @@ def test_entry_points(wheel: Path) -> None:
     assert parser["console_scripts"]["planc"] == "planc.cli.main:main"
     assert dict(parser["pytest11"]) == {
         "planc": "planc_runtime.pytest_plugin",
-        "planc_files": "planc.pytest_files",
+        "planc_files": "planc.pytest_collector",
     }
 
 

@@ -20,8 +20,8 @@ from planc.diagnostics import all_codes
 from planc.diff import compare
 from planc.emit.allowed import require_allowed
 from planc.pipeline import compile
-from planc.pipeline.linting import lint_files, mend
-from planc.pipeline.snapshots import snapshot
+from planc.pipeline.diff_snapshots import snapshot
+from planc.pipeline.lint_driver import apply_fixes, lint_files
 
 CASES = Path(__file__).parents[1] / "diff" / "cases"
 WORDS = re.compile(
@@ -86,7 +86,7 @@ def test_a_plan_with_one_thing_changed_is_answered(seed: int) -> None:
         Path(folder, name).write_text(text, "utf-8")
         result = compile([Path(folder, name)], root=folder, cache=False)
         lint_files(folder, [name])
-        mend(folder, [name])
+        apply_fixes(folder, [name])
         now = snapshot(folder, [name])
 
     assert {each.code for each in result.diagnostics} <= set(all_codes())

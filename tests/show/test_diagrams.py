@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from lxml import etree
 
-from planc.pipeline.snapshots import snapshot
+from planc.pipeline.diff_snapshots import snapshot
 from planc.show import Diagrams, SourceText, build_diagrams, mermaid, svg, text
 from planc.show.mermaid import axis, gantt, moment
 from planc.show.plan_prose import explain

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from hypothesis.strategies import DrawFn, SearchStrategy
 
 from planc.vocabulary import CLIENT_PROTOCOLS, DISTRIBUTIONS, HISTORY_PROPERTIES, MODELS
-from planc_grammar.build import open_lark
+from planc_grammar.build import build_parser
 from planc_vocabulary.certificates import SHOWN, VERSIONS
 
 NASTY = [*"'\"\\{}#\n\r\0é\u202e", "{%", "%}", "{#", '"""', "'''", "\\N{DASH}"]
@@ -101,7 +101,7 @@ class Grammar:
     """The rules of the grammar, and how few steps each needs to end."""
 
     def __init__(self) -> None:
-        lark = open_lark()
+        lark = build_parser()
         self.words = {
             each.name: each.pattern.value for each in lark.terminals if each.pattern.type == "str"
         }

@@ -19,7 +19,7 @@ from tests.support.plans import plan_texts
 from planc.source.load import from_text
 from planc.syntax.lalr import LalrParser
 from planc.syntax.lexer import END, Lexer
-from planc_grammar.build import open_lark
+from planc_grammar.build import build_parser
 
 PLANS = sorted((Path(__file__).parents[2] / "plans").rglob("*.plan"))
 MANY = settings(max_examples=60, deadline=None, suppress_health_check=list(HealthCheck))
@@ -67,7 +67,7 @@ def parse_with_adapter(terminals: Terminals) -> Any:
 
 @cache
 def lark() -> Any:
-    return open_lark()
+    return build_parser()
 
 
 def parse_with_lark(terminals: Terminals) -> Any:

@@ -46,7 +46,7 @@ class CacheFixture:
 def saved(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> CacheFixture:
     fixture = CacheFixture()
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
-    monkeypatch.setattr(parser_cache, "open_lark", fixture.build)
+    monkeypatch.setattr(parser_cache, "build_parser", fixture.build)
     return fixture
 
 

@@ -12,9 +12,9 @@ from planc_vocabulary import protocol_called
 _HOW_IT_ENDED = ("outcome", "error")
 
 
-def observed(calls: Calls, node: n.Expr | n.Ending, scope: Scope, what: str) -> m.Condition:
+def observed(calls: Calls, node: n.Expr | n.CallOutcome, scope: Scope, what: str) -> m.Condition:
     """Resolve what is waited for or expected: a condition, or the end of a call."""
-    if not isinstance(node, n.Ending):
+    if not isinstance(node, n.CallOutcome):
         return condition(calls.of, node, scope, what)
     made = calls.call(node.call, scope)
     if made is None:

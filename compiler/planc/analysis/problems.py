@@ -10,15 +10,7 @@ from collections.abc import Callable, Iterable
 from functools import cache
 from itertools import islice
 
-from planc.diagnostics import (
-    Diagnostic,
-    Diagnostics,
-    Edit,
-    Related,
-    Severity,
-    all_codes,
-    nearest,
-)
+from planc.diagnostics import Diagnostic, Diagnostics, Edit, Related, Severity, all_codes, spelling
 from planc.source.span import Span
 
 
@@ -106,7 +98,7 @@ class Problems:
         """Report a word that is not among `known`, with the nearest of them and of `also`."""
         listable = list(islice(known, _CANDIDATES if self.many <= _OFFERS else 8))
         candidates = [each for each in (*listable, *also) if each != word]
-        meant = nearest(word, candidates)
+        meant = spelling(word, candidates)
         fix = (Edit(span, meant),) if meant and span.end - span.start == len(word) else ()
         listed = ", ".join(f"`{each}`" for each in listable[:8])
         guess = f"did you mean `{meant}`?" if meant else help or (listed and f"there is {listed}")

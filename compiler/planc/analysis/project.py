@@ -68,9 +68,9 @@ class Project:
         source = self.files[span.path].tree.source if span.path in self.files else None
         if source is None:
             return None
-        from planc.syntax.meant import inside_at, line_at, said_otherwise
+        from planc.syntax.suggestions import block_kind_at, line_at, suggest_rewrite
 
-        return said_otherwise(line_at(source, span.start), inside_at(source, span.start))
+        return suggest_rewrite(line_at(source, span.start), block_kind_at(source, span.start))
 
     def load(self, path: str) -> SourceTree:
         """Return the file at `path` (relative to the root) with its uses resolved."""

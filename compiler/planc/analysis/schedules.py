@@ -36,7 +36,7 @@ def schedule(of: Expressions, symbol: Symbol, node: n.Schedule) -> m.Schedule:
 def _interleaving(of: Expressions, node: n.Interleaving, scope: Scope) -> m.Interleaving:
     title = of.plain(node.title, "the name of an anomaly")
     body = Body(of, f'"{title}"', node.body)
-    turns = body.every(n.Turn)
+    turns = body.every(n.ScheduleStep)
     if not turns:
         body.missing("no-turns", node.title.span, f"{body.what} has no steps", _EXAMPLE)
     given = [each.arguments[0] for each in body.settings("given")]

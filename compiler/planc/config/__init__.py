@@ -23,7 +23,7 @@ CONFIGS = (CONFIG, "planc.yml")
 FOLDERS = ("plans", "generated", "reports")
 PLAIN = (*FOLDERS, "backend")
 """Settings that are a word."""
-MOST = 1024 * 1024
+MAX_CONFIG_BYTES = 1024 * 1024
 """Bytes of a planc.yaml; nobody writes more settings."""
 MARKERS = (*CONFIGS, "pyproject.toml", ".git")
 """What makes a folder the root of a project."""
@@ -65,16 +65,16 @@ class Config:
 
     @property
     def profiles(self) -> Mapping[str, Profile]:
-        from planc.config.schema import Running
+        from planc.config.schema import RunSettings
 
-        return Running.model_validate(self.running).profiles
+        return RunSettings.model_validate(self.running).profiles
 
     @property
     def gates(self) -> Gates:
         """What every run is held to; a profile may say otherwise gate by gate."""
-        from planc.config.schema import Running
+        from planc.config.schema import RunSettings
 
-        return Running.model_validate(self.running).gates
+        return RunSettings.model_validate(self.running).gates
 
     @property
     def catalogue(self) -> str | None:
@@ -115,7 +115,7 @@ def load_config(root: str | os.PathLike[str]) -> Config:
     try:
         size = os.path.getsize(path)
         # A pipe or a device would be read for ever.
-        if size > MOST or not os.path.isfile(path):
+        if size > MAX_CONFIG_BYTES or not os.path.isfile(path):
             raise ConfigError(f"{CONFIG} is no file of settings: it is none, or far too large")
         with open(path, encoding="utf-8-sig") as file:
             text = file.read()
@@ -125,19 +125,19 @@ def load_config(root: str | os.PathLike[str]) -> Config:
         raise ConfigError(f"{CONFIG} cannot be read: {error}") from error
     plain = read_plain(text)
     if plain is not None:
-        return _made_of(plain)
-    from planc.config.kept import keep, remembered
+        return _from_settings(plain)
+    from planc.config.cache import load_cached, store_cached
 
-    settings = remembered(root, text)
+    settings = load_cached(root, text)
     if settings is None:
-        from planc.config.reading import read
+        from planc.config.validation import read
 
         settings = read(text)
-        keep(root, text, settings)
-    return _made_of(settings)
+        store_cached(root, text, settings)
+    return _from_settings(settings)
 
 
-def _made_of(settings: Mapping[str, Any]) -> Config:
+def _from_settings(settings: Mapping[str, Any]) -> Config:
     return Config(**settings)
 
 

@@ -72,7 +72,7 @@ def _rows(data: Any, *, inside: bool) -> Iterator[tuple[str, str]]:
     elif isinstance(data, dict):
         rows = data.get("rows")
         if isinstance(rows, dict):
-            yield from ((str(row), _sentence(said)) for row, said in rows.items())
+            yield from ((str(row), _sentence(values)) for row, values in rows.items())
         elif rows is not None:
             yield from _rows(rows, inside=True)
         else:
@@ -88,10 +88,10 @@ def _row(item: Any) -> Iterator[tuple[str, str]]:
             others = (value for word, value in item.items() if word != named[0])
             yield item[named[0]], next(filter(None, map(_sentence, others)), "")
         else:
-            yield from ((str(row), _sentence(said)) for row, said in list(item.items())[:1])
+            yield from ((str(row), _sentence(values)) for row, values in list(item.items())[:1])
     elif isinstance(item, str) and item.strip():
         yield item.strip(), ""
 
 
-def _sentence(said: Any) -> str:
-    return " ".join(said.split()) if isinstance(said, str) else ""
+def _sentence(values: Any) -> str:
+    return " ".join(values.split()) if isinstance(values, str) else ""

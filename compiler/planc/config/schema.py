@@ -6,7 +6,7 @@ from typing import Annotated, Any
 
 from pydantic import AfterValidator, BaseModel, ConfigDict, Field
 
-from planc.config.shares import Share
+from planc.config.percentages import Share
 from planc_vocabulary import limits
 from planc_vocabulary.severities import SEVERITIES
 
@@ -37,7 +37,7 @@ def _word(text: str) -> str:
     return text
 
 
-def _gone(text: str) -> str:
+def _removed_path(text: str) -> str:
     try:
         return _inside(text)
     except ValueError as error:
@@ -53,8 +53,8 @@ def _severity(text: str) -> str:
 
 Severity = Annotated[str, AfterValidator(_severity)]
 Folder = Annotated[str, AfterValidator(_inside)]
-Word = Annotated[str, AfterValidator(_word)]
-Removed = Annotated[str, AfterValidator(_gone)]
+NonEmptyString = Annotated[str, AfterValidator(_word)]
+Removed = Annotated[str, AfterValidator(_removed_path)]
 
 
 class Gates(Section):
@@ -82,29 +82,29 @@ class Gates(Section):
     """At least: invented violations that each expectation on a history would have noticed."""
     trend: Share | None = None
     """At most: what the last runs measured is worse than before."""
-    weakening: Word | None = None
+    weakening: NonEmptyString | None = None
     """The git ref at which no plan may have been stronger."""
 
     def over(self, general: Gates) -> Gates:
         """Return these gates, and the general ones where these say nothing."""
-        said = {name: getattr(self, name) for name in self.model_fields_set}
-        return general.model_copy(update=said)
+        values = {name: getattr(self, name) for name in self.model_fields_set}
+        return general.model_copy(update=values)
 
 
 class Profile(Section):
     """How a run is done: each is what the option of `planc run` of that name would say."""
 
-    backend: Word | None = None
+    backend: NonEmptyString | None = None
     repeat: Annotated[int, Field(ge=1, le=limits.RUNS.most)] | None = None
     processes: Annotated[int, Field(ge=1, le=limits.PROCESSES.most)] | None = None
     seed: Annotated[int, Field(ge=0)] | None = None
-    tags: Word | None = None
+    tags: NonEmptyString | None = None
     """pytest's -m."""
-    phases: Annotated[list[Word], Field(min_length=1)] | None = None
+    phases: Annotated[list[NonEmptyString], Field(min_length=1)] | None = None
     """Expressions over tags, in the order in which what they select is run."""
     severity: Severity | None = None
     """At least."""
-    changed_since: Word | None = None
+    changed_since: NonEmptyString | None = None
     """The git ref from which on what has changed is tested."""
     coverage: bool | None = None
     stretch: Annotated[float, Field(ge=1, le=limits.STRETCH.most, strict=False)] | None = None
@@ -112,8 +112,8 @@ class Profile(Section):
     gates: Gates = Gates()
 
 
-class Running(Section):
-    profiles: dict[Word, Profile] = Field(default_factory=dict)
+class RunSettings(Section):
+    profiles: dict[NonEmptyString, Profile] = Field(default_factory=dict)
     gates: Gates = Gates()
     catalogue: Folder | None = None
 
@@ -121,34 +121,34 @@ class Running(Section):
 class Lint(Section):
     """Which rules `planc lint` asks; names are checked where the rules are known."""
 
-    select: list[Word] = Field(default_factory=list)
+    select: list[NonEmptyString] = Field(default_factory=list)
     """Only these; all when there are none."""
-    ignore: list[Word] = Field(default_factory=list)
-    plugins: list[Word] = Field(default_factory=list)
+    ignore: list[NonEmptyString] = Field(default_factory=list)
+    plugins: list[NonEmptyString] = Field(default_factory=list)
     """Entry points of installed packages whose rules are wanted, too."""
 
 
-class Hunting(Section):
+class HuntSettings(Section):
     """What `planc hunt` may do; names of faults are checked where they are known."""
 
-    faults: list[Word] = Field(default_factory=list)
+    faults: list[NonEmptyString] = Field(default_factory=list)
     """Only these; where there are none, what plans show that services bear."""
-    without: list[Word] = Field(default_factory=list)
+    without: list[NonEmptyString] = Field(default_factory=list)
     down: Annotated[int, Field(ge=0, le=1000)] | None = None
     """How many nodes of a cluster at the same time, at most."""
-    vary: dict[Word, Word] = Field(default_factory=dict)
+    vary: dict[NonEmptyString, NonEmptyString] = Field(default_factory=dict)
     """Parameters of services, or `nodes`, each with a range such as `1..64`."""
 
 
-class File(Running):
+class File(RunSettings):
     plans: Folder = "plans"
     generated: Folder = "generated"
     reports: Folder = "reports"
-    backend: Word = "sim"
-    backends: dict[Word, dict[str, Any]] = Field(default_factory=dict)
+    backend: NonEmptyString = "sim"
+    backends: dict[NonEmptyString, dict[str, Any]] = Field(default_factory=dict)
     lint: Lint = Lint()
-    hunt: Hunting = Hunting()
-    removed: dict[Removed, Word] = Field(default_factory=dict)
+    hunt: HuntSettings = HuntSettings()
+    removed: dict[Removed, NonEmptyString] = Field(default_factory=dict)
     """Plans, or folders of plans, that are gone, and why that is no loss."""
-    weaker: dict[Word, Word] = Field(default_factory=dict)
+    weaker: dict[NonEmptyString, NonEmptyString] = Field(default_factory=dict)
     """Settings that ask less than they did, and why: for `planc diff`."""

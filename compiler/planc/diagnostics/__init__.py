@@ -2,7 +2,7 @@
 
 from planc.diagnostics.codes import Code, all_codes, find_code
 from planc.diagnostics.diagnostic import Diagnostic, Diagnostics, Edit, Related, Severity
-from planc.diagnostics.nearest import did_you_mean, nearest
+from planc.diagnostics.spelling import did_you_mean, nearest
 
 __all__ = [
     "Code",

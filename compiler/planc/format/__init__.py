@@ -8,13 +8,13 @@ and tables in columns, at most one blank line.
 from __future__ import annotations
 
 from planc.diagnostics.diagnostic import Diagnostic
-from planc.format.parts import Part, put_together
+from planc.format.chunk_layout import ChunkLayout, join_chunks
 from planc.source.file import SourceFile
 from planc.source.load import from_text
 from planc.syntax.parser import parse
-from planc.syntax.words import RecordingLexer
+from planc.syntax.tokens import RecordingLexer
 
-__all__ = ["NotFormatted", "Part", "format_file", "format_source", "put_together"]
+__all__ = ["ChunkLayout", "NotFormatted", "format_file", "format_source", "join_chunks"]
 
 
 class NotFormatted(ValueError):
@@ -31,7 +31,7 @@ def format_file(source: SourceFile) -> str:
     _, found = parse(source, lexer)
     if found:
         raise NotFormatted(found)
-    return "".join(put_together([Part(source.text, lexer.words, lexer.comments)]))
+    return "".join(join_chunks([ChunkLayout(source.text, lexer.tokens, lexer.comments)]))
 
 
 def format_source(text: str) -> str:

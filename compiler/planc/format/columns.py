@@ -6,9 +6,9 @@ from collections.abc import Iterator, Sequence
 from itertools import groupby
 
 from planc.format.layout import Line
-from planc.format.spacing import joined
-from planc.syntax.words import Word
-from planc_grammar.tables import kinds
+from planc.format.spacing import join_tokens
+from planc.syntax.tokens import Token
+from planc_grammar.terminal_sets import kinds
 
 _SETTING_BLOCKS = frozenset({"PLAN", "SERVICE", "CLUSTER", "WORKLOAD", "TEXT"})
 """A text begins the steps that show an anomaly."""
@@ -25,7 +25,7 @@ def in_columns(lines: Sequence[Line]) -> list[str]:
     """Return the words of each line as text; neither margins nor comments are there yet."""
     texts = [""] * len(lines)
     for group in _groups(lines):
-        if len(group) == 1 and not lines[group[0]].words:
+        if len(group) == 1 and not lines[group[0]].tokens:
             continue
         for index, text in zip(group, _columns([lines[each] for each in group]), strict=True):
             texts[index] = text
@@ -73,9 +73,9 @@ def _groups(lines: Sequence[Line]) -> Iterator[list[int]]:
 
 def _form(line: Line) -> str:
     """Return what kind of columns a line has: only lines of one kind are aligned."""
-    if not line.words:
+    if not line.tokens:
         return ""
-    kind = line.words[0].kind
+    kind = line.tokens[0].kind
     if kind == "_ROW":
         return "row"
     if not line.begins or _key_length(line) == 0:
@@ -89,48 +89,48 @@ def _form(line: Line) -> str:
 
 def _key_length(line: Line) -> int:
     """Return how many words stand in the first column; 0 where there are no columns."""
-    words, kind = line.words, line.words[0].kind
+    tokens, kind = line.tokens, line.tokens[0].kind
     length = 0
     if kind in ("ALWAYS", "NEVER"):
         length = 1 if line.kind in ("RUN", "OVER") else 0
     elif kind in ("EVENTUALLY", "STAYS"):
-        length = _moment_end(words)
+        length = _time_clause_end(tokens)
     elif kind in ("AT", "WEIGHT"):
-        simple = len(words) > 2 and words[1].kind in ("QUANTITY", "NUMBER", "NAME")
-        length = 2 if simple and _begins_statement(words[2]) else 0
+        simple = len(tokens) > 2 and tokens[1].kind in ("QUANTITY", "NUMBER", "NAME")
+        length = 2 if simple and _begins_statement(tokens[2]) else 0
     elif line.kind == "CLIENT" and kind == "NAME":
-        length = next(index for index, word in enumerate(words) if word.kind == "RPAR") + 1
+        length = next(index for index, token in enumerate(tokens) if token.kind == "RPAR") + 1
     elif (line.kind in _SETTING_BLOCKS and kind != "AFTER") or kind in _SCENARIO_SETTINGS:
         length = 1
-    return length if length < len(words) else 0
+    return length if length < len(tokens) else 0
 
 
-def _moment_end(words: Sequence[Word]) -> int:
+def _time_clause_end(tokens: Sequence[Token]) -> int:
     """Return the number of words of `eventually within 5s`."""
     end = 3
-    depth = int(words[2].kind == "LPAR")
-    while depth > 0 and end < len(words):
-        depth += (words[end].kind == "LPAR") - (words[end].kind == "RPAR")
+    depth = int(tokens[2].kind == "LPAR")
+    while depth > 0 and end < len(tokens):
+        depth += (tokens[end].kind == "LPAR") - (tokens[end].kind == "RPAR")
         end += 1
-    while end + 1 < len(words) and words[end].kind == "DOT":
+    while end + 1 < len(tokens) and tokens[end].kind == "DOT":
         end += 2
     return end
 
 
-def _begins_statement(word: Word) -> bool:
+def _begins_statement(token: Token) -> bool:
     """Tell `at 5s crash n1` from `at 5s + x crash n1` and `at 5s {`."""
-    return word.text[0].isalpha() and word.kind not in _OPERATORS
+    return token.text[0].isalpha() and token.kind not in _OPERATORS
 
 
 def _columns(lines: Sequence[Line]) -> list[str]:
     form = _form(lines[0])
     if form == "row":
-        return _table([_cells(line.words) for line in lines])
+        return _table([_cells(line.tokens) for line in lines])
     if form == "":
-        return [joined(line.words) for line in lines]
-    firsts = [joined(line.words[: _key_length(line)]) for line in lines]
+        return [join_tokens(line.tokens) for line in lines]
+    firsts = [join_tokens(line.tokens[: _key_length(line)]) for line in lines]
     width = max(map(len, firsts)) if form not in ("EVENTUALLY", "STAYS") else 0
-    gap = "  " if form in _WIDE or any(line.words[0].kind == "AT" for line in lines) else " "
+    gap = "  " if form in _WIDE or any(line.tokens[0].kind == "AT" for line in lines) else " "
     return [
         f"{first:<{width}}{gap}{_rest(line, lines)}"
         for first, line in zip(firsts, lines, strict=True)
@@ -139,25 +139,25 @@ def _columns(lines: Sequence[Line]) -> list[str]:
 
 def _rest(line: Line, lines: Sequence[Line]) -> str:
     """Return what follows the first column; the names in `param a = 1` have one width too."""
-    words = line.words[_key_length(line) :]
-    kind = line.words[0].kind
-    if len(words) < 2 or kind not in _NAMED:
-        return joined(words)
-    width = max(len(each.words[1].text) for each in lines if each.words[0].kind == kind)
-    return f"{words[0].text:<{width}} {joined(words[1:])}"
+    tokens = line.tokens[_key_length(line) :]
+    kind = line.tokens[0].kind
+    if len(tokens) < 2 or kind not in _NAMED:
+        return join_tokens(tokens)
+    width = max(len(each.tokens[1].text) for each in lines if each.tokens[0].kind == kind)
+    return f"{tokens[0].text:<{width}} {join_tokens(tokens[1:])}"
 
 
-def _cells(words: Sequence[Word]) -> list[str]:
-    cells: list[list[Word]] = [[]]
+def _cells(tokens: Sequence[Token]) -> list[str]:
+    cells: list[list[Token]] = [[]]
     depth = 0
-    for word in words[1:]:
-        depth += word.kind in ("LPAR", "LSQB", "_RECORD")
-        depth -= word.kind in ("RPAR", "RSQB", "RBRACE")
-        if word.kind == "BAR" and depth == 0:
+    for token in tokens[1:]:
+        depth += token.kind in ("LPAR", "LSQB", "_RECORD")
+        depth -= token.kind in ("RPAR", "RSQB", "RBRACE")
+        if token.kind == "BAR" and depth == 0:
             cells.append([])
         else:
-            cells[-1].append(word)
-    return [joined(cell) for cell in cells[:-1]]
+            cells[-1].append(token)
+    return [join_tokens(cell) for cell in cells[:-1]]
 
 
 def _table(rows: list[list[str]]) -> list[str]:

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from itertools import zip_longest
 
 from planc.syntax.nodes import Comment
-from planc.syntax.words import Word
+from planc.syntax.tokens import Token
 
 _OPENING = frozenset({"LBRACE", "_RECORD", "LPAR", "LSQB"})
 _CLOSING = frozenset({"RBRACE", "RPAR", "RSQB"})
@@ -16,7 +16,7 @@ _CLOSING = frozenset({"RBRACE", "RPAR", "RSQB"})
 @dataclass(slots=True)
 class Line:
     indent: int
-    words: list[Word] = field(default_factory=list)
+    tokens: list[Token] = field(default_factory=list)
     comment: str = ""
     blank_before: bool = False
     block: int = 0
@@ -30,9 +30,9 @@ class Line:
 class Layout:
     """Lays out a text. `open` holds what is open: kind of sign, block number, kind of block."""
 
-    def __init__(self, text: str, words: Sequence[Word], comments: Iterable[Comment]) -> None:
+    def __init__(self, text: str, tokens: Sequence[Token], comments: Iterable[Comment]) -> None:
         self.text = text
-        self.words = words
+        self.tokens = tokens
         self.comments = [*comments][::-1]
         self.open: list[tuple[str, int, str]] = []
         self.done: list[Line] = []
@@ -48,8 +48,8 @@ class Layout:
 
     def lines(self) -> list[Line]:
         """Return the lines; `blank_before` says where blank lines stood."""
-        for word, following in zip_longest(self.words, self.words[1:]):
-            kind, start = word.kind, word.start
+        for token, following in zip_longest(self.tokens, self.tokens[1:]):
+            kind, start = token.kind, token.start
             if kind == "RBRACE" and self.open[-1][0] == "LBRACE":
                 self._end_of_statement_before(start)
             self.hangs = kind not in ("ELSE", "LBRACE")
@@ -58,8 +58,8 @@ class Layout:
             if kind == "_NL":
                 self._end_statement()
                 continue
-            self._place(word, following)
-            self.position = word.end
+            self._place(token, following)
+            self.position = token.end
         self._end_of_statement_before(len(self.text))
         self._comments_until(len(self.text))
         self._flush()
@@ -81,7 +81,7 @@ class Layout:
             if comment.own_line or target is None or target.comment:
                 blank = self._blank_before(comment.span.start)
                 self._flush()
-                indent = self._indent(goes_on=not self.after_statement)
+                indent = self._indent(continued=not self.after_statement)
                 if self.statement == "CASES" and not self.after_statement:
                     indent = self._indent() + 2
                 self.done.append(Line(indent, [], comment.text, blank, *self._block, begins=False))
@@ -95,65 +95,69 @@ class Layout:
 
     # --- words ---
 
-    def _place(self, word: Word, following: Word | None) -> None:
-        if word.kind in _CLOSING:
+    def _place(self, token: Token, following: Token | None) -> None:
+        if token.kind in _CLOSING:
             opening = self.open.pop()
             if opening[0] == "LBRACE":
-                self._close_block(word)
+                self._close_block(token)
                 return
         if self.after_statement:
-            self._begin(word)
-        elif word.kind == "_ROW":
+            self._begin(token)
+        elif token.kind == "_ROW":
             self._flush()
             self.line = Line(self._indent() + 2, [], "", False, *self._block, begins=False)
-        elif self._breaks_before(word):
+        elif self._breaks_before(token):
             self._flush()
-            self.line = Line(self._indent(goes_on=True), [], "", False, *self._block, begins=False)
-        self._add(word)
-        if word.kind in _OPENING:
-            self._opened(word, following)
+            self.line = Line(
+                self._indent(continued=True), [], "", False, *self._block, begins=False
+            )
+        self._add(token)
+        if token.kind in _OPENING:
+            self._opened(token, following)
 
-    def _begin(self, word: Word) -> None:
+    def _begin(self, token: Token) -> None:
         self._flush()
-        blank = self._blank_before(word.start)
+        blank = self._blank_before(token.start)
         self.line = Line(self._indent(), [], "", blank, *self._block)
-        self.statement = word.kind
+        self.statement = token.kind
         self.after_statement = False
 
-    def _breaks_before(self, word: Word) -> bool:
+    def _breaks_before(self, token: Token) -> bool:
         if self.line is None or self.must_break:
             return True
-        return self.hangs and "\n" in self.text[self.position : word.start]
+        return self.hangs and "\n" in self.text[self.position : token.start]
 
-    def _add(self, word: Word) -> None:
+    def _add(self, token: Token) -> None:
         if self.line is None:
-            self.line = Line(self._indent(goes_on=True), [], "", False, *self._block, begins=False)
-        self.line.words.append(word)
+            self.line = Line(
+                self._indent(continued=True), [], "", False, *self._block, begins=False
+            )
+        self.line.tokens.append(token)
         self.must_break = False
 
-    def _opened(self, word: Word, following: Word | None) -> None:
-        if word.kind != "LBRACE":
-            self.open.append((word.kind, *self._block))
+    def _opened(self, token: Token, following: Token | None) -> None:
+        if token.kind != "LBRACE":
+            self.open.append((token.kind, *self._block))
             return
         self.blocks += 1
-        self.open.append((word.kind, self.blocks, self.statement))
+        self.open.append((token.kind, self.blocks, self.statement))
         self.after_statement = True
         empty = following is not None and following.kind == "RBRACE"
         if not (empty and not self._comment_before(following)):
             self.must_break = True
 
-    def _comment_before(self, word: Word | None) -> bool:
-        return word is not None and self._comment_before_offset(word.start)
+    def _comment_before(self, token: Token | None) -> bool:
+        return token is not None and self._comment_before_offset(token.start)
 
     def _comment_before_offset(self, offset: int) -> bool:
         return bool(self.comments) and self.comments[-1].span.start < offset
 
-    def _close_block(self, word: Word) -> None:
+    def _close_block(self, token: Token) -> None:
         line = self.line
-        if line is None or self.must_break or line.words[-1].kind != "LBRACE":
+        if line is None or self.must_break or line.tokens[-1].kind != "LBRACE":
             self._flush()
             self.line = Line(self._indent(), [], "", False, *self._block, begins=False)
-        self._add(word)
+        self._add(token)
         self.after_statement = False
 
     def _end_statement(self) -> None:
@@ -171,9 +175,9 @@ class Layout:
     def _block(self) -> tuple[int, str]:
         return self.open[-1][1:] if self.open else (0, "")
 
-    def _indent(self, *, goes_on: bool = False) -> int:
+    def _indent(self, *, continued: bool = False) -> int:
         blocks = sum(kind == "LBRACE" for kind, _, _ in self.open)
         brackets = len(self.open) - blocks
         if brackets:
             return 2 * blocks + 2 * brackets
-        return 2 * blocks + (4 if goes_on and self.hangs else 0)
+        return 2 * blocks + (4 if continued and self.hangs else 0)

@@ -12,7 +12,7 @@ import sys
 from collections.abc import Sequence
 from pathlib import Path
 
-from planc.files import write_whole
+from planc.atomic_write import write_atomically
 from planc.gates.thresholds import Gate
 
 FILE = "gates.json"
@@ -21,7 +21,7 @@ FILE = "gates.json"
 def add(reports: Path, profile: str | None, gates: Sequence[Gate]) -> str:
     """Put the gates into the reports; return what was in the way, or nothing."""
     try:
-        write_whole(reports / FILE, json.dumps(as_json(profile, gates), indent=2) + "\n")
+        write_atomically(reports / FILE, json.dumps(as_json(profile, gates), indent=2) + "\n")
     except OSError as error:
         return f"{error.filename or reports / FILE}: {error.strerror}"
     command = [sys.executable, "-m", "planc_runtime.report", "--gates", str(reports)]

@@ -29,7 +29,7 @@ def weakened(root: Path, ref: str) -> Weakening:
     """Compare the work tree with where it left a git ref."""
     from planc.diff import Verdict, compare
     from planc.diff.git_repository import GitError
-    from planc.pipeline.snapshots import snapshots
+    from planc.pipeline.diff_snapshots import snapshots
 
     try:
         with _former(root, ref) as (folder, version):
@@ -59,7 +59,7 @@ def gone_rows(root: Path, ref: str | None) -> Mapping[str, str]:
     from planc.config import ConfigError
     from planc.diff.git_repository import GitError
     from planc.diff.settings import rows_lost
-    from planc.pipeline.snapshots import settings_of
+    from planc.pipeline.diff_snapshots import settings_of
 
     try:
         with _former(root, ref) as (folder, version):

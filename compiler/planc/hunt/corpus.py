@@ -10,8 +10,8 @@ from collections import Counter
 from pathlib import Path
 from typing import Any
 
+from planc.atomic_write import write_atomically
 from planc.errors import UsageError
-from planc.files import write_whole
 from planc.hunt.search import Score
 from planc.hunt.state_coverage import Visited
 from planc_vocabulary.simulator import CURRENT
@@ -48,7 +48,7 @@ class Corpus:
             number += 1
         try:
             self._folder.mkdir(parents=True, exist_ok=True)
-            write_whole(path, json.dumps(told, indent=1) + "\n")
+            write_atomically(path, json.dumps(told, indent=1) + "\n")
         except OSError as error:
             raise UsageError(f"cannot write `{path}`: {error.strerror}") from error
         self._count(told)

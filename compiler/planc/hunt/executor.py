@@ -17,7 +17,7 @@ from planc.hunt.findings import Found
 from planc.hunt.plan_printer import Case, write
 from planc.hunt.trial_result import Tried, tried
 from planc.pipeline.build import Build
-from planc.pipeline.linting import Edited
+from planc.pipeline.lint_driver import EditedInputs
 from planc.project.project import Project
 from planc.runner.forkserver import ForkServer
 from planc.runner.report_dir import open_log, scratch_dir
@@ -123,7 +123,7 @@ class Trying:
     def _module(self, path: str, text: str, module: Path) -> str:
         """Compile a plan that is in no file; only one at a time gains anything."""
         with self._compiling:
-            build = Build(Edited(str(self._root), {path: text}), None, self._project.config)
+            build = Build(EditedInputs(str(self._root), {path: text}), None, self._project.config)
             plan = build.model(path)
             if plan is None:
                 wrong = [each for each in build.project.problems.all()

@@ -9,11 +9,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from planc.atomic_write import write_atomically
 from planc.cli.verbs.lint import selection_of
 from planc.errors import UsageError
-from planc.files import write_whole
 from planc.hunt.plan_printer import FOUND, Case, write
-from planc.pipeline.linting import lint_files
+from planc.pipeline.lint_driver import lint_files
 from planc.project.project import Project
 from planc.runner.violations import Violation
 
@@ -87,7 +87,7 @@ class Finds:
         path = self._root / found.path
         try:
             path.parent.mkdir(parents=True, exist_ok=True)
-            write_whole(path, found.text)
+            write_atomically(path, found.text)
         except OSError as error:
             raise UsageError(f"cannot write `{found.path}`: {error.strerror}") from error
 

@@ -28,7 +28,7 @@ from planc.hunt.statement_filter import (
     walk,
 )
 from planc.pipeline.build import Build
-from planc.pipeline.linting import Edited
+from planc.pipeline.lint_driver import EditedInputs
 from planc.project.project import Project
 from planc.syntax import nodes as n
 from planc.vocabulary.units import UNITS
@@ -81,7 +81,9 @@ class Reader:
 
     def _of_rows(self, node: n.Scenario, backend: str) -> Iterator[Start]:
         for text in written_out(node, self._text):
-            build = Build(Edited(self._root, {self._plan.path: text}), None, self._build.config)
+            build = Build(
+                EditedInputs(self._root, {self._plan.path: text}), None, self._build.config
+            )
             if (plan := build.model(self._plan.path)) is not None:
                 reader = Reader(self._root, build, plan, self._seen, self._promises)
                 yield from reader.starts(backend, node.span.line)

@@ -95,7 +95,7 @@ def _is_invariant(condition: n.Node | None, troubled: bool) -> bool:
             return _is_invariant(left, troubled) and _is_invariant(right, troubled)
         case n.Call(function=n.Name(id="same")):
             return True
-        case n.Ending(has=has):
+        case n.CallOutcome(has=has):
             return _is_invariant(has, troubled)
         case n.Binary(
             op="==",

@@ -22,7 +22,7 @@ from planc.impact.file_kinds import is_below
 from planc.impact.line_coverage_store import RunConditions, load_measurements
 from planc.impact.scenario_dependencies import find_dependencies
 from planc.impact.work_tree import WorkTree
-from planc.pipeline.snapshots import snapshots
+from planc.pipeline.diff_snapshots import snapshots
 from planc.project.project import CompiledPlan, Project
 from planc_runtime.results.line_coverage import read_line_coverage
 

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from planc.files import write_whole
+from planc.atomic_write import write_atomically
 from planc.impact.work_tree import Blobs, WorkTree
 from planc_vocabulary.blobs import blob
 
@@ -117,7 +117,7 @@ def _store(
             for test, each in known.items()}  # fmt: skip
     states = {each.state: each.files for each in known.values()}
     stored: dict[str, Any] = {"version": _VERSION, "states": states, "scenarios": rows}
-    write_whole(reports / FILE, json.dumps(stored) + "\n")
+    write_atomically(reports / FILE, json.dumps(stored) + "\n")
 
 
 def _lines(tree: WorkTree, files: Blobs, folders: Iterable[Path]) -> dict[str, list[int]]:

@@ -14,7 +14,7 @@ from planc.diff.revisions import Revision
 from planc.impact.import_graph import ImportClosure, ImportGraph, words_of
 from planc.impact.work_tree import WorkTree
 from planc.model.base import Part
-from planc.pipeline.snapshots import snapshot
+from planc.pipeline.diff_snapshots import snapshot
 
 _SHELL = re.compile(r"(^|[\s/])(ba|da|z)?sh\s|\.sh\b|\bmake\b")
 

@@ -11,21 +11,21 @@ from functools import partial
 from lsprotocol import types as lsp
 
 from planc.lsp import snippets as patterns
-from planc.lsp.cursor import Cursor, cursor_at
-from planc.lsp.documentation import (
+from planc.lsp.completion_candidates import names_for
+from planc.lsp.completion_rules import candidate_kind, likely_unit
+from planc.lsp.cursor_context import Cursor, cursor_at
+from planc.lsp.document import Document, PositionedChunk
+from planc.lsp.keyword_docs import (
     about_fault,
     about_function,
     about_keyword,
     about_measure,
     about_property,
 )
-from planc.lsp.members import fields_of
-from planc.lsp.offers import likely_unit, offered
-from planc.lsp.positions import Places
+from planc.lsp.member_completion import fields_of
+from planc.lsp.positions import PositionMap
 from planc.lsp.project import Project
-from planc.lsp.sources import names_for
-from planc.lsp.view import Placed, View
-from planc.syntax.expected import keywords
+from planc.syntax.expected_tokens import keywords
 from planc.vocabulary import FUNCTIONS, MEASURES, UNITS
 
 Kind = lsp.CompletionItemKind
@@ -41,7 +41,7 @@ VALUES = ("let", "cluster", "workload", "mock", "machine", "client")
 
 
 @dataclass(slots=True)
-class Offer:
+class Candidate:
     """One proposal, in the order in which they are shown: the smaller `rank` first."""
 
     label: str
@@ -55,190 +55,204 @@ class Offer:
 
 
 @dataclass(slots=True)
-class Here:
+class CompletionContext:
     """The place that was asked about."""
 
     project: Project
-    view: View
-    placed: Placed
+    document: Document
+    positioned: PositionedChunk
     cursor: Cursor
     offset: int
     snippets: bool
 
 
 def complete(
-    project: Project, view: View, places: Places, offset: int, *, snippets: bool, markdown: bool
+    project: Project,
+    document: Document,
+    positions: PositionMap,
+    offset: int,
+    *,
+    snippets: bool,
+    markdown: bool,
 ) -> list[lsp.CompletionItem]:
     """Return what could be written at a place, best first."""
-    placed = view.at(offset)
-    cursor = cursor_at(placed.piece.text, offset - placed.start)
+    positioned = document.at(offset)
+    cursor = cursor_at(positioned.chunk.text, offset - positioned.start)
     if cursor is None:
         return []
-    here = Here(project, view, placed, cursor, offset, snippets)
-    span = places.range(placed.start + cursor.start, offset)
-    return [_item(each, span, markdown) for each in _unique(_offers(here))]
+    context = CompletionContext(project, document, positioned, cursor, offset, snippets)
+    span = positions.range(positioned.start + cursor.start, offset)
+    return [_item(each, span, markdown) for each in _unique(_offers(context))]
 
 
-def _unique(offers: Iterable[Offer]) -> list[Offer]:
-    found: dict[tuple[str, str], Offer] = {}
+def _unique(offers: Iterable[Candidate]) -> list[Candidate]:
+    found: dict[tuple[str, str], Candidate] = {}
     for each in offers:
         found.setdefault((each.label, each.text), each)
     return sorted(found.values(), key=lambda each: (each.rank, each.label))
 
 
-def _item(offer: Offer, span: lsp.Range, markdown: bool) -> lsp.CompletionItem:
-    text = offer.about() if offer.about else ""
+def _item(candidate: Candidate, span: lsp.Range, markdown: bool) -> lsp.CompletionItem:
+    text = candidate.about() if candidate.about else ""
     kind = lsp.MarkupKind.Markdown if markdown else lsp.MarkupKind.PlainText
-    form = lsp.InsertTextFormat.Snippet if offer.snippet else lsp.InsertTextFormat.PlainText
+    form = lsp.InsertTextFormat.Snippet if candidate.snippet else lsp.InsertTextFormat.PlainText
     return lsp.CompletionItem(
-        offer.label,
-        kind=offer.kind,
-        detail=offer.detail or None,
+        candidate.label,
+        kind=candidate.kind,
+        detail=candidate.detail or None,
         documentation=lsp.MarkupContent(kind, text) if text else None,
-        sort_text=f"{offer.rank}{offer.label}",
-        filter_text=offer.filter or None,
+        sort_text=f"{candidate.rank}{candidate.label}",
+        filter_text=candidate.filter or None,
         insert_text_format=form,
-        text_edit=lsp.TextEdit(span, offer.text or offer.label),
+        text_edit=lsp.TextEdit(span, candidate.text or candidate.label),
     )
 
 
-def _offers(here: Here) -> Iterator[Offer]:
-    cursor = here.cursor
+def _offers(context: CompletionContext) -> Iterator[Candidate]:
+    cursor = context.cursor
     if cursor.text is not None:
-        yield from _paths(here)
+        yield from _paths(context)
     elif cursor.number:
         yield from _units(cursor)
     elif cursor.statement and cursor.statement[-1].kind == "DOT":
-        for name, kind, detail in fields_of(here.project, here.view, here.placed, cursor):
-            yield Offer(name, KINDS.get(kind, Kind.Field), detail=detail, rank=1)
-    elif what := offered(cursor.block, cursor.kinds):
-        yield from _named(here, what)
+        for name, kind, detail in fields_of(
+            context.project, context.document, context.positioned, cursor
+        ):
+            yield Candidate(name, KINDS.get(kind, Kind.Field), detail=detail, rank=1)
+    elif what := candidate_kind(cursor.block, cursor.kinds):
+        yield from _named(context, what)
         if what in ("method", "state"):
-            yield from _keywords(here)
+            yield from _keywords(context)
     else:
         if cursor.begins:
-            yield from _statements(here)
+            yield from _statements(context)
         if cursor.is_expression or cursor.is_target:
-            yield from _values(here)
-        yield from _keywords(here)
+            yield from _values(context)
+        yield from _keywords(context)
 
 
 # --- words of the language ----------------------------------------------------------------------
 
 
-def _keywords(here: Here) -> Iterator[Offer]:
-    statement = here.cursor.statement[0].text if here.cursor.statement else ""
-    block = here.cursor.blocks[-1][0].text if here.cursor.blocks and here.cursor.block else ""
-    for word in keywords(here.cursor.expected):
-        if word not in ("true", "false", "none") or here.cursor.is_expression:
-            yield Offer(word, Kind.Keyword, rank=7,
+def _keywords(context: CompletionContext) -> Iterator[Candidate]:
+    statement = context.cursor.statement[0].text if context.cursor.statement else ""
+    block = (
+        context.cursor.blocks[-1][0].text if context.cursor.blocks and context.cursor.block else ""
+    )
+    for word in keywords(context.cursor.expected):
+        if word not in ("true", "false", "none") or context.cursor.is_expression:
+            yield Candidate(word, Kind.Keyword, rank=7,
                         about=partial(about_keyword, word, statement, block))  # fmt: skip
 
 
-def _statements(here: Here) -> Iterator[Offer]:
+def _statements(context: CompletionContext) -> Iterator[Candidate]:
     """Offer whole statements, or whole declarations at the top of a file."""
-    expected = here.cursor.expected
-    if not here.cursor.blocks and not here.cursor.statement:
+    expected = context.cursor.expected
+    if not context.cursor.blocks and not context.cursor.statement:
         for word, pattern in patterns.DECLARATIONS.items():
-            if word not in ("plan", "library") or here.view.header is None:
-                yield _snippet(here, word, f"{word} ...", pattern, 2)
+            if word not in ("plan", "library") or context.document.header is None:
+                yield _snippet(context, word, f"{word} ...", pattern, 2)
         return
     for kind, (form, pattern) in patterns.fault_patterns().items():
         if form.split()[0].upper() in expected:
-            yield _snippet(here, form, form, pattern, 4, partial(about_fault, kind))
+            yield _snippet(context, form, form, pattern, 4, partial(about_fault, kind))
     for word, (form, pattern) in patterns.STATEMENTS.items():
         if word.upper() in expected:
-            yield _snippet(here, form, form, pattern, 3)
+            yield _snippet(context, form, form, pattern, 3)
     if "EXPECT" in expected:
         for each in patterns.EXPECTATIONS:
-            shown = "expect " + patterns.filled(each, snippets=False)
-            yield _snippet(here, shown, shown, f"expect {each}", 4)
+            shown = "expect " + patterns.render_snippet(each, snippets=False)
+            yield _snippet(context, shown, shown, f"expect {each}", 4)
     if "CRASH" in expected:
-        yield from _faults(here)
+        yield from _faults(context)
 
 
 def _snippet(
-    here: Here,
+    context: CompletionContext,
     label: str,
     form: str,
     pattern: str,
     rank: int,
     about: Callable[[], str] | None = None,
-) -> Offer:
-    text = patterns.filled(pattern, snippets=here.snippets)
-    return Offer(label, Kind.Snippet, text, form, about, rank, here.snippets, filter=label)
+) -> Candidate:
+    text = patterns.render_snippet(pattern, snippets=context.snippets)
+    return Candidate(label, Kind.Snippet, text, form, about, rank, context.snippets, filter=label)
 
 
-def _faults(here: Here) -> Iterator[Offer]:
+def _faults(context: CompletionContext) -> Iterator[Candidate]:
     """Offer the faults that are declared, as calls."""
-    for name, _, found in here.project.declared(here.view):
+    for name, _, found in context.project.declared(context.document):
         if found.declaration.kind == "fault":
             parameters = [each.id for each in found.declaration.node.parameters]
             pattern = f"{name}({', '.join('{' + each + '}' for each in parameters)})"
             form = f"{name}({', '.join(parameters)})"
-            offer = _snippet(here, form, "fault", pattern, 2)
-            offer.kind = Kind.Function
-            yield offer
+            candidate = _snippet(context, form, "fault", pattern, 2)
+            candidate.kind = Kind.Function
+            yield candidate
 
 
-def _units(cursor: Cursor) -> Iterator[Offer]:
+def _units(cursor: Cursor) -> Iterator[Candidate]:
     digits = re.match(r"[\d_.]+", cursor.partial)
     number = digits.group() if digits else ""
     likely = likely_unit(cursor.kinds)
     for word, unit in UNITS.items():
         text = number + word
         rank = 1 if unit.type == likely else 3
-        yield Offer(text, Kind.Unit, text, unit.type, rank=rank, filter=text)
+        yield Candidate(text, Kind.Unit, text, unit.type, rank=rank, filter=text)
 
 
 # --- names --------------------------------------------------------------------------------------
 
 
-def _named(here: Here, what: str) -> Iterator[Offer]:
+def _named(context: CompletionContext, what: str) -> Iterator[Candidate]:
     if what == "value":
-        yield from _values(here)
+        yield from _values(context)
         return
-    for name, kind, detail in names_for(here.project, here.view, here.placed, here.cursor, what):
+    for name, kind, detail in names_for(
+        context.project, context.document, context.positioned, context.cursor, what
+    ):
         about = partial(about_property, name) if what == "property" else None
-        yield Offer(name, KINDS.get(kind, Kind.EnumMember), detail=detail, about=about, rank=1)
+        yield Candidate(name, KINDS.get(kind, Kind.EnumMember), detail=detail, about=about, rank=1)
 
 
 _MEASURES = {"latency": "p99 latency", "metric": "increase of metric"}
 """What is offered of measures that have several forms."""
 
 
-def _values(here: Here) -> Iterator[Offer]:
+def _values(context: CompletionContext) -> Iterator[Candidate]:
     """Offer what an expression can be made of."""
-    for local in here.placed.piece.names.visible(here.offset - here.placed.start):
-        yield Offer(local.name, KINDS.get(local.kind, Kind.Variable), detail=local.kind, rank=1)
-    for name, _, found in here.project.declared(here.view):
+    for local in context.positioned.chunk.names.visible(context.offset - context.positioned.start):
+        yield Candidate(local.name, KINDS.get(local.kind, Kind.Variable), detail=local.kind, rank=1)
+    for name, _, found in context.project.declared(context.document):
         kind = found.declaration.kind
         if kind in VALUES:
-            yield Offer(name, KINDS[kind], detail=kind, rank=2)
-    for name, kind, detail in names_for(here.project, here.view, here.placed, here.cursor, "node"):
-        yield Offer(name, KINDS.get(kind, Kind.Value), detail=detail, rank=3)
+            yield Candidate(name, KINDS[kind], detail=kind, rank=2)
+    for name, kind, detail in names_for(
+        context.project, context.document, context.positioned, context.cursor, "node"
+    ):
+        yield Candidate(name, KINDS.get(kind, Kind.Value), detail=detail, rank=3)
     for name, function in FUNCTIONS.items():
-        world = "" if here.cursor.is_expression else "nodes"
+        world = "" if context.cursor.is_expression else "nodes"
         if not world or function.returns == "nodes":
             pattern = f"{name}({{}})"
-            yield Offer(name, Kind.Function, patterns.filled(pattern, snippets=here.snippets),
-                        function.returns, partial(about_function, name), 4, here.snippets,
+            yield Candidate(name, Kind.Function, patterns.render_snippet(pattern, snippets=context.snippets),
+                        function.returns, partial(about_function, name), 4, context.snippets,
                         filter=name)  # fmt: skip
-    if here.cursor.kinds == "EXPECT":
+    if context.cursor.kinds == "EXPECT":
         for name, measure in MEASURES.items():
             word = _MEASURES.get(name, name)
-            yield Offer(word, Kind.Property, detail=f"measure: {measure.type}", rank=3,
+            yield Candidate(word, Kind.Property, detail=f"measure: {measure.type}", rank=3,
                         about=partial(about_measure, name))  # fmt: skip
 
 
-def _paths(here: Here) -> Iterator[Offer]:
+def _paths(context: CompletionContext) -> Iterator[Candidate]:
     """Offer the libraries that `use` could name."""
-    if here.cursor.kinds != "USE":
+    if context.cursor.kinds != "USE":
         return
-    folder = os.path.dirname(here.view.path)
-    for path in here.project.paths():
-        header = here.project.view(path).header
-        if path != here.view.path and header is not None and header.kind == "library":
+    folder = os.path.dirname(context.document.path)
+    for path in context.project.paths():
+        header = context.project.document(path).header
+        if path != context.document.path and header is not None and header.kind == "library":
             near = os.path.relpath(path, folder or ".").replace(os.sep, "/")
             shown = path if near.startswith("../") else near
-            yield Offer(shown, Kind.File, detail="library", rank=1, filter=shown)
+            yield Candidate(shown, Kind.File, detail="library", rank=1, filter=shown)

@@ -11,47 +11,49 @@ from collections.abc import Iterator
 from difflib import SequenceMatcher
 
 from planc.diagnostics import Diagnostic
-from planc.format import put_together
-from planc.lsp.view import View
-from planc.syntax.file_order import check_order
+from planc.format import join_chunks
+from planc.lsp.document import Document
 from planc.syntax.parser import TreeBuilder
+from planc.syntax.top_level_checks import check_order
 
 _LINE = re.compile(r"[^\n]*\n|[^\n]+")
 Change = tuple[int, int, str]
 """From one offset to another, other text."""
 
 
-def changes(view: View, within: tuple[int, int] | None = None) -> Iterator[Change]:
+def changes(document: Document, within: tuple[int, int] | None = None) -> Iterator[Change]:
     """Yield what formats a file, in order; or those lines of it that touch a stretch of the text.
 
     Of a file that cannot be read as a plan there are none: its diagnostics say why.
     """
-    if not is_sound(view):
+    if not is_valid(document):
         return
-    wanted = put_together([each.piece.layout for each in view.placed])
-    for placed, new in zip(view.placed, wanted, strict=True):
-        old = placed.piece.text
-        if old == new or (within and (placed.end < within[0] or placed.start > within[1])):
+    wanted = join_chunks([each.chunk.layout for each in document.positioned])
+    for positioned, new in zip(document.positioned, wanted, strict=True):
+        old = positioned.chunk.text
+        if old == new or (within and (positioned.end < within[0] or positioned.start > within[1])):
             continue
         if within is None:
-            yield _trimmed(placed.start, old, new)
+            yield _trimmed(positioned.start, old, new)
         else:
-            yield from _by_line(placed.start, old, new, within)
+            yield from _by_line(positioned.start, old, new, within)
 
 
-def while_typing(view: View, offset: int, typed: str) -> Iterator[Change]:
+def while_typing(document: Document, offset: int, typed: str) -> Iterator[Change]:
     """Yield what formats the lines that are done: above a new line, or of a block just closed.
 
     The line that is being written on is left to its writer, and no line comes or goes.
     """
-    text = view.source.text
+    text = document.source.text
     line = text.rfind("\n", 0, offset) + 1
     if typed == "\n":
         first, end = text.rfind("\n", 0, max(line - 1, 0)) + 1, line
     else:
-        piece = next((each for each in view.placed if each.start <= offset <= each.end), None)
-        first, end = piece.start if piece else line, len(text)
-    for start, until, new in changes(view, (min(first + 1, offset), max(first, offset - 1))):
+        chunk = next(
+            (each for each in document.positioned if each.start <= offset <= each.end), None
+        )
+        first, end = chunk.start if chunk else line, len(text)
+    for start, until, new in changes(document, (min(first + 1, offset), max(first, offset - 1))):
         for old, wanted in zip(_lines(text[start:until]), _lines(new), strict=False):
             same = "".join(old.split()) == "".join(wanted.split())
             if old != wanted and same and first <= start and start + len(old) <= end:
@@ -59,13 +61,13 @@ def while_typing(view: View, offset: int, typed: str) -> Iterator[Change]:
             start += len(old)
 
 
-def is_sound(view: View) -> bool:
+def is_valid(document: Document) -> bool:
     """Say whether the parser has nothing to say about a file."""
-    if view.source.problems or not all(each.piece.is_sound for each in view.placed):
+    if document.source.problems or not all(each.chunk.is_valid for each in document.positioned):
         return False
     found: list[Diagnostic] = []
-    items = [item for each in view.placed for item in each.piece.items]
-    check_order(items, TreeBuilder(view.source, found))
+    items = [item for each in document.positioned for item in each.chunk.items]
+    check_order(items, TreeBuilder(document.source, found))
     return not found
 
 
@@ -81,13 +83,13 @@ def _trimmed(start: int, old: str, new: str) -> Change:
 
 def _by_line(start: int, old: str, new: str, within: tuple[int, int]) -> Iterator[Change]:
     before, after = _lines(old), _lines(new)
-    places = [start]
+    positions = [start]
     for line in before:
-        places.append(places[-1] + len(line))
+        positions.append(positions[-1] + len(line))
     for tag, first, last, begin, end in SequenceMatcher(None, before, after).get_opcodes():
-        touches = places[first] <= within[1] and places[last] >= within[0]
+        touches = positions[first] <= within[1] and positions[last] >= within[0]
         if tag != "equal" and touches:
-            yield places[first], places[last], "".join(after[begin:end])
+            yield positions[first], positions[last], "".join(after[begin:end])
 
 
 def _lines(text: str) -> list[str]:

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from planc import model as m
-from planc.lsp.documentation import (
+from planc.lsp.constant_values import Values, format_constant, scalar
+from planc.lsp.document import Document, PositionedChunk
+from planc.lsp.keyword_docs import (
     about_expectations,
     about_fault,
     about_function,
@@ -13,110 +15,114 @@ from planc.lsp.documentation import (
     about_unit,
     fenced,
 )
-from planc.lsp.linting import about_rule
-from planc.lsp.navigation import meaning_at
-from planc.lsp.project import Meaning, Project
-from planc.lsp.values import Values, scalar, shown
-from planc.lsp.view import Placed, View
-from planc.syntax.words import Word
+from planc.lsp.lint_diagnostics import about_rule
+from planc.lsp.navigation import symbol_at
+from planc.lsp.project import Project, ResolvedSymbol
+from planc.syntax.tokens import Token
 from planc.vocabulary import FAULTS, MEASURES, UNITS
 
-_FACTS = 12
+_MAX_DECLARATION_LINES = 12
 """Lines of a declaration that are shown."""
 
 
 def hover(project: Project, path: str, offset: int) -> tuple[str, int, int] | None:
     """Return Markdown for a place, and the stretch that it is about."""
-    found = meaning_at(project, path, offset)
+    found = symbol_at(project, path, offset)
     if found is not None:
-        site, meaning = found
-        if text := about_name(project, site.view, site.placed, meaning):
+        site, resolved = found
+        if text := about_name(project, site.document, site.positioned, resolved):
             return text, site.start, site.end
-    view = project.view(path)
-    placed = view.at(offset)
-    word = _word_at(placed, offset - placed.start)
-    if word is None:
+    document = project.document(path)
+    positioned = document.at(offset)
+    token = _word_at(positioned, offset - positioned.start)
+    if token is None:
         return None
-    text = about_word(placed, word)
-    return (text, placed.start + word.start, placed.start + word.end) if text else None
+    text = about_word(positioned, token)
+    return (text, positioned.start + token.start, positioned.start + token.end) if text else None
 
 
-def _word_at(placed: Placed, offset: int) -> Word | None:
-    words = placed.piece.words
-    return next((each for each in words if each.start <= offset <= each.end
+def _word_at(positioned: PositionedChunk, offset: int) -> Token | None:
+    tokens = positioned.chunk.tokens
+    return next((each for each in tokens if each.start <= offset <= each.end
                  and each.kind not in ("_NL", "_ROW", "TEXT")), None)  # fmt: skip
 
 
 # --- names --------------------------------------------------------------------------------------
 
 
-def about_name(project: Project, view: View, placed: Placed, meaning: Meaning) -> str:
+def about_name(
+    project: Project, document: Document, positioned: PositionedChunk, resolved: ResolvedSymbol
+) -> str:
     """Describe what a name stands for; "" when there is nothing to say."""
-    match meaning.kind:
+    match resolved.kind:
         case "function":
-            return about_function(meaning.name)
+            return about_function(resolved.name)
         case "backend" | "outcome" | "word" | "field" | "severity" | "route" | "hook":
             return ""
         case "rule":
-            return about_rule(meaning.name)
+            return about_rule(resolved.name)
         case "tag" | "cover" | "label":
-            return f"{meaning.kind} `{meaning.name}`"
-    if ":" in meaning.owner:
-        return _local(project, view, placed, meaning)
-    if meaning.owner:
-        return _member(project, meaning)
-    return _declared(project, meaning)
+            return f"{resolved.kind} `{resolved.name}`"
+    if ":" in resolved.owner:
+        return _local(project, document, positioned, resolved)
+    if resolved.owner:
+        return _member(project, resolved)
+    return _declared(project, resolved)
 
 
-def _local(project: Project, view: View, placed: Placed, meaning: Meaning) -> str:
-    start = int(meaning.owner.partition(":")[2])
-    local = view.local(placed, start)
+def _local(
+    project: Project, document: Document, positioned: PositionedChunk, resolved: ResolvedSymbol
+) -> str:
+    start = int(resolved.owner.partition(":")[2])
+    local = document.local(positioned, start)
     if local is None:
         return ""
-    line = placed.piece.source.line(placed.piece.source.line_and_column(start)[0]).strip()
-    parts = [f"{meaning.kind} `{meaning.name}`", fenced(line)]
-    if meaning.kind == "variable" and (value := _bound(project, view, placed, meaning.name)):
+    line = positioned.chunk.source.line(positioned.chunk.source.line_and_column(start)[0]).strip()
+    parts = [f"{resolved.kind} `{resolved.name}`", fenced(line)]
+    if resolved.kind == "variable" and (
+        value := _bound(project, document, positioned, resolved.name)
+    ):
         parts.append(value)
     return "\n\n".join(parts)
 
 
-def _bound(project: Project, view: View, placed: Placed, name: str) -> str:
+def _bound(project: Project, document: Document, positioned: PositionedChunk, name: str) -> str:
     """Say what a `let` of a scenario comes to, where the plan fixes it."""
-    found = Values(project, view).scenario(placed)
+    found = Values(project, document).scenario(positioned)
     for each in m.walk(found[0]) if found else ():
         if isinstance(each, m.Bind) and each.name == name and each.value is not None:
-            return _valued(each.value)
+            return _describe_value(each.value)
     return ""
 
 
-def _valued(value: m.Expression) -> str:
-    text = shown(value)
+def _describe_value(value: m.Expression) -> str:
+    text = format_constant(value)
     return f"= {text} ({value.type})" if text else f"a {value.type}" * (value.type != "any")
 
 
-def _member(project: Project, meaning: Meaning) -> str:
-    place = project.defined_at(meaning)
+def _member(project: Project, resolved: ResolvedSymbol) -> str:
+    place = project.defined_at(resolved)
     if place is None:
         return ""
-    view, start, _ = place
-    line = view.source.line(view.source.line_and_column(start)[0]).strip()
-    return f"{meaning.kind} of `{meaning.owner}` ({view.path})\n\n{fenced(line)}"
+    document, start, _ = place
+    line = document.source.line(document.source.line_and_column(start)[0]).strip()
+    return f"{resolved.kind} of `{resolved.owner}` ({document.path})\n\n{fenced(line)}"
 
 
-def _declared(project: Project, meaning: Meaning) -> str:
-    view = project.view(meaning.path)
-    found = view.symbols.get(meaning.name)
-    if meaning.kind == "alias" or found is None:
-        paths = [path for path, alias in project.used(view).items() if alias == meaning.name]
+def _declared(project: Project, resolved: ResolvedSymbol) -> str:
+    document = project.document(resolved.path)
+    found = document.symbols.get(resolved.name)
+    if resolved.kind == "alias" or found is None:
+        paths = [path for path, alias in project.used(document).items() if alias == resolved.name]
         return f"library `{paths[0]}`" if paths else ""
-    parts = [f"{meaning.kind} `{meaning.name}` ({view.path})"]
-    if comment := comment_above(view.source.text, found.start):
+    parts = [f"{resolved.kind} `{resolved.name}` ({document.path})"]
+    if comment := comment_above(document.source.text, found.start):
         parts.append(comment)
     node = found.declaration.node
-    text = found.placed.piece.text[node.span.start : node.span.end].splitlines()
-    more = ["  ..."] if len(text) > _FACTS else []
-    parts.append(fenced("\n".join([*text[:_FACTS], *more])))
-    model = Values(project, view).declaration(meaning.name)
+    text = found.positioned.chunk.text[node.span.start : node.span.end].splitlines()
+    more = ["  ..."] if len(text) > _MAX_DECLARATION_LINES else []
+    parts.append(fenced("\n".join([*text[:_MAX_DECLARATION_LINES], *more])))
+    model = Values(project, document).declaration(resolved.name)
     if fact := _fact(model):
         parts.append(fact)
     return "\n\n".join(parts)
@@ -126,12 +132,16 @@ def _fact(model: m.Declaration | None) -> str:
     """Say what the compiler has found out about a declaration."""
     match model:
         case m.Let(value=value):
-            return _valued(value)
+            return _describe_value(value)
         case m.Cluster(node_names=names) if names:
             many = len(names) > 8
             return f"nodes: {', '.join(names[:8])}{', ...' if many else ''} ({len(names)})"
         case m.Workload(rate=m.Rate(start=start)):
-            return f"an open loop at {shown(start)}" if shown(start) else "an open loop"
+            return (
+                f"an open loop at {format_constant(start)}"
+                if format_constant(start)
+                else "an open loop"
+            )
         case m.Workload():
             return "a closed loop: each client waits for its answer"
     return ""
@@ -154,34 +164,34 @@ def comment_above(text: str, start: int) -> str:
 # --- words of the language ----------------------------------------------------------------------
 
 
-def about_word(placed: Placed, word: Word) -> str:
+def about_word(positioned: PositionedChunk, token: Token) -> str:
     """Describe a keyword, a quantity, or a word of one of the closed sets."""
-    if word.kind == "QUANTITY":
-        return _quantity(word.text)
-    if not word.text[0].isalpha():
+    if token.kind == "QUANTITY":
+        return _quantity(token.text)
+    if not token.text[0].isalpha():
         return ""
-    statement = _statement_of(placed, word)
-    if statement and word.kind in ("DASHED", "NAME"):
-        return about_property(word.text)
+    statement = _statement_of(positioned, token)
+    if statement and token.kind in ("DASHED", "NAME"):
+        return about_property(token.text)
     first = statement[0].text if statement else ""
-    if text := _fault(statement, word):
+    if text := _fault(statement, token):
         return text
-    if text := _measure(statement, word):
+    if text := _measure(statement, token):
         return text
-    return about_keyword(word.text, first, _block_of(placed, word))
+    return about_keyword(token.text, first, _block_of(positioned, token))
 
 
-def _measure(statement: list[Word], word: Word) -> str:
+def _measure(statement: list[Token], token: Token) -> str:
     """Describe an expectation by the words that it has to itself."""
-    if not any(each.kind == "EXPECT" for each in statement) or word not in statement:
+    if not any(each.kind == "EXPECT" for each in statement) or token not in statement:
         return ""
-    texts, at = [each.text for each in statement], statement.index(word)
-    if word.text in (*_OF_METRICS, "metric") and "metric" in texts[at : at + 3]:
+    texts, at = [each.text for each in statement], statement.index(token)
+    if token.text in (*_OF_METRICS, "metric") and "metric" in texts[at : at + 3]:
         return about_measure("metric")
     for name in sorted(MEASURES, key=len, reverse=True):
-        said = name.split()
-        starts = range(max(at - len(said) + 1, 0), at + 1)
-        if any(texts[start : start + len(said)] == said for start in starts):
+        name_words = name.split()
+        starts = range(max(at - len(name_words) + 1, 0), at + 1)
+        if any(texts[start : start + len(name_words)] == name_words for start in starts):
             return about_measure(name)
     return about_expectations() if texts[2:4] == ["log", "line"] and at < 5 else ""
 
@@ -189,21 +199,21 @@ def _measure(statement: list[Word], word: Word) -> str:
 _OF_METRICS = ("increase", "rate", "max", "min", "mean")
 
 
-def _fault(statement: list[Word], word: Word) -> str:
+def _fault(statement: list[Token], token: Token) -> str:
     """Describe a fault by the first words of its form."""
-    index = statement.index(word) if word in statement else -1
+    index = statement.index(token) if token in statement else -1
     after = statement[index + 1].text if 0 <= index < len(statement) - 1 else ""
-    for kind in (f"{word.text}_{after}", word.text, f"{word.text}_{after}s"):
-        if kind in FAULTS and FAULTS[kind].form.startswith(word.text):
+    for kind in (f"{token.text}_{after}", token.text, f"{token.text}_{after}s"):
+        if kind in FAULTS and FAULTS[kind].form.startswith(token.text):
             return about_fault(kind)
     return ""
 
 
-def _statement_of(placed: Placed, word: Word) -> list[Word]:
-    found: list[Word] = []
-    for each in placed.piece.words:
+def _statement_of(positioned: PositionedChunk, token: Token) -> list[Token]:
+    found: list[Token] = []
+    for each in positioned.chunk.tokens:
         if each.kind in ("_NL", "LBRACE"):
-            if each.start > word.start:
+            if each.start > token.start:
                 break
             found = []
         else:
@@ -211,11 +221,11 @@ def _statement_of(placed: Placed, word: Word) -> list[Word]:
     return found
 
 
-def _block_of(placed: Placed, word: Word) -> str:
+def _block_of(positioned: PositionedChunk, token: Token) -> str:
     """Return the kind of the outermost block in which a word stands."""
-    item = next((each for each in placed.piece.items
-                 if each.span.start <= word.start < each.span.end), None)  # fmt: skip
-    is_head = item is None or word.start == item.span.start
+    item = next((each for each in positioned.chunk.items
+                 if each.span.start <= token.start < each.span.end), None)  # fmt: skip
+    is_head = item is None or token.start == item.span.start
     return "declaration" if is_head else type(item).__name__.lower()
 
 

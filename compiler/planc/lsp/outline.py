@@ -7,9 +7,9 @@ from typing import cast
 
 from lsprotocol import types as lsp
 
-from planc.lsp.positions import Places
+from planc.lsp.document import Document, PositionedChunk
+from planc.lsp.positions import PositionMap
 from planc.lsp.project import Project
-from planc.lsp.view import Placed, View
 from planc.syntax import nodes as n
 
 Kind = lsp.SymbolKind
@@ -18,95 +18,100 @@ _KINDS: dict[type[n.Node], lsp.SymbolKind] = {
     n.Workload: Kind.Event, n.FaultDeclaration: Kind.Function, n.Mock: Kind.Module,
     n.Machine: Kind.Class, n.Schedule: Kind.Class,
 }  # fmt: skip
-MOST = 500
+MAX_SYMBOLS = 500
 """Symbols that are returned for one search."""
 
 
 class Outline:
     """Makes the symbols of one file."""
 
-    def __init__(self, view: View, places: Places) -> None:
-        self.view = view
-        self.places = places
+    def __init__(self, document: Document, positions: PositionMap) -> None:
+        self.document = document
+        self.positions = positions
 
     def symbols(self) -> list[lsp.DocumentSymbol]:
-        return [each for placed in self.view.placed for each in self._of_piece(placed)]
+        return [
+            each for positioned in self.document.positioned for each in self._of_chunk(positioned)
+        ]
 
-    def _of_piece(self, placed: Placed) -> Iterator[lsp.DocumentSymbol]:
-        for node in placed.piece.items:
+    def _of_chunk(self, positioned: PositionedChunk) -> Iterator[lsp.DocumentSymbol]:
+        for node in positioned.chunk.items:
             match node:
                 case n.Header(title=title, kind=kind):
-                    yield self._symbol(placed, node, title, Kind.File, kind)
+                    yield self._symbol(positioned, node, title, Kind.File, kind)
                 case n.Scenario(title=title):
-                    inside = [*self._inside(placed, node)]
-                    yield self._symbol(placed, node, title, Kind.Method, "scenario", inside)
+                    inside = [*self._inside(positioned, node)]
+                    yield self._symbol(positioned, node, title, Kind.Method, "scenario", inside)
                 case n.Let(name=name):
-                    yield self._symbol(placed, node, name, Kind.Constant, "let")
+                    yield self._symbol(positioned, node, name, Kind.Constant, "let")
                 case _ if type(node) in _KINDS:
                     name = cast(n.Name, node.name)  # type: ignore[attr-defined]
                     word = type(node).__name__.lower().removesuffix("declaration")
-                    inside = [*self._inside(placed, node)]
-                    yield self._symbol(placed, node, name, _KINDS[type(node)], word, inside)
+                    inside = [*self._inside(positioned, node)]
+                    yield self._symbol(positioned, node, name, _KINDS[type(node)], word, inside)
 
-    def _inside(self, placed: Placed, node: n.Node) -> Iterator[lsp.DocumentSymbol]:
+    def _inside(self, positioned: PositionedChunk, node: n.Node) -> Iterator[lsp.DocumentSymbol]:
         for line in getattr(node, "body", ()):
             match line:
                 case n.Operation(name=name):
-                    yield self._symbol(placed, line, name, Kind.Method, "operation")
+                    yield self._symbol(positioned, line, name, Kind.Method, "operation")
                 case n.Plant(name=name):
-                    yield self._symbol(placed, line, name, Kind.Event, "plant")
+                    yield self._symbol(positioned, line, name, Kind.Event, "plant")
                 case n.Role(name=name):
-                    yield self._symbol(placed, line, name, Kind.EnumMember, "role")
+                    yield self._symbol(positioned, line, name, Kind.EnumMember, "role")
                 case n.Setting(word="param", arguments=(n.Name() as name, _)):
-                    yield self._symbol(placed, line, name, Kind.Property, "param")
+                    yield self._symbol(positioned, line, name, Kind.Property, "param")
                 case n.Ports(ports=ports):
                     for port in ports:
-                        yield self._symbol(placed, port.name, port.name, Kind.Field, "port")
+                        yield self._symbol(positioned, port.name, port.name, Kind.Field, "port")
                 case n.Cluster(name=name):
-                    yield self._symbol(placed, line, name, Kind.Struct, "cluster")
+                    yield self._symbol(positioned, line, name, Kind.Struct, "cluster")
                 case n.Run(workloads=workloads):
-                    yield self._symbol(placed, line, workloads[0], Kind.Event, "run")
+                    yield self._symbol(positioned, line, workloads[0], Kind.Event, "run")
 
     def _symbol(
         self,
-        placed: Placed,
+        positioned: PositionedChunk,
         node: n.Node,
         name: n.Name | n.Text,
         kind: lsp.SymbolKind,
         detail: str,
         children: list[lsp.DocumentSymbol] | None = None,
     ) -> lsp.DocumentSymbol:
-        at = placed.start
+        at = positioned.start
         return lsp.DocumentSymbol(
-            _title(placed, name) or detail,
+            _title(positioned, name) or detail,
             kind,
-            self.places.range(at + node.span.start, at + node.span.end),
-            self.places.range(at + name.span.start, at + name.span.end),
+            self.positions.range(at + node.span.start, at + node.span.end),
+            self.positions.range(at + name.span.start, at + name.span.end),
             detail=detail,
             children=children or None,
         )
 
 
-def _title(placed: Placed, name: n.Name | n.Text) -> str:
+def _title(positioned: PositionedChunk, name: n.Name | n.Text) -> str:
     if isinstance(name, n.Name):
         return name.id
-    return placed.piece.text[name.span.start : name.span.end].strip('" \n')
+    return positioned.chunk.text[name.span.start : name.span.end].strip('" \n')
 
 
-def project_symbols(project: Project, query: str) -> Iterator[tuple[View, int, int, str, str]]:
+def project_symbols(project: Project, query: str) -> Iterator[tuple[Document, int, int, str, str]]:
     """Yield declarations and scenarios whose names hold the letters of `query` in order."""
     wanted = query.lower()
     for path in project.paths():
-        view = project.view(path)
-        for placed in view.placed:
-            for node in placed.piece.items:
+        document = project.document(path)
+        for positioned in document.positioned:
+            for node in positioned.chunk.items:
                 name = getattr(node, "title", None) or getattr(node, "name", None)
                 if not isinstance(name, n.Name | n.Text) or isinstance(node, n.Header):
                     continue
-                text = _title(placed, name)
+                text = _title(positioned, name)
                 if _holds(text.lower(), wanted):
-                    start, end = placed.start + name.span.start, placed.start + name.span.end
-                    yield view, start, end, text, type(node).__name__.lower()
+                    start, end = (
+                        positioned.start + name.span.start,
+                        positioned.start + name.span.end,
+                    )
+                    yield document, start, end, text, type(node).__name__.lower()
 
 
 def _holds(text: str, wanted: str) -> bool:
@@ -118,26 +123,26 @@ def _holds(text: str, wanted: str) -> bool:
     return True
 
 
-def folds(view: View) -> Iterator[tuple[int, int, bool]]:
+def folds(document: Document) -> Iterator[tuple[int, int, bool]]:
     """Yield stretches that can be folded, from their first line to their last; comments marked."""
-    for placed in view.placed:
+    for positioned in document.positioned:
         opened: list[int] = []
-        for word in placed.piece.words:
+        for word in positioned.chunk.tokens:
             if word.kind in ("LBRACE", "_RECORD", "LSQB", "LPAR"):
                 opened.append(word.start)
             elif word.kind in ("RBRACE", "RSQB", "RPAR") and opened:
-                yield placed.start + opened.pop(), placed.start + word.start, False
+                yield positioned.start + opened.pop(), positioned.start + word.start, False
             elif word.kind == "TEXT" and "\n" in word.text:
-                yield placed.start + word.start, placed.start + word.end, False
-        yield from _comments(placed)
+                yield positioned.start + word.start, positioned.start + word.end, False
+        yield from _comments(positioned)
 
 
-def _comments(placed: Placed) -> Iterator[tuple[int, int, bool]]:
+def _comments(positioned: PositionedChunk) -> Iterator[tuple[int, int, bool]]:
     first = last = None
-    for each in [*(c for c in placed.piece.comments if c.own_line), None]:
+    for each in [*(c for c in positioned.chunk.comments if c.own_line), None]:
         if each is not None and last is not None and each.span.line == last.span.line + 1:
             last = each
             continue
         if first is not None and last is not None and first is not last:
-            yield placed.start + first.span.start, placed.start + last.span.end, True
+            yield positioned.start + first.span.start, positioned.start + last.span.end, True
         first = last = each

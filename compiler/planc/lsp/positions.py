@@ -39,7 +39,7 @@ class Encoding:
         return len(line)
 
 
-class Places:
+class PositionMap:
     """The places of one text, from offsets to positions and back; nothing is out of range."""
 
     def __init__(self, source: SourceFile, encoding: Encoding) -> None:

@@ -13,7 +13,8 @@ from planc.analysis.paths import Found, resolve
 from planc.config import CONFIGS, Config, ConfigError, load_config
 from planc.config.catalogue import read_catalogue
 from planc.diagnostics import Diagnostic
-from planc.lsp.names import (
+from planc.lsp.document import DeclarationSite, Document, PositionedChunk
+from planc.lsp.name_index import (
     Alias,
     Declaration,
     Declared,
@@ -23,17 +24,16 @@ from planc.lsp.names import (
     Occurrence,
     Owner,
     Target,
-    Word,
+    Undeclared,
 )
-from planc.lsp.view import Declaring, Placed, View
-from planc.pipeline.discover import find_plans
+from planc.pipeline.plan_discovery import find_plans
 from planc.source import SourceFile, load
 from planc.source.load import from_text
 from planc.syntax import nodes as n
 
 
 @dataclass(frozen=True, slots=True)
-class Meaning:
+class ResolvedSymbol:
     """What a name stands for; two names mean the same when their meanings are equal."""
 
     kind: str
@@ -49,17 +49,17 @@ class Meaning:
 class Site:
     """A name somewhere in the project."""
 
-    view: View
-    placed: Placed
+    document: Document
+    positioned: PositionedChunk
     occurrence: Occurrence
 
     @property
     def start(self) -> int:
-        return self.placed.start + self.occurrence.start
+        return self.positioned.start + self.occurrence.start
 
     @property
     def end(self) -> int:
-        return self.placed.start + self.occurrence.end
+        return self.positioned.start + self.occurrence.end
 
 
 class Project:
@@ -68,9 +68,9 @@ class Project:
     def __init__(self, root: str) -> None:
         self.root = root
         self.texts: dict[str, str] = {}
-        self._views: dict[str, tuple[object, View]] = {}
+        self._views: dict[str, tuple[object, Document]] = {}
         self._config: tuple[object, Config] | None = None
-        self._uses: dict[str, tuple[View, dict[str, str | None]]] = {}
+        self._uses: dict[str, tuple[Document, dict[str, str | None]]] = {}
 
     # --- files ----------------------------------------------------------------------------------
 
@@ -80,16 +80,16 @@ class Project:
     def close(self, path: str) -> None:
         self.texts.pop(path, None)
 
-    def view(self, path: str) -> View:
+    def document(self, path: str) -> Document:
         """Return a file as it is now; a missing one is unreadable and empty."""
         text = self.texts.get(path)
         stamp: object = text if text is not None else self._stamp(path)
         before = self._views.get(path)
         if before is not None and (before[0] is stamp or before[0] == stamp):
             return before[1]
-        view = View(path, self._source(path, text), before[1] if before else None)
-        self._views[path] = stamp, view
-        return view
+        document = Document(path, self._source(path, text), before[1] if before else None)
+        self._views[path] = stamp, document
+        return document
 
     def _source(self, path: str, text: str | None) -> SourceFile:
         if text is not None:
@@ -124,86 +124,92 @@ class Project:
         found, _ = find_plans(self.root, self.config, [])
         return sorted({*found, *self.texts})
 
-    def used(self, view: View) -> dict[str, str | None]:
+    def used(self, document: Document) -> dict[str, str | None]:
         """Return the files that a file uses, with the names it gives them."""
-        known = self._uses.get(view.path)
-        if known is not None and known[0] is view:
+        known = self._uses.get(document.path)
+        if known is not None and known[0] is document:
             return known[1]
         found: dict[str, str | None] = {}
-        for _, node in view.uses:
-            path = self.target_of(view, node)
-            if path is not None and path != view.path:
+        for _, node in document.uses:
+            path = self.target_of(document, node)
+            if path is not None and path != document.path:
                 found.setdefault(path, node.alias.id if node.alias else None)
-        self._uses[view.path] = view, found
+        self._uses[document.path] = document, found
         return found
 
-    def target_of(self, view: View, node: n.Use) -> str | None:
+    def target_of(self, document: Document, node: n.Use) -> str | None:
         """Return the file that a `use` leads to."""
         text = "".join(part for part in node.path.parts if isinstance(part, str))
-        found = resolve(Path(self.root), view.path, text)
+        found = resolve(Path(self.root), document.path, text)
         return found.path if isinstance(found, Found) else None
 
-    def users(self, path: str) -> list[View]:
+    def users(self, path: str) -> list[Document]:
         """Return the files that use a file."""
-        return [view for each in self.paths() if path in self.used(view := self.view(each))]
+        return [
+            document for each in self.paths() if path in self.used(document := self.document(each))
+        ]
 
-    def reach(self, path: str) -> list[View]:
+    def reach(self, path: str) -> list[Document]:
         """Return a file and all that it uses, directly or not."""
-        found: dict[str, View] = {}
+        found: dict[str, Document] = {}
         waiting = [path]
         while waiting:
             current = waiting.pop()
             if current not in found:
-                found[current] = self.view(current)
+                found[current] = self.document(current)
                 waiting += self.used(found[current])
         return list(found.values())
 
     # --- names ----------------------------------------------------------------------------------
 
-    def lookup(self, view: View, name: str) -> tuple[View, Declaring] | None:
+    def lookup(self, document: Document, name: str) -> tuple[Document, DeclarationSite] | None:
         """Find a declaration by its name in a file: `alias.name`, own ones, those of libraries."""
         alias, dot, inner = name.partition(".")
-        if not dot and name in view.symbols:
-            return view, view.symbols[name]
-        for path, called in self.used(view).items():
-            library = self.view(path)
+        if not dot and name in document.symbols:
+            return document, document.symbols[name]
+        for path, called in self.used(document).items():
+            library = self.document(path)
             wanted = inner if dot and called == alias else name if not called else None
             if wanted and wanted in library.symbols:
                 return library, library.symbols[wanted]
         return None
 
-    def declared(self, view: View) -> Iterator[tuple[str, View, Declaring]]:
+    def declared(self, document: Document) -> Iterator[tuple[str, Document, DeclarationSite]]:
         """Yield every declaration that can be said in a file, as it is said there."""
-        for name, found in view.symbols.items():
-            yield name, view, found
-        for path, alias in self.used(view).items():
-            library = self.view(path)
+        for name, found in document.symbols.items():
+            yield name, document, found
+        for path, alias in self.used(document).items():
+            library = self.document(path)
             for name, found in library.symbols.items():
                 yield f"{alias}.{name}" if alias else name, library, found
 
-    def owner(self, view: View, placed: Placed, owner: Owner) -> tuple[View, Declaration] | None:
+    def owner(
+        self, document: Document, positioned: PositionedChunk, owner: Owner
+    ) -> tuple[Document, Declaration] | None:
         """Return the declaration that owns a member."""
         if isinstance(owner, Local):
-            local = view.local(placed, owner.start)
-            return (view, Declaration("cluster", local.node, owner.start)) if local else None
-        found = self.lookup(view, owner.name)
+            local = document.local(positioned, owner.start)
+            return (document, Declaration("cluster", local.node, owner.start)) if local else None
+        found = self.lookup(document, owner.name)
         return (found[0], found[1].declaration) if found else None
 
-    def member(self, view: View, placed: Placed, target: Member) -> tuple[View, str] | None:
+    def member(
+        self, document: Document, positioned: PositionedChunk, target: Member
+    ) -> tuple[Document, str] | None:
         """Return the file and the name of the declaration that has a member."""
         for owner in target.owners:
-            for found, declaration in self._possible(view, placed, owner, target.group):
+            for found, declaration in self._possible(document, positioned, owner, target.group):
                 name = declaration.node.name.id
                 symbol = found.symbols.get(name)
-                names = symbol.placed.piece.names if symbol else None
+                names = symbol.positioned.chunk.names if symbol else None
                 if names and (name, target.group, target.name) in names.members:
                     return found, name
         return None
 
     def _possible(
-        self, view: View, placed: Placed, owner: Owner, group: str
-    ) -> Iterator[tuple[View, Declaration]]:
-        found = self.owner(view, placed, owner)
+        self, document: Document, positioned: PositionedChunk, owner: Owner, group: str
+    ) -> Iterator[tuple[Document, Declaration]]:
+        found = self.owner(document, positioned, owner)
         if found is None:
             return
         yield found
@@ -217,97 +223,103 @@ class Project:
                 if isinstance(line, n.Nodes):
                     yield from self._named(inner, line.service)
 
-    def _named(self, view: View, node: n.Node) -> Iterator[tuple[View, Declaration]]:
-        if found := self.lookup(view, said(node)):
+    def _named(self, document: Document, node: n.Node) -> Iterator[tuple[Document, Declaration]]:
+        if found := self.lookup(document, qualified_name(node)):
             yield found[0], found[1].declaration
 
-    def meaning(self, view: View, placed: Placed, target: Target) -> Meaning | None:
+    def meaning(
+        self, document: Document, positioned: PositionedChunk, target: Target
+    ) -> ResolvedSymbol | None:
         """Say what a name stands for; None when nothing is known of it."""
         match target:
             case Local(kind=kind, start=start):
-                local = view.local(placed, start)
+                local = document.local(positioned, start)
                 name = local.name if local else ""
-                return Meaning(kind, view.path, f"{placed.index}:{start}", name)
+                return ResolvedSymbol(kind, document.path, f"{positioned.index}:{start}", name)
             case Declared(name=name) | Free(name=name):
-                return self._declared(view, name)
+                return self._declared(document, name)
             case Alias(name=name):
-                known = name in self.used(view).values() or any(
-                    node.alias and node.alias.id == name for _, node in view.uses
+                known = name in self.used(document).values() or any(
+                    node.alias and node.alias.id == name for _, node in document.uses
                 )
-                return Meaning("alias", view.path, "", name) if known else None
+                return ResolvedSymbol("alias", document.path, "", name) if known else None
             case Member(group=group, name=name):
-                found = self.member(view, placed, target)
-                return Meaning(group, found[0].path, found[1], name) if found else None
-            case Word(group="plant", name=name):
-                return self._plant(view, name)
-            case Word(group=group, name=name):
-                return Meaning(group, "", "", name)
+                found = self.member(document, positioned, target)
+                return ResolvedSymbol(group, found[0].path, found[1], name) if found else None
+            case Undeclared(group="plant", name=name):
+                return self._plant(document, name)
+            case Undeclared(group=group, name=name):
+                return ResolvedSymbol(group, "", "", name)
 
-    def _declared(self, view: View, name: str) -> Meaning | None:
-        if found := self.lookup(view, name):
+    def _declared(self, document: Document, name: str) -> ResolvedSymbol | None:
+        if found := self.lookup(document, name):
             kind = found[1].declaration.kind
-            return Meaning(kind, found[0].path, "", found[1].declaration.node.name.id)
+            return ResolvedSymbol(kind, found[0].path, "", found[1].declaration.node.name.id)
         owner, dot, field = name.partition(".")
-        if dot and self.lookup(view, owner):
-            return Meaning("field", "", "", field)
+        if dot and self.lookup(document, owner):
+            return ResolvedSymbol("field", "", "", field)
         return None
 
-    def _plant(self, view: View, name: str) -> Meaning | None:
-        for each in self.reach(view.path):
+    def _plant(self, document: Document, name: str) -> ResolvedSymbol | None:
+        for each in self.reach(document.path):
             for owner, found in each.symbols.items():
-                if (owner, "plant", name) in found.placed.piece.names.members:
-                    return Meaning("plant", each.path, owner, name)
+                if (owner, "plant", name) in found.positioned.chunk.names.members:
+                    return ResolvedSymbol("plant", each.path, owner, name)
         return None
 
-    def defined_at(self, meaning: Meaning) -> tuple[View, int, int] | None:
+    def defined_at(self, resolved: ResolvedSymbol) -> tuple[Document, int, int] | None:
         """Return the place where what a name means is defined."""
-        if not meaning.path:
+        if not resolved.path:
             return None
-        view = self.view(meaning.path)
-        if meaning.kind == "alias":
-            for placed, node in view.uses:
-                if node.alias and node.alias.id == meaning.name:
-                    start = placed.start + node.alias.span.start
-                    return view, start, start + len(meaning.name)
+        document = self.document(resolved.path)
+        if resolved.kind == "alias":
+            for positioned, node in document.uses:
+                if node.alias and node.alias.id == resolved.name:
+                    start = positioned.start + node.alias.span.start
+                    return document, start, start + len(resolved.name)
             return None
-        if ":" in meaning.owner:
-            index, start = map(int, meaning.owner.split(":"))
-            at = view.placed[index].start + start
-            return view, at, at + len(meaning.name)
-        symbol = view.symbols.get(meaning.owner or meaning.name)
+        if ":" in resolved.owner:
+            index, start = map(int, resolved.owner.split(":"))
+            at = document.positioned[index].start + start
+            return document, at, at + len(resolved.name)
+        symbol = document.symbols.get(resolved.owner or resolved.name)
         if symbol is None:
             return None
-        if not meaning.owner:
-            return view, symbol.start, symbol.start + len(meaning.name)
-        key = meaning.owner, meaning.kind, meaning.name
-        inner = symbol.placed.piece.names.members.get(key)
+        if not resolved.owner:
+            return document, symbol.start, symbol.start + len(resolved.name)
+        key = resolved.owner, resolved.kind, resolved.name
+        inner = symbol.positioned.chunk.names.members.get(key)
         if inner is None:
             return None
-        return view, symbol.placed.start + inner, symbol.placed.start + inner + len(meaning.name)
+        return (
+            document,
+            symbol.positioned.start + inner,
+            symbol.positioned.start + inner + len(resolved.name),
+        )
 
     def site(self, path: str, offset: int) -> Site | None:
         """Return the name at a place."""
-        view = self.view(path)
-        placed = view.at(offset)
-        found = placed.piece.names.at(offset - placed.start)
-        return Site(view, placed, found) if found else None
+        document = self.document(path)
+        positioned = document.at(offset)
+        found = positioned.chunk.names.at(offset - positioned.start)
+        return Site(document, positioned, found) if found else None
 
-    def sites(self, meaning: Meaning) -> Iterator[Site]:
+    def sites(self, resolved: ResolvedSymbol) -> Iterator[Site]:
         """Yield every place of the project where a name means this."""
-        for view in self.who_can_say(meaning):
-            for placed, occurrence in view.occurrences():
-                same = occurrence.name == meaning.name
-                if same and self.meaning(view, placed, occurrence.target) == meaning:
-                    yield Site(view, placed, occurrence)
+        for document in self.documents_in_scope(resolved):
+            for positioned, occurrence in document.occurrences():
+                same = occurrence.name == resolved.name
+                if same and self.meaning(document, positioned, occurrence.target) == resolved:
+                    yield Site(document, positioned, occurrence)
 
-    def who_can_say(self, meaning: Meaning) -> list[View]:
-        if not meaning.path:
-            return [self.view(path) for path in self.paths()]
-        if meaning.kind == "alias" or ":" in meaning.owner:
-            return [self.view(meaning.path)]
-        if meaning.owner:
-            return [self.view(path) for path in self.paths()]
-        return [self.view(meaning.path), *self.users(meaning.path)]
+    def documents_in_scope(self, resolved: ResolvedSymbol) -> list[Document]:
+        if not resolved.path:
+            return [self.document(path) for path in self.paths()]
+        if resolved.kind == "alias" or ":" in resolved.owner:
+            return [self.document(resolved.path)]
+        if resolved.owner:
+            return [self.document(path) for path in self.paths()]
+        return [self.document(resolved.path), *self.users(resolved.path)]
 
     # --- values ---------------------------------------------------------------------------------
 
@@ -315,12 +327,12 @@ class Project:
         """Return an analyzer of the files as they are now, which has analysed nothing yet."""
 
         def read(path: str) -> tuple[n.File, list[Diagnostic]]:
-            return self.view(path).tree(), []
+            return self.document(path).tree(), []
 
         return Analyzer(Analysed(Path(self.root), read))
 
 
-def said(node: n.Node) -> str:
+def qualified_name(node: n.Node) -> str:
     """Return a name as it is said: `lib.kv`."""
     if isinstance(node, n.Attribute) and isinstance(node.value, n.Name):
         return f"{node.value.id}.{node.name}"

@@ -17,21 +17,21 @@ from pygls.exceptions import JsonRpcException, JsonRpcInvalidParams
 from pygls.lsp.server import LanguageServer
 from pygls.uris import to_fs_path
 
-from planc.lsp import highlighting
-from planc.lsp.actions import FIX_ALL, Actions
+from planc.lsp import semantic_tokens as highlighting
+from planc.lsp.code_actions import FIX_ALL, Actions
 from planc.lsp.completion import complete
-from planc.lsp.deltas import Told
+from planc.lsp.document import Document
 from planc.lsp.formatting import Change, changes, while_typing
-from planc.lsp.hints import hints
 from planc.lsp.hover import hover
-from planc.lsp.navigation import HIGHLIGHT, Place, definition, highlights, references
-from planc.lsp.outline import MOST, Outline, folds, project_symbols
-from planc.lsp.positions import Encoding, Places
+from planc.lsp.inlay_hints import hints
+from planc.lsp.navigation import HIGHLIGHT, Location, definition, highlights, references
+from planc.lsp.outline import MAX_SYMBOLS, Outline, folds, project_symbols
+from planc.lsp.positions import Encoding, PositionMap
 from planc.lsp.project import Project
-from planc.lsp.renaming import Refused, prepare, rename
+from planc.lsp.rename_symbol import RenameError, prepare, rename
+from planc.lsp.semantic_token_deltas import TokenCache
 from planc.lsp.session import Session
-from planc.lsp.signatures import signature
-from planc.lsp.view import View
+from planc.lsp.signature_help import signature
 
 Handler = TypeVar("Handler", bound=Callable[..., Any])
 log = logging.getLogger("planc.lsp")
@@ -43,20 +43,20 @@ class Server(LanguageServer):
     def __init__(self, version: str) -> None:
         super().__init__("planc", version)
         self.session = Session(self.text_document_publish_diagnostics)
-        self.told = Told()
+        self.token_cache = TokenCache()
 
     def at(self, uri: str, position: lsp.Position) -> tuple[Project, str, int]:
         project, path = self.session.locate(uri)
-        return project, path, self.session.places(project, path).offset(position)
+        return project, path, self.session.positions(project, path).offset(position)
 
-    def file(self, uri: str) -> tuple[Project, View, Places]:
+    def file(self, uri: str) -> tuple[Project, Document, PositionMap]:
         project, path = self.session.locate(uri)
-        return project, project.view(path), self.session.places(project, path)
+        return project, project.document(path), self.session.positions(project, path)
 
-    def location(self, project: Project, place: Place) -> lsp.Location:
-        places = self.session.places(project, place.path)
+    def location(self, project: Project, place: Location) -> lsp.Location:
+        positions = self.session.positions(project, place.path)
         return lsp.Location(
-            self.session.uri(project, place.path), places.range(place.start, place.end)
+            self.session.uri(project, place.path), positions.range(place.start, place.end)
         )
 
     def can(self, *words: str) -> bool:
@@ -67,7 +67,7 @@ class Server(LanguageServer):
         return bool(found)
 
 
-def safely(handler: Handler) -> Handler:
+def log_exceptions(handler: Handler) -> Handler:
     """Make a handler answer with nothing where it would fail."""
 
     @functools.wraps(handler)
@@ -87,14 +87,14 @@ def make(version: str) -> Server:
     """Return a server with all its handlers."""
     server = Server(version)
     for method, options, handler in _HANDLERS:
-        server.feature(method, options)(safely(handler))
+        server.feature(method, options)(log_exceptions(handler))
     return server
 
 
 _HANDLERS: list[tuple[str, Any, Callable[..., Any]]] = []
 
 
-def answers(method: str, options: Any = None) -> Callable[[Handler], Handler]:
+def handles(method: str, options: Any = None) -> Callable[[Handler], Handler]:
     def add(handler: Handler) -> Handler:
         _HANDLERS.append((method, options, handler))
         return handler
@@ -105,7 +105,7 @@ def answers(method: str, options: Any = None) -> Callable[[Handler], Handler]:
 # --- the session --------------------------------------------------------------------------------
 
 
-@answers(lsp.INITIALIZED)
+@handles(lsp.INITIALIZED)
 def initialized(server: Server, _: lsp.InitializedParams) -> None:
     session = server.session
     encoding = server.server_capabilities.position_encoding
@@ -120,30 +120,30 @@ def initialized(server: Server, _: lsp.InitializedParams) -> None:
         server.client_register_capability(lsp.RegistrationParams([registration]))
 
 
-@answers(lsp.TEXT_DOCUMENT_DID_OPEN)
+@handles(lsp.TEXT_DOCUMENT_DID_OPEN)
 def did_open(server: Server, params: lsp.DidOpenTextDocumentParams) -> None:
     document = params.text_document
     server.session.open(document.uri, document.text, document.version)
 
 
-@answers(lsp.TEXT_DOCUMENT_DID_CHANGE)
+@handles(lsp.TEXT_DOCUMENT_DID_CHANGE)
 def did_change(server: Server, params: lsp.DidChangeTextDocumentParams) -> None:
     document = params.text_document
     server.session.change(document.uri, list(params.content_changes), document.version)
 
 
-@answers(lsp.TEXT_DOCUMENT_DID_SAVE)
+@handles(lsp.TEXT_DOCUMENT_DID_SAVE)
 def did_save(server: Server, params: lsp.DidSaveTextDocumentParams) -> None:
     server.session.files_changed()
 
 
-@answers(lsp.TEXT_DOCUMENT_DID_CLOSE)
+@handles(lsp.TEXT_DOCUMENT_DID_CLOSE)
 def did_close(server: Server, params: lsp.DidCloseTextDocumentParams) -> None:
-    server.told.forget(params.text_document.uri)
+    server.token_cache.forget(params.text_document.uri)
     server.session.close(params.text_document.uri)
 
 
-@answers(lsp.WORKSPACE_DID_CHANGE_WATCHED_FILES)
+@handles(lsp.WORKSPACE_DID_CHANGE_WATCHED_FILES)
 def files_changed(server: Server, params: lsp.DidChangeWatchedFilesParams) -> None:
     server.session.files_changed()
 
@@ -151,14 +151,14 @@ def files_changed(server: Server, params: lsp.DidChangeWatchedFilesParams) -> No
 # --- writing ------------------------------------------------------------------------------------
 
 
-@answers(lsp.TEXT_DOCUMENT_COMPLETION, lsp.CompletionOptions(trigger_characters=[".", '"', "{"]))
+@handles(lsp.TEXT_DOCUMENT_COMPLETION, lsp.CompletionOptions(trigger_characters=[".", '"', "{"]))
 def completion(server: Server, params: lsp.CompletionParams) -> lsp.CompletionList:
     project, path, offset = server.at(params.text_document.uri, params.position)
     item = "text_document", "completion", "completion_item"
     found = complete(
         project,
-        project.view(path),
-        server.session.places(project, path),
+        project.document(path),
+        server.session.positions(project, path),
         offset,
         snippets=server.can(*item, "snippet_support"),
         markdown=server.can(*item, "documentation_format"),
@@ -166,10 +166,10 @@ def completion(server: Server, params: lsp.CompletionParams) -> lsp.CompletionLi
     return lsp.CompletionList(is_incomplete=False, items=found)
 
 
-@answers(lsp.TEXT_DOCUMENT_SIGNATURE_HELP, lsp.SignatureHelpOptions(trigger_characters=["(", ","]))
+@handles(lsp.TEXT_DOCUMENT_SIGNATURE_HELP, lsp.SignatureHelpOptions(trigger_characters=["(", ","]))
 def signature_help(server: Server, params: lsp.SignatureHelpParams) -> lsp.SignatureHelp | None:
     project, path, offset = server.at(params.text_document.uri, params.position)
-    found = signature(project, project.view(path), offset)
+    found = signature(project, project.document(path), offset)
     if found is None:
         return None
     listed = [lsp.ParameterInformation(each) for each in found.parameters]
@@ -177,44 +177,44 @@ def signature_help(server: Server, params: lsp.SignatureHelpParams) -> lsp.Signa
     return lsp.SignatureHelp([information], 0, found.active)
 
 
-@answers(lsp.TEXT_DOCUMENT_FORMATTING)
+@handles(lsp.TEXT_DOCUMENT_FORMATTING)
 def formatting(server: Server, params: lsp.DocumentFormattingParams) -> list[lsp.TextEdit]:
-    _, view, places = server.file(params.text_document.uri)
-    return _edits(places, changes(view))
+    _, document, positions = server.file(params.text_document.uri)
+    return _edits(positions, changes(document))
 
 
-@answers(lsp.TEXT_DOCUMENT_RANGE_FORMATTING)
+@handles(lsp.TEXT_DOCUMENT_RANGE_FORMATTING)
 def range_formatting(
     server: Server, params: lsp.DocumentRangeFormattingParams
 ) -> list[lsp.TextEdit]:
-    _, view, places = server.file(params.text_document.uri)
-    within = places.offset(params.range.start), places.offset(params.range.end)
-    return _edits(places, changes(view, within))
+    _, document, positions = server.file(params.text_document.uri)
+    within = positions.offset(params.range.start), positions.offset(params.range.end)
+    return _edits(positions, changes(document, within))
 
 
-@answers(
+@handles(
     lsp.TEXT_DOCUMENT_ON_TYPE_FORMATTING,
     lsp.DocumentOnTypeFormattingOptions(first_trigger_character="}", more_trigger_character=["\n"]),
 )
 def on_type_formatting(
     server: Server, params: lsp.DocumentOnTypeFormattingParams
 ) -> list[lsp.TextEdit]:
-    _, view, places = server.file(params.text_document.uri)
-    return _edits(places, while_typing(view, places.offset(params.position), params.ch))
+    _, document, positions = server.file(params.text_document.uri)
+    return _edits(positions, while_typing(document, positions.offset(params.position), params.ch))
 
 
-def _edits(places: Places, found: Iterable[Change]) -> list[lsp.TextEdit]:
-    return [lsp.TextEdit(places.range(start, end), text) for start, end, text in found]
+def _edits(positions: PositionMap, found: Iterable[Change]) -> list[lsp.TextEdit]:
+    return [lsp.TextEdit(positions.range(start, end), text) for start, end, text in found]
 
 
-@answers(
+@handles(
     lsp.TEXT_DOCUMENT_CODE_ACTION,
     lsp.CodeActionOptions(code_action_kinds=[lsp.CodeActionKind.QuickFix, FIX_ALL]),
 )
 def code_action(server: Server, params: lsp.CodeActionParams) -> list[lsp.CodeAction]:
     uri = params.text_document.uri
-    project, _, places = server.file(uri)
-    start, end = places.offset(params.range.start), places.offset(params.range.end)
+    project, _, positions = server.file(uri)
+    start, end = positions.offset(params.range.start), positions.offset(params.range.end)
     only = params.context.only
 
     def wanted(kind: str) -> bool:
@@ -222,7 +222,7 @@ def code_action(server: Server, params: lsp.CodeActionParams) -> list[lsp.CodeAc
 
     actions = Actions(
         server.session.found.get(uri, ()),
-        lambda path: server.session.places(project, path),
+        lambda path: server.session.positions(project, path),
         lambda path: server.session.uri(project, path),
     )
     return actions.at(start, end, wanted)
@@ -235,7 +235,7 @@ def _texts(kinds: Any) -> list[str]:
 # --- reading ------------------------------------------------------------------------------------
 
 
-@answers(lsp.TEXT_DOCUMENT_HOVER)
+@handles(lsp.TEXT_DOCUMENT_HOVER)
 def on_hover(server: Server, params: lsp.HoverParams) -> lsp.Hover | None:
     project, path, offset = server.at(params.text_document.uri, params.position)
     found = hover(project, path, offset)
@@ -243,16 +243,16 @@ def on_hover(server: Server, params: lsp.HoverParams) -> lsp.Hover | None:
         return None
     text, start, end = found
     content = lsp.MarkupContent(lsp.MarkupKind.Markdown, text)
-    return lsp.Hover(content, server.session.places(project, path).range(start, end))
+    return lsp.Hover(content, server.session.positions(project, path).range(start, end))
 
 
-@answers(lsp.TEXT_DOCUMENT_DEFINITION)
+@handles(lsp.TEXT_DOCUMENT_DEFINITION)
 def go_to_definition(server: Server, params: lsp.DefinitionParams) -> list[lsp.Location]:
     project, path, offset = server.at(params.text_document.uri, params.position)
     return [server.location(project, each) for each in definition(project, path, offset)]
 
 
-@answers(lsp.TEXT_DOCUMENT_REFERENCES)
+@handles(lsp.TEXT_DOCUMENT_REFERENCES)
 def find_references(server: Server, params: lsp.ReferenceParams) -> list[lsp.Location]:
     project, path, offset = server.at(params.text_document.uri, params.position)
     declaration = params.context.include_declaration
@@ -260,51 +260,51 @@ def find_references(server: Server, params: lsp.ReferenceParams) -> list[lsp.Loc
     return [server.location(project, each) for each in found]
 
 
-@answers(lsp.TEXT_DOCUMENT_DOCUMENT_HIGHLIGHT)
+@handles(lsp.TEXT_DOCUMENT_DOCUMENT_HIGHLIGHT)
 def document_highlight(
     server: Server, params: lsp.DocumentHighlightParams
 ) -> list[lsp.DocumentHighlight]:
     project, path, offset = server.at(params.text_document.uri, params.position)
-    places = server.session.places(project, path)
+    positions = server.session.positions(project, path)
     return [
-        lsp.DocumentHighlight(places.range(start, end), HIGHLIGHT[defines])
+        lsp.DocumentHighlight(positions.range(start, end), HIGHLIGHT[defines])
         for start, end, defines in highlights(project, path, offset)
     ]
 
 
-@answers(lsp.TEXT_DOCUMENT_PREPARE_RENAME)
+@handles(lsp.TEXT_DOCUMENT_PREPARE_RENAME)
 def prepare_rename(server: Server, params: lsp.PrepareRenameParams) -> lsp.Range:
     project, path, offset = server.at(params.text_document.uri, params.position)
     try:
         site = prepare(project, path, offset)
-    except Refused as refused:
+    except RenameError as refused:
         raise JsonRpcInvalidParams(str(refused)) from refused
-    return server.session.places(project, path).range(site.start, site.end)
+    return server.session.positions(project, path).range(site.start, site.end)
 
 
-@answers(lsp.TEXT_DOCUMENT_RENAME, lsp.RenameOptions(prepare_provider=True))
+@handles(lsp.TEXT_DOCUMENT_RENAME, lsp.RenameOptions(prepare_provider=True))
 def on_rename(server: Server, params: lsp.RenameParams) -> lsp.WorkspaceEdit:
     project, path, offset = server.at(params.text_document.uri, params.position)
     try:
         found = rename(project, path, offset, params.new_name)
-    except Refused as refused:
+    except RenameError as refused:
         raise JsonRpcInvalidParams(str(refused)) from refused
     changes = {}
     for file, sites in found.items():
-        places = server.session.places(project, file)
+        positions = server.session.positions(project, file)
         changes[server.session.uri(project, file)] = [
-            lsp.TextEdit(places.range(each.start, each.end), params.new_name) for each in sites
+            lsp.TextEdit(positions.range(each.start, each.end), params.new_name) for each in sites
         ]
     return lsp.WorkspaceEdit(changes=changes)
 
 
-@answers(lsp.TEXT_DOCUMENT_DOCUMENT_SYMBOL)
+@handles(lsp.TEXT_DOCUMENT_DOCUMENT_SYMBOL)
 def document_symbol(server: Server, params: lsp.DocumentSymbolParams) -> list[lsp.DocumentSymbol]:
-    _, view, places = server.file(params.text_document.uri)
-    return Outline(view, places).symbols()
+    _, document, positions = server.file(params.text_document.uri)
+    return Outline(document, positions).symbols()
 
 
-@answers(lsp.WORKSPACE_SYMBOL)
+@handles(lsp.WORKSPACE_SYMBOL)
 def workspace_symbol(
     server: Server, params: lsp.WorkspaceSymbolParams
 ) -> list[lsp.WorkspaceSymbol]:
@@ -313,23 +313,23 @@ def workspace_symbol(
         session.locate(server.workspace.root_uri or "")
     found = []
     for project in session.projects.values():
-        for view, start, end, name, kind in project_symbols(project, params.query):
-            place = server.location(project, Place(view.path, start, end))
+        for document, start, end, name, kind in project_symbols(project, params.query):
+            place = server.location(project, Location(document.path, start, end))
             found.append(
                 lsp.WorkspaceSymbol(place, name, lsp.SymbolKind.Method if kind == "scenario"
-                                    else lsp.SymbolKind.Class, container_name=view.path)
+                                    else lsp.SymbolKind.Class, container_name=document.path)
             )  # fmt: skip
-            if len(found) == MOST:
+            if len(found) == MAX_SYMBOLS:
                 return found
     return found
 
 
-@answers(lsp.TEXT_DOCUMENT_FOLDING_RANGE)
+@handles(lsp.TEXT_DOCUMENT_FOLDING_RANGE)
 def folding_range(server: Server, params: lsp.FoldingRangeParams) -> list[lsp.FoldingRange]:
-    _, view, places = server.file(params.text_document.uri)
+    _, document, positions = server.file(params.text_document.uri)
     found = []
-    for start, end, is_comment in folds(view):
-        first, last = places.position(start).line, places.position(end).line
+    for start, end, is_comment in folds(document):
+        first, last = positions.position(start).line, positions.position(end).line
         kind = lsp.FoldingRangeKind.Comment if is_comment else None
         if last > first:
             # The line of a closing brace stays in sight.
@@ -340,42 +340,42 @@ def folding_range(server: Server, params: lsp.FoldingRangeParams) -> list[lsp.Fo
 _LEGEND = lsp.SemanticTokensLegend(list(highlighting.TYPES), list(highlighting.MODIFIERS))
 
 
-@answers(lsp.TEXT_DOCUMENT_SEMANTIC_TOKENS_FULL, _LEGEND)
+@handles(lsp.TEXT_DOCUMENT_SEMANTIC_TOKENS_FULL, _LEGEND)
 def semantic_tokens(server: Server, params: lsp.SemanticTokensParams) -> lsp.SemanticTokens:
     uri = params.text_document.uri
-    return server.told.all(uri, _all_tokens(server, uri))
+    return server.token_cache.all(uri, _all_tokens(server, uri))
 
 
-@answers(lsp.TEXT_DOCUMENT_SEMANTIC_TOKENS_FULL_DELTA, _LEGEND)
+@handles(lsp.TEXT_DOCUMENT_SEMANTIC_TOKENS_FULL_DELTA, _LEGEND)
 def semantic_tokens_delta(
     server: Server, params: lsp.SemanticTokensDeltaParams
 ) -> lsp.SemanticTokens | lsp.SemanticTokensDelta:
     uri = params.text_document.uri
-    return server.told.since(uri, params.previous_result_id, _all_tokens(server, uri))
+    return server.token_cache.since(uri, params.previous_result_id, _all_tokens(server, uri))
 
 
 def _all_tokens(server: Server, uri: str) -> list[int]:
-    project, view, places = server.file(uri)
-    return highlighting.encoded(
-        places, highlighting.tokens(project, view, 0, len(view.source.text))
+    project, document, positions = server.file(uri)
+    return highlighting.encode_tokens(
+        positions, highlighting.tokens(project, document, 0, len(document.source.text))
     )
 
 
-@answers(lsp.TEXT_DOCUMENT_SEMANTIC_TOKENS_RANGE, _LEGEND)
+@handles(lsp.TEXT_DOCUMENT_SEMANTIC_TOKENS_RANGE, _LEGEND)
 def semantic_tokens_range(
     server: Server, params: lsp.SemanticTokensRangeParams
 ) -> lsp.SemanticTokens:
-    project, view, places = server.file(params.text_document.uri)
-    start, end = places.offset(params.range.start), places.offset(params.range.end)
-    found = highlighting.tokens(project, view, start, end)
-    return lsp.SemanticTokens(highlighting.encoded(places, found))
+    project, document, positions = server.file(params.text_document.uri)
+    start, end = positions.offset(params.range.start), positions.offset(params.range.end)
+    found = highlighting.tokens(project, document, start, end)
+    return lsp.SemanticTokens(highlighting.encode_tokens(positions, found))
 
 
-@answers(lsp.TEXT_DOCUMENT_INLAY_HINT)
+@handles(lsp.TEXT_DOCUMENT_INLAY_HINT)
 def inlay_hint(server: Server, params: lsp.InlayHintParams) -> list[lsp.InlayHint]:
-    project, view, places = server.file(params.text_document.uri)
-    start, end = places.offset(params.range.start), places.offset(params.range.end)
+    project, document, positions = server.file(params.text_document.uri)
+    start, end = positions.offset(params.range.start), positions.offset(params.range.end)
     return [
-        lsp.InlayHint(places.position(offset), text, padding_left=True, tooltip=why)
-        for offset, text, why in hints(project, view, start, end)
+        lsp.InlayHint(positions.position(offset), text, padding_left=True, tooltip=why)
+        for offset, text, why in hints(project, document, start, end)
     ]

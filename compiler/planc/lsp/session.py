@@ -14,10 +14,10 @@ from pygls.uris import from_fs_path, to_fs_path
 from planc.config import MARKERS, find_root
 from planc.diagnostics import Diagnostic
 from planc.lsp.buffers import Buffer
-from planc.lsp.checking import Findings, Request
-from planc.lsp.checks import Checks, Failed
-from planc.lsp.convert import diagnostic
-from planc.lsp.positions import Encoding, Places
+from planc.lsp.diagnostic_conversion import diagnostic
+from planc.lsp.diagnostics_client import CheckFailed, DiagnosticsClient
+from planc.lsp.diagnostics_worker import CheckResult, Request
+from planc.lsp.positions import Encoding, PositionMap
 from planc.lsp.project import Project
 
 Publish = Callable[[lsp.PublishDiagnosticsParams], None]
@@ -35,7 +35,7 @@ class Session:
         self.buffers: dict[str, Buffer] = {}
         self.projects: dict[str, Project] = {}
         self.folder = os.getcwd()
-        self.checks = Checks()
+        self.checks = DiagnosticsClient()
         self.waiting: dict[str, asyncio.TimerHandle] = {}
         self.running: set[asyncio.Task[None]] = set()
         self.found: dict[str, list[Diagnostic]] = {}
@@ -70,8 +70,8 @@ class Session:
                 return uri
         return from_fs_path(os.path.join(project.root, path)) or ""
 
-    def places(self, project: Project, path: str) -> Places:
-        return Places(project.view(path).source, self.encoding)
+    def positions(self, project: Project, path: str) -> PositionMap:
+        return PositionMap(project.document(path).source, self.encoding)
 
     # --- what the editor does -------------------------------------------------------------------
 
@@ -129,33 +129,35 @@ class Session:
         texts = {each.path: each.text for each in buffers}
         try:
             found = await self.checks.check(Request(project.root, texts, tuple(texts)))
-            self._tell(project, found, versions)
-        except Failed as failed:
+            self._publish_result(project, found, versions)
+        except CheckFailed as failed:
             log.error("a check failed: %s", failed)
         except Exception:
             log.exception("a check failed")
 
-    def _tell(self, project: Project, findings: Findings, versions: dict[str, int]) -> None:
+    def _publish_result(
+        self, project: Project, findings: CheckResult, versions: dict[str, int]
+    ) -> None:
         """Publish what was found, but not about a text that has changed since."""
         open_now = {each.path: (uri, each) for uri, each in self.buffers.items()
                     if each.project is project}  # fmt: skip
 
-        def places(path: str) -> Places:
-            source = findings.sources.get(path) or project.view(path).source
-            return Places(source, self.encoding)
+        def positions(path: str) -> PositionMap:
+            source = findings.sources.get(path) or project.document(path).source
+            return PositionMap(source, self.encoding)
 
         shown = self.shown.setdefault(project.root, set())
-        told = {path for path, each in findings.found.items() if each or path in versions}
-        for path in sorted(told | shown):
+        reported = {path for path, each in findings.found.items() if each or path in versions}
+        for path in sorted(reported | shown):
             uri, buffer = open_now.get(path, (self.uri(project, path), None))
             if buffer is not None and buffer.version != versions.get(path):
                 continue
             here = findings.found.get(path, [])
             self.found[uri] = here
-            listed = [diagnostic(e, places, lambda p: self.uri(project, p)) for e in here]
+            listed = [diagnostic(e, positions, lambda p: self.uri(project, p)) for e in here]
             version = buffer.version if buffer else None
             self.publish(lsp.PublishDiagnosticsParams(uri, listed, version))
-        self.shown[project.root] = {path for path in told if findings.found.get(path)}
+        self.shown[project.root] = {path for path in reported if findings.found.get(path)}
 
     def end(self) -> None:
         """Stop all that goes on beside the answers."""

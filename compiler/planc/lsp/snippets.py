@@ -76,7 +76,7 @@ DECLARATIONS: dict[str, str] = {
 _PLACE = re.compile(r"\{\{|\}\}|\{([^{}]*)\}")
 
 
-def filled(pattern: str, *, snippets: bool) -> str:
+def render_snippet(pattern: str, *, snippets: bool) -> str:
     """Return a pattern as an editor's snippet, or as plain text for editors without snippets.
 
     `{word}` is a place to fill in, `{{` a brace.

@@ -7,7 +7,7 @@ joins the phases. Nothing heavy is imported while nothing has changed.
 """
 
 from planc.pipeline.compiler import check, compile, models
-from planc.pipeline.outputs import Drift, OutputError, diff, drift, write
+from planc.pipeline.generated_files import Drift, OutputError, diff, drift, write
 from planc.pipeline.result import PlanResult, Result
 
 __all__ = [

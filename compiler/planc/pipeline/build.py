@@ -12,8 +12,8 @@ from planc.cache import Cache, Entry, Inputs
 from planc.config import CONFIGS, Config
 from planc.diagnostics import Diagnostic, Severity
 from planc.model import Library, Plan
-from planc.pipeline.kept import row_of
-from planc.pipeline.outputs import output_path
+from planc.pipeline.cache_codec import row_of
+from planc.pipeline.generated_files import output_path
 from planc.source import MAX_BYTES, SourceFile, load
 from planc.source.load import decode
 from planc.syntax import parse
@@ -23,11 +23,13 @@ from planc.syntax.nodes import File
 class Build:
     """One run of the compiler: every file is read, parsed and analysed once."""
 
-    def __init__(self, inputs: Inputs, kept: Cache | None, config: Config | None = None) -> None:
+    def __init__(
+        self, inputs: Inputs, plan_cache: Cache | None, config: Config | None = None
+    ) -> None:
         self.inputs = inputs
         self.config = config or Config()
         """What decides where modules lie; of no account where none are wanted."""
-        self.kept = kept
+        self.plan_cache = plan_cache
         self.project = Project(Path(inputs.root), self.read)
         self.analyzer = Analyzer(self.project)
 
@@ -68,18 +70,18 @@ class Build:
             )
             if so
         )
-        if self.kept is not None and not failed:
+        if self.plan_cache is not None and not failed:
             tried = {place for each in file.reach() for place in each.tried}
             # Where modules lie, seen from each other, follows from the configuration.
             files = sorted({*reach, *tried, *CONFIGS})
-            self.kept.put(path, files, value, state=state)
-        return Fresh(value, state)
+            self.plan_cache.put(path, files, value, state=state)
+        return FreshEntry(value, state)
 
     def finished(self, plan: Plan | Library, modules: bool) -> dict[str, object]:
         """Return the module, if it is wanted, and the index of a plan without errors."""
         if isinstance(plan, Library):
             return {"module": self.library_module(plan)} if modules else {}
-        from planc.pipeline.index import index
+        from planc.pipeline.scenario_index import index
 
         if not modules:
             from planc.emit.names import name_all
@@ -112,7 +114,7 @@ class Build:
         return None if any(wrong) else plan
 
 
-class Fresh(Entry):
+class FreshEntry(Entry):
     """What was just made, which needs no decoding."""
 
     def __init__(self, value: dict[str, object], state: str) -> None:

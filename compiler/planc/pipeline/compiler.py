@@ -6,7 +6,7 @@ import os
 
 from planc.cache import Cache, Inputs
 from planc.config import find_root, load_config
-from planc.pipeline.discover import find_plans
+from planc.pipeline.plan_discovery import find_plans
 from planc.pipeline.result import PlanResult, Result
 
 TYPE_CHECKING = False
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from planc.diagnostics import Diagnostic, Diagnostics
     from planc.model import Plan
     from planc.pipeline.build import Build
-    from planc.pipeline.complaints import Machine
+    from planc.pipeline.project_diagnostics import HostProbe
 
     Paths = Iterable[str | os.PathLike[str]]
 
@@ -27,7 +27,7 @@ def check(
     *,
     root: str | os.PathLike[str] | None = None,
     on: Sequence[str] = (),
-    machine: Machine | None = None,
+    machine: HostProbe | None = None,
     cache: bool = True,
 ) -> Result:
     """Say what is wrong with plans; `on` names backends that must be able to run them.
@@ -57,38 +57,38 @@ def _results(
     cache: bool,
     *,
     modules: bool,
-    machine: Machine | None = None,
+    machine: HostProbe | None = None,
 ) -> Result:
     paths = list(paths)
     root = os.path.abspath(root) if root is not None else find_root(paths[0] if paths else ".")
     config = load_config(root)
     inputs = Inputs(root)
-    kept = Cache(inputs) if cache else None
+    plan_cache = Cache(inputs) if cache else None
     plans, refused = find_plans(root, config, paths)
 
     build: Build | None = None
 
     def one(plan: str) -> PlanResult:
         nonlocal build
-        entry = kept.get(plan) if kept else None
-        if entry is None or (modules and not entry.whole):
-            build = build or _start(inputs, kept, config)
+        entry = plan_cache.get(plan) if plan_cache else None
+        if entry is None or (modules and not entry.complete):
+            build = build or _start(inputs, plan_cache, config)
             entry = build.plan(plan, modules=modules)
         return PlanResult(plan, config, entry)
 
     results = [one(plan) for plan in plans]
     further = [*refused, *_clashes(results)]
     if on:
-        from planc.pipeline.prediction import predict
+        from planc.pipeline.backend_checks import check_backends
 
-        further += predict(root, config, results, on, machine)
+        further += check_backends(root, config, results, on, machine)
     return Result(root, config, results, further, one if modules else None)
 
 
-def _start(inputs: Inputs, kept: Cache | None, config: Config) -> Build:
+def _start(inputs: Inputs, plan_cache: Cache | None, config: Config) -> Build:
     from planc.pipeline.build import Build
 
-    return Build(inputs, kept, config)
+    return Build(inputs, plan_cache, config)
 
 
 def _clashes(results: list[PlanResult]) -> Iterable[Diagnostic]:
@@ -96,7 +96,7 @@ def _clashes(results: list[PlanResult]) -> Iterable[Diagnostic]:
     outputs = [result.output for result in results]
     if len(set(outputs)) == len(outputs):
         return []
-    from planc.pipeline.complaints import clashes
+    from planc.pipeline.project_diagnostics import clashes
 
     return clashes(results)
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from planc.pipeline.outputs import output_path
+from planc.pipeline.generated_files import output_path
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -59,7 +59,7 @@ class PlanResult:
         return list(self.value["uses"])
 
     def diagnostics(self) -> list[Diagnostic]:
-        from planc.pipeline.kept import diagnostic_from
+        from planc.pipeline.cache_codec import diagnostic_from
 
         return [] if self.clean else [diagnostic_from(row) for row in self.value["diagnostics"]]
 

@@ -17,9 +17,9 @@ from collections.abc import Collection
 from pathlib import Path
 from typing import Any
 
+from planc.atomic_write import write_atomically
 from planc.errors import UsageError
-from planc.files import write_whole
-from planc.pipeline.complaints import Here
+from planc.pipeline.project_diagnostics import HostCapabilities as Here
 from planc_vocabulary.platforms import WAY_OUT, lacking
 
 MODULE = "planc_runtime.doctor"
@@ -76,7 +76,7 @@ class HostCapabilities:
         """Remember it; a folder that can't be written is no reason to fail."""
         with contextlib.suppress(OSError):
             self._kept.parent.mkdir(exist_ok=True)
-            write_whole(self._kept, json.dumps({"of": _identity(), "found": found}))
+            write_atomically(self._kept, json.dumps({"of": _identity(), "found": found}))
 
 
 def _has_the_shape(found: dict[str, Any]) -> bool:

@@ -6,8 +6,8 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from planc.errors import UsageError, suggestion
-from planc.pipeline.discover import SUFFIX as SUFFIX
-from planc.pipeline.discover import plans_below
+from planc.pipeline.plan_discovery import SUFFIX as SUFFIX
+from planc.pipeline.plan_discovery import plans_below
 
 DEFAULT = "plans"
 MAX_CANDIDATES = 10_000
@@ -54,7 +54,7 @@ def _nearest(argument: str) -> str:
     if meant:
         return meant
     by_name = {Path(name).name: name for name in sorted(known)}
-    from planc.diagnostics.nearest import nearest
+    from planc.diagnostics.spelling import nearest
 
     found = nearest(Path(argument).name, by_name)
     return f"did you mean `{by_name[found]}`?" if found else ""

@@ -205,7 +205,7 @@ def _spans(diagnostic: Diagnostic) -> Iterable[Span]:
 
 def resolve_plans(project: Project, paths: Sequence[str]) -> Snapshot | None:
     """Return the resolved plans for those who read them; None when some have errors, now shown."""
-    from planc.pipeline.snapshots import snapshot
+    from planc.pipeline.diff_snapshots import snapshot
 
     root = project.root.absolute()
     files = [os.path.relpath(path.absolute(), root).replace(os.sep, "/")

@@ -36,15 +36,15 @@ def load(path: Path, root: Path) -> SourceFile:
     shown = shown_path(path, root)
     try:
         if path.is_dir():
-            return _refused(shown, "PLC0001", f"`{shown}` is a folder, not a plan file")
+            return _with_problem(shown, "PLC0001", f"`{shown}` is a folder, not a plan file")
         if path.exists() and not path.is_file():
-            return _refused(shown, "PLC0001", f"`{shown}` is not a regular file")
+            return _with_problem(shown, "PLC0001", f"`{shown}` is not a regular file")
         with path.open("rb") as file:
             data = file.read(MAX_BYTES + 1)
             size = path.stat().st_size
     except (OSError, ValueError) as error:
         reason = getattr(error, "strerror", None) or str(error)
-        return _refused(shown, "PLC0001", f"cannot read `{shown}`: {reason}")
+        return _with_problem(shown, "PLC0001", f"cannot read `{shown}`: {reason}")
     if len(data) > MAX_BYTES:
         return _too_large(shown, max(size, len(data)))
     return decode(data, shown)
@@ -69,7 +69,7 @@ def from_text(text: str, path: str = "<text>") -> SourceFile:
 def decode(data: bytes, path: str) -> SourceFile:
     """Make a source of the bytes of a file: UTF-8, a byte order mark is dropped."""
     if data.startswith((b"\xff\xfe", b"\xfe\xff")):
-        return _refused(
+        return _with_problem(
             path,
             "PLC0004",
             "the file is UTF-16, not UTF-8",
@@ -161,7 +161,7 @@ def _not_utf8(path: str, data: bytes, error: UnicodeDecodeError) -> SourceFile:
 
 
 def _binary(path: str, detail: str) -> SourceFile:
-    return _refused(
+    return _with_problem(
         path,
         "PLC0003",
         f"`{path}` is a binary file: {detail}",
@@ -170,7 +170,7 @@ def _binary(path: str, detail: str) -> SourceFile:
 
 
 def _too_large(path: str, size: int) -> SourceFile:
-    return _refused(
+    return _with_problem(
         path,
         "PLC0005",
         f"`{path}` is {size / 1024 / 1024:.1f} MiB large; the limit is {MAX_BYTES // 1024**2} MiB",
@@ -178,5 +178,5 @@ def _too_large(path: str, size: int) -> SourceFile:
     )
 
 
-def _refused(path: str, code: str, message: str, help: str = "") -> SourceFile:
+def _with_problem(path: str, code: str, message: str, help: str = "") -> SourceFile:
     return SourceFile(path, "", (Problem(code, message, 0, 0, help=help),))

@@ -15,7 +15,7 @@ from planc.diagnostics.diagnostic import Diagnostic
 from planc.source.file import SourceFile
 from planc.syntax.nodes import Comment
 from planc.syntax.parser_cache import load_parser
-from planc.syntax.texts import scan_text
+from planc.syntax.string_scanner import scan_string
 
 Row = dict[str, tuple[Any, Any]]
 """One state of Lark's parse table: the action and its argument for each symbol."""
@@ -48,7 +48,7 @@ _DECLARATION = re.compile(
     r"(?:plan|library|use|scenario|service|cluster|client|workload|fault|machine|mock|schedule)"
     r'[ \t]+["\w]'
 )
-_DEEPEST = 32
+_MAX_DEPTH = 32
 """Nobody can read more; and what comes after the parser may recurse."""
 _LONG = 150
 """A statement of fewer characters cannot be nested too deeply for what comes after the parser."""
@@ -85,13 +85,13 @@ class TooDeep(Exception):
         self.position = position
 
 
-class Unopened(Exception):
+class MissingOpenBrace(Exception):
     """A line lacks its `{`, and what follows was read in the wrong block."""
 
-    def __init__(self, line_end: int, told: Diagnostic) -> None:
-        super().__init__(line_end, told)
+    def __init__(self, line_end: int, diagnostic: Diagnostic) -> None:
+        super().__init__(line_end, diagnostic)
         self.line_end = line_end
-        self.told = told
+        self.diagnostic = diagnostic
 
 
 class Lexer:
@@ -172,7 +172,7 @@ class Lexer:
     def _other(self, match: re.Match[str], kind: str, row: Row) -> str:
         start, end = match.span(kind)
         if kind == "TEXT":
-            shape = scan_text(self.text, start, self.limit)
+            shape = scan_string(self.text, start, self.limit)
             return self._take("TEXT" if shape.closed else OPEN_TEXT, start, shape.end)
         if kind == "SIGN":
             kind = self._sign(self.text[start:end], start, row)
@@ -188,7 +188,7 @@ class Lexer:
             kind = "_RECORD"
         if kind in ("LBRACE", "_RECORD", "LPAR", "LSQB"):
             self.brackets.append((kind, start))
-            if len(self.brackets) > _DEEPEST:
+            if len(self.brackets) > _MAX_DEPTH:
                 raise TooDeep(start)
         elif kind in ("RBRACE", "RPAR", "RSQB") and self.brackets:
             self.closed = self.brackets.pop()

@@ -11,7 +11,7 @@ from typing import ClassVar, Literal
 
 from planc.source.file import SourceFile
 from planc.source.span import Span as Span
-from planc.syntax.node import Node as Node
+from planc.syntax.node_base import Node as Node
 
 # --- expressions --------------------------------------------------------------------------------
 
@@ -201,7 +201,7 @@ class LogCheck(Node):
     pattern: Text
 
 
-class Ending(Node):
+class CallOutcome(Node):
     """How a call has to end; `form`: ok, has (a condition over the answer), fails, late."""
 
     call: ClientCall | HttpCall | ExecCall | PythonCall
@@ -229,7 +229,7 @@ class Run(Node):
     duration: Expr | None
     rate: Expr | None
     body: tuple[Statement, ...]
-    until: Expr | Ending | None = None
+    until: Expr | CallOutcome | None = None
     """What ends it; then `duration` is the time in which that must come about."""
 
 
@@ -295,7 +295,7 @@ class Wait(Node):
 
 
 class WaitUntil(Node):
-    condition: Expr | Ending
+    condition: Expr | CallOutcome
     within: Expr
 
 
@@ -309,7 +309,7 @@ class Together(Node):
 
 class Eventually(Node):
     within: Expr
-    condition: Expr | Ending
+    condition: Expr | CallOutcome
 
 
 class Always(Node):
@@ -391,7 +391,7 @@ class Window(Node):
 
 
 class ExpectCondition(Node):
-    condition: Expr | Ending
+    condition: Expr | CallOutcome
     window: Window | None = None
 
 
@@ -710,7 +710,7 @@ class ClientTls(Node):
 
     version: str | None
     name: Text | None
-    shown: str | None
+    certificate: str | None
 
 
 class ClientToken(Node):
@@ -752,7 +752,7 @@ class Machine(Node):
     body: tuple[Setting | Transition | Broken, ...]
 
 
-class Turn(Node):
+class ScheduleStep(Node):
     """A step of a schedule: `late "commit"`."""
 
     session: str
@@ -762,7 +762,7 @@ class Turn(Node):
 
 class Interleaving(Node):
     title: Text
-    body: tuple[Setting | Turn | Broken, ...]
+    body: tuple[Setting | ScheduleStep | Broken, ...]
 
 
 class Schedule(Node):
@@ -821,4 +821,4 @@ class File(Node):
     source: SourceFile | None = None
     """The text, for messages about what was meant."""
 
-    _unequal: ClassVar[frozenset[str]] = frozenset({"span", "comments", "source"})
+    _not_compared: ClassVar[frozenset[str]] = frozenset({"span", "comments", "source"})

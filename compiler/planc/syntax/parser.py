@@ -6,17 +6,17 @@ from typing import TYPE_CHECKING, cast
 
 from planc.diagnostics.diagnostic import Diagnostic
 from planc.source.file import SourceFile
-from planc.syntax.build_declarations import Declarations
-from planc.syntax.file_order import check_order
 from planc.syntax.lalr import LalrParser
-from planc.syntax.lexer import Lexer, TooDeep, Unopened
+from planc.syntax.lexer import Lexer, MissingOpenBrace, TooDeep
 from planc.syntax.nodes import Declaration, Expr, File, Header, Node
+from planc.syntax.top_level_checks import check_order
+from planc.syntax.tree_builder.declarations import Declarations
 
 if TYPE_CHECKING:
-    from planc.syntax.meant import Line
-    from planc.syntax.recovery import Recovery
+    from planc.syntax.error_recovery import Recovery
+    from planc.syntax.suggestions import Line
 
-MOST_ERRORS = 100
+MAX_ERRORS = 100
 """Syntax errors of one file; more would not be read."""
 
 
@@ -50,7 +50,7 @@ class _Parse:
         self.builder = TreeBuilder(source, found)
         self.recovery: Recovery | None = None
         self.errors = 0
-        self.mended: set[int] = set()
+        self.fixed_lines: set[int] = set()
         """Where lines begin that were read as they were meant; each is mended once."""
 
     def file(self, lexer: Lexer) -> File:
@@ -64,12 +64,12 @@ class _Parse:
             self.builder.report(
                 "PLC0154",
                 self.builder.span(last.position, last.position),
-                f"more than {MOST_ERRORS} syntax errors: the rest of the file is not read",
+                f"more than {MAX_ERRORS} syntax errors: the rest of the file is not read",
                 label="stopped here",
                 help="mend the first ones, or name another file",
             )
         if lexer.long or self.builder.long_texts:
-            from planc.syntax.depth import check_depth
+            from planc.syntax.depth_limit import check_depth
 
             items = check_depth(items, self.builder)
         span = self.source.span(0, len(self.source.text))
@@ -85,37 +85,39 @@ class _Parse:
         while True:
             try:
                 return lexer, LalrParser(lexer, self.builder, "file").run(self.on_error)
-            except Unopened as missing:
-                before.append(missing.told)
+            except MissingOpenBrace as missing:
+                before.append(missing.diagnostic)
                 self.found[:] = before
-                self.mended.clear()
+                self.fixed_lines.clear()
                 unopened = {*lexer.unopened, missing.line_end}
                 lexer = Lexer(self.source, 0, len(self.source.text))
                 lexer.unopened = unopened
 
     def on_error(self, parser: LalrParser, kind: str) -> str:
         self.errors += 1
-        if self.errors > MOST_ERRORS:
+        if self.errors > MAX_ERRORS:
             raise _TooManyErrors(parser.lexer.start)
         parser.lexer.undo_bracket()
         parser.reduce_defaults()
-        from planc.syntax.mended import read_as_meant
+        from planc.syntax.recovery_with_fix import parse_fixed_line
 
-        told, line = _explained(self.source, parser, kind)
+        diagnostic, line = _explain(self.source, parser, kind)
         following = None
-        if line.start not in self.mended:
-            following = read_as_meant(parser, line, told, lambda source: TreeBuilder(source, []))
+        if line.start not in self.fixed_lines:
+            following = parse_fixed_line(
+                parser, line, diagnostic, lambda source: TreeBuilder(source, [])
+            )
         if following is not None:
-            self.mended.add(line.start)
+            self.fixed_lines.add(line.start)
             # Whatever was said of the line before is said by this one message.
-            said = [each for each in self.found if line.start <= each.span.start < line.end]
-            self.found[:] = [each for each in self.found if each not in said]
-        self.found.append(told)
+            superseded = [each for each in self.found if line.start <= each.span.start < line.end]
+            self.found[:] = [each for each in self.found if each not in superseded]
+        self.found.append(diagnostic)
         return following or self.resume(parser, kind)
 
     def resume(self, parser: LalrParser, kind: str) -> str:
         if self.recovery is None:
-            from planc.syntax.recovery import Recovery
+            from planc.syntax.error_recovery import Recovery
 
             self.recovery = Recovery(self.builder.span)
         return self.recovery.resume(parser, kind)
@@ -130,9 +132,9 @@ class _Parse:
         )
 
 
-def _explained(source: SourceFile, parser: LalrParser, kind: str) -> tuple[Diagnostic, Line]:
+def _explain(source: SourceFile, parser: LalrParser, kind: str) -> tuple[Diagnostic, Line]:
     """Say what is wrong; the table of mistakes is read when the first one is made."""
-    from planc.syntax.explain import explain
+    from planc.syntax.error_messages import explain
 
     return explain(source, parser, kind)
 
@@ -150,20 +152,20 @@ class TreeBuilder(Declarations):
         super().__init__(source, found)
         self.long_texts = False
 
-    def parse_hole(self, start: int, end: int) -> Expr | None:
+    def parse_interpolation(self, start: int, end: int) -> Expr | None:
         lexer = Lexer(self.source, start, end, inside_text=True)
         self.long_texts |= end - start > 150
         parser = LalrParser(lexer, self, "interpolation")
         try:
-            return cast(Expr, parser.run(self._wrong_hole))
-        except _WrongHole as wrong:
+            return cast(Expr, parser.run(self._on_interpolation_error))
+        except _InterpolationError as wrong:
             self.found.append(wrong.diagnostic)
             return None
 
-    def _wrong_hole(self, parser: LalrParser, kind: str) -> str:
-        raise _WrongHole(_explained(self.source, parser, kind)[0])
+    def _on_interpolation_error(self, parser: LalrParser, kind: str) -> str:
+        raise _InterpolationError(_explain(self.source, parser, kind)[0])
 
 
-class _WrongHole(Exception):
+class _InterpolationError(Exception):
     def __init__(self, diagnostic: Diagnostic) -> None:
         self.diagnostic = diagnostic

@@ -24,9 +24,9 @@ from lark import Lark
 from lark.grammar import Rule
 from lark.lexer import TerminalDef
 
+from planc.atomic_write import write_atomically
 from planc.cache import content_hash
-from planc.files import write_whole
-from planc_grammar.build import open_lark, parser_inputs
+from planc_grammar.build import build_parser, parser_inputs
 
 _FORMAT = "planc-parser-1"
 _MAX_FILES = 16
@@ -42,7 +42,7 @@ def load_parser() -> Lark:
         # Lark raises arbitrary exceptions for data that it did not serialize.
         with suppress(Exception):
             return _deserialize(text)
-    text = _serialize(open_lark())
+    text = _serialize(build_parser())
     if path:
         _write(path, text)
     # Deserialize a new parser too, so that the first run behaves like every later run.
@@ -90,7 +90,7 @@ def _write(path: Path, text: str) -> None:
         # `write_whole` would follow a symbolic link and overwrite its target.
         if path.is_symlink():
             path.unlink()
-        write_whole(path, f"{_checksum(path, text)}\n{text}", mode=0o644)
+        write_atomically(path, f"{_checksum(path, text)}\n{text}", mode=0o644)
         saved = sorted(path.parent.glob("*.json"), key=lambda file: file.stat().st_mtime_ns)
         for old in saved[:-_MAX_FILES]:
             old.unlink()

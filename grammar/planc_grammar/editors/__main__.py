@@ -5,7 +5,7 @@ from __future__ import annotations
 import argparse
 import sys
 
-from planc_grammar.editors.files import files, make_parser
+from planc_grammar.editors.generated_files import files, make_parser
 
 
 def main() -> int:

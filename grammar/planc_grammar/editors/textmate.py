@@ -10,7 +10,7 @@ import json
 from collections.abc import Iterable
 from typing import Any
 
-from planc_grammar.editors.lexicon import inner_words, last_words, words
+from planc_grammar.editors.keyword_roles import inner_words, last_words, words
 
 _NAMED = "service cluster client workload fault mock machine schedule"
 """Declarations that are followed by the name of what they declare."""

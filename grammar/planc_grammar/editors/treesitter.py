@@ -12,8 +12,7 @@ import json
 from collections import Counter
 from collections.abc import Iterable
 
-from planc_grammar.editors.lexicon import words
-from planc_grammar.editors.rules import (
+from planc_grammar.editors.grammar_model import (
     Choice,
     Items,
     Literal,
@@ -28,6 +27,7 @@ from planc_grammar.editors.rules import (
     literals,
     read_rules,
 )
+from planc_grammar.editors.keyword_roles import words
 
 _TERMINALS = {
     "NAME": "$.name",
@@ -41,7 +41,7 @@ _TERMINALS = {
     "_ROW": "$._row",
     "_RECORD": "'{'",
 }
-_BY_HAND = frozenset({"name", "id", "number", "quantity", "text", "interpolation"})
+_HANDWRITTEN = frozenset({"name", "id", "number", "quantity", "text", "interpolation"})
 """Rules of one word, which are the words themselves here; and what texts hold."""
 
 _HEAD = """\
@@ -137,13 +137,13 @@ class _Printer:
     def lines(self) -> Iterable[str]:
         shown: set[str] = set()
         for rule in self.rules.values():
-            if rule.name in _BY_HAND:
+            if rule.name in _HANDWRITTEN:
                 continue
             if not self.is_only_named(rule):
                 yield f"    {self.rule_name(rule.name)}: $ => {self.body(rule)},\n"
             for each in rule.alternatives:
                 name = self.name_of(each, rule) if isinstance(each, Named) else ""
-                if name and name not in shown and name not in _BY_HAND:
+                if name and name not in shown and name not in _HANDWRITTEN:
                     shown.add(name)
                     yield f"    {name}: $ => {self.text(_plain(each))},\n"
 
@@ -163,7 +163,7 @@ class _Printer:
     def name_of(self, named: Named, rule: Rule) -> str:
         """Return the name of the rule that an alternative with a name becomes."""
         bodies = self.bodies[named.name]
-        if len(bodies) == 1 or named.name in _BY_HAND:
+        if len(bodies) == 1 or named.name in _HANDWRITTEN:
             return named.name
         return f"_{named.name}_{bodies[named.part]}"
 
@@ -221,7 +221,7 @@ class _Printer:
         return texts[0] if len(texts) == 1 else f"seq({', '.join(texts)})"
 
     def reference(self, name: str) -> str:
-        text = f"$.{self.rule_name(name)}" if name not in _BY_HAND else f"$.{name}"
+        text = f"$.{self.rule_name(name)}" if name not in _HANDWRITTEN else f"$.{name}"
         first = self.rules[name].alternatives[0]
         empty = isinstance(first, Repeat) and first.sign == "?"
         return f"optional({text})" if empty else text

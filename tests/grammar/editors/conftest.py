@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from planc_grammar.editors.files import TREE_SITTER
+from planc_grammar.editors.generated_files import TREE_SITTER
 
 INSTALL = "pip install -e '.[test]', and a C compiler (apt-get install gcc libc6-dev)"
 Parse = Callable[[str], Any]

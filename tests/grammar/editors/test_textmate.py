@@ -14,9 +14,9 @@ import pytest
 
 from planc.source.load import from_text
 from planc.syntax.lexer import LITERALS
-from planc.syntax.words import read_words
-from planc_grammar.editors.files import TEXTMATE
-from planc_grammar.tables import SOFT_NAMES
+from planc.syntax.tokens import read_tokens
+from planc_grammar.editors.generated_files import TEXTMATE
+from planc_grammar.terminal_sets import SOFT_NAMES
 
 ROOT = Path(__file__).parents[3]
 FOLDER = ROOT / "tests/grammar/textmate"
@@ -117,7 +117,7 @@ def test_plans_are_coloured_as_they_are_read() -> None:
 
 def _words(text: str) -> Iterator[tuple[tuple[int, str], bool]]:
     """Yield the words of a plan, and whether the parser took each for a keyword."""
-    for word in read_words(from_text(text))[0]:
+    for word in read_tokens(from_text(text))[0]:
         if word.text.isidentifier() and word.kind not in SOFT_NAMES:
             yield (word.start, word.text), word.kind in KEYWORDS
 

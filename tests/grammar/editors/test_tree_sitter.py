@@ -14,7 +14,7 @@ from tests.support.plans import plan_texts
 
 from planc.source.load import from_text
 from planc.syntax import parse as parse_plan
-from planc_grammar.editors.files import TREE_SITTER
+from planc_grammar.editors.generated_files import TREE_SITTER
 from planc_grammar.reference import read_pages
 
 from .conftest import Parse, wrong

@@ -7,7 +7,7 @@ from collections import defaultdict
 from dataclasses import dataclass
 from pathlib import Path
 
-from planc_grammar.build import open_lark
+from planc_grammar.build import build_parser
 
 FOLDER = Path(__file__).parent
 _CHOICE = re.compile(r"<<(.*?)~(.*?)>>")
@@ -79,7 +79,7 @@ def rows() -> list[Row]:
 
 def clauses_of_grammar() -> set[str]:
     """Return each alternative of the grammar, and each of its optional parts as `rule.word`."""
-    lark = open_lark()
+    lark = build_parser()
     words = {each.name for each in lark.terminals if each.pattern.value.isalpha()}
     forms = defaultdict(list)
     for rule in lark.rules:

@@ -9,8 +9,8 @@ from collections.abc import Callable
 
 import yaml
 
-from planc.config.reading import read
 from planc.config.schema import File
+from planc.config.validation import read
 from planc.source.load import from_text
 from planc.syntax import parse
 from planc_grammar.reference import CONTEXTS

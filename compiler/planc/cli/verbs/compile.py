@@ -43,10 +43,10 @@ def _differences(result: Result) -> int:
 def _compare(result: Result, output_format: str) -> int:
     """Say of each module that writing would change what is wrong with it, and what mends it."""
     from planc import pipeline
-    from planc.pipeline.drifts import complaints
+    from planc.pipeline.drift_diagnostics import drift_diagnostics
 
     drifts = pipeline.drift(result)
-    result.add(complaints(result, drifts))
+    result.add(drift_diagnostics(result, drifts))
     show_diagnostics(result, output_format, "compile")
     if not drifts and output_format == "full":
         number = sum(plan.text is not None for plan in result.plans)

@@ -156,7 +156,7 @@ def _read(
     old: str, new: str, files: tuple[list[str], list[str]] | None = None
 ) -> tuple[Snapshot, Snapshot]:
     from planc.config import ConfigError
-    from planc.pipeline.snapshots import snapshots
+    from planc.pipeline.diff_snapshots import snapshots
 
     try:
         return snapshots(old, new, _progress(), files=files)

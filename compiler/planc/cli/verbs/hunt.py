@@ -11,11 +11,11 @@ from pathlib import Path
 from random import SystemRandom
 from typing import TYPE_CHECKING
 
+from planc.atomic_write import write_atomically
 from planc.cli import CANNOT_RUN
 from planc.cli.arguments import Parser, require_within, whole_number
 from planc.cli.hunt_progress import Display
 from planc.errors import UsageError, suggestion
-from planc.files import write_whole
 from planc.hunt import summary
 from planc.hunt.base_scenario import Start
 from planc.hunt.corpus import Corpus
@@ -74,7 +74,7 @@ def main(arguments: Sequence[str]) -> int:
         print(f"{corpus.hunts} hunts in {options.corpus}: {corpus.runs} runs, "
               f"{corpus.simulated / 3600:.1f} h simulated")  # fmt: skip
     page = project.reports(None) / "hunt.md"
-    write_whole(page, "\n".join([*summary.page(score, visited, starts, command), ""]))
+    write_atomically(page, "\n".join([*summary.page(score, visited, starts, command), ""]))
     print(*summary.lines(score, visited, starts), f"visited: {os.path.relpath(page)}", sep="\n")
     return summary.status(score)
 

@@ -15,11 +15,11 @@ from planc.cli import CLEAN, FINDINGS
 from planc.cli.arguments import DOCUMENT_FORMATS, Parser
 from planc.cli.console import colored
 from planc.diagnostics import Diagnostics, Severity
-from planc.diagnostics.codes import bring
+from planc.diagnostics.codes import register_codes
 from planc.diagnostics.render import render
 from planc.errors import UsageError
 from planc.lint import RuleFailed, Selection, UnknownRule
-from planc.pipeline.linting import Linted, lint_files, mend
+from planc.pipeline.lint_driver import LintResult, apply_fixes, lint_files
 from planc.project.plan_writer import rewrite
 from planc.project.project import Project
 
@@ -78,11 +78,11 @@ def _linted(
     root = str(project.root.absolute())
     files = project.files(paths)
     inner = [_inside(root, path) for path in files]
-    work = mend if fix else lint_files
+    work = apply_fixes if fix else lint_files
     linted = work(root, inner, selection, catalogue=_rows(project))
     for path, text in linted.texts.items():
         rewrite(Path(root, path), text)
-    bring(each.code() for each in selection.rules())
+    register_codes(each.code() for each in selection.rules())
     _show(linted, len(files), output_format)
     serious = [each for each in linted.found if each.severity is not Severity.NOTE]
     return FINDINGS if serious or linted.errors else CLEAN
@@ -104,7 +104,7 @@ def _inside(root: str, path: Path) -> str:
     return inner
 
 
-def _show(linted: Linted, files: int, output_format: str) -> None:
+def _show(linted: LintResult, files: int, output_format: str) -> None:
     every = Diagnostics([*linted.errors, *linted.found])
     plain = output_format == "full"
     if linted.fixed and plain:

@@ -14,7 +14,7 @@ def main(arguments: Sequence[str]) -> int:
     parser.add_argument("--stdio", action="store_true", help="what it does anyway; editors say it")
     parser.read(arguments)
     try:
-        from planc.lsp.serving import serve
+        from planc.lsp.stdio_transport import serve
     except ModuleNotFoundError as error:
         if error.name not in ("pygls", "lsprotocol"):
             raise

@@ -48,17 +48,17 @@ def all_codes() -> dict[str, Code]:
     return dict(sorted(found.items()))
 
 
-_BROUGHT: dict[str, Code] = {}
+_REGISTERED: dict[str, Code] = {}
 
 
-def bring(codes: Iterable[Code]) -> None:
+def register_codes(codes: Iterable[Code]) -> None:
     """Make known to renderings what stands in no table: lint rules, each known by its name."""
-    _BROUGHT.update((each.code, each) for each in codes)
+    _REGISTERED.update((each.code, each) for each in codes)
 
 
 def code_of(code: str) -> Code | None:
     """Return what is known of a diagnostic's code, whoever brought it."""
-    return all_codes().get(code) or _BROUGHT.get(code)
+    return all_codes().get(code) or _REGISTERED.get(code)
 
 
 def find_code(code_or_name: str) -> Code | None:

@@ -27,7 +27,7 @@ _COLORS = {
     Severity.NOTE: "\x1b[1;36m",
 }
 _BOLD, _BLUE, _RESET = "\x1b[1m", "\x1b[1;34m", "\x1b[0m"
-_WIDEST = 160
+_MAX_WIDTH = 160
 """A longer line is shown as the stretch around its caret."""
 
 
@@ -102,12 +102,12 @@ class _Block:
 def _excerpt(line: str, start: int, end: int) -> tuple[str, int, int]:
     """Return what to show of a line, and the indent and the width of the caret below it."""
     prefix = ""
-    if len(line) > _WIDEST:
-        first = max(0, min(start - _WIDEST // 3, len(line) - _WIDEST))
+    if len(line) > _MAX_WIDTH:
+        first = max(0, min(start - _MAX_WIDTH // 3, len(line) - _MAX_WIDTH))
         prefix = "…" if first else ""
-        end = min(end, first + _WIDEST)
-        suffix = "…" if first + _WIDEST < len(line) else ""
-        line, start, end = line[first : first + _WIDEST] + suffix, start - first, end - first
+        end = min(end, first + _MAX_WIDTH)
+        suffix = "…" if first + _MAX_WIDTH < len(line) else ""
+        line, start, end = line[first : first + _MAX_WIDTH] + suffix, start - first, end - first
     shown = [_visible(character) for character in line]
     before = prefix + "".join(shown[:start])
     under = "".join(shown[start:end])

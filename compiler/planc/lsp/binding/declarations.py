@@ -6,18 +6,18 @@ from collections.abc import Iterable
 from typing import Any
 
 from planc.analysis.symbols import KINDS
-from planc.lsp.binding.bodies import Bodies
-from planc.lsp.names import Alias, Declaration, Declared, Member, Names, Owner, Word
+from planc.lsp.binding.statements import StatementBinder
+from planc.lsp.name_index import Alias, Declaration, Declared, Member, NameIndex, Owner, Undeclared
 from planc.syntax import nodes as n
 
-_WORDS_OF_SERVICES = ("node", "port", "param", "tls", "token", "status", "json", "text", "headers",
+_SERVICE_BUILTINS = ("node", "port", "param", "tls", "token", "status", "json", "text", "headers",
                       "code", "reply", "output", "exit", "ip", "name")  # fmt: skip
 
 
-def names_of(items: Iterable[n.Node], text: str) -> Names:
+def names_of(items: Iterable[n.Node], text: str) -> NameIndex:
     """Collect the names of a piece, in the order in which they stand."""
-    names = Names()
-    binder = Declarations(names, text)
+    names = NameIndex()
+    binder = DeclarationBinder(names, text)
     for item in items:
         if isinstance(item, tuple(KINDS)):
             name: n.Name = item.name  # type: ignore[attr-defined]
@@ -29,7 +29,7 @@ def names_of(items: Iterable[n.Node], text: str) -> Names:
     return names
 
 
-class Declarations(Bodies):
+class DeclarationBinder(StatementBinder):
     """Each at the top of the file, with what is known in it alone."""
 
     def top(self, node: n.Node) -> None:
@@ -60,7 +60,7 @@ class Declarations(Bodies):
             case n.Cluster():
                 self.of_cluster(node)
             case n.Client(name=name, body=body):
-                self.words = _WORDS_OF_SERVICES
+                self.words = _SERVICE_BUILTINS
                 for each in body:
                     if isinstance(each, n.Operation):
                         self.operation(name, each)
@@ -79,7 +79,7 @@ class Declarations(Bodies):
                 self.below(node, "name")
 
     def of_service(self, node: n.Service) -> None:
-        self.service, self.words = Declared(node.name.id), _WORDS_OF_SERVICES
+        self.service, self.words = Declared(node.name.id), _SERVICE_BUILTINS
         for each in node.body:
             match each:
                 case n.Ports(ports=ports):
@@ -97,7 +97,7 @@ class Declarations(Bodies):
                     self.member(node.name, "plant", plant)
                     self.plant_settings(settings)
                 case n.Hook(name=hook, request=request):
-                    self.name(hook, Word("hook", hook.id))
+                    self.name(hook, Undeclared("hook", hook.id))
                     self.visit(request)
                 case _:
                     self.visit(each)
@@ -122,7 +122,7 @@ class Declarations(Bodies):
                 if found := self.declared(each.service):
                     services.append(found)
                 if each.label:
-                    self.name(each.label, Word("label", each.label.id))
+                    self.name(each.label, Undeclared("label", each.label.id))
         for each in node.body:
             match each:
                 case n.Nodes():
@@ -160,7 +160,7 @@ class Declarations(Bodies):
                 case n.Setting(word="client", arguments=(n.Name() as name,)):
                     client = self.declared(name)
                 case n.Setting(word="state", arguments=(value,)):
-                    self.words = _WORDS_OF_SERVICES
+                    self.words = _SERVICE_BUILTINS
                     self.every(value)
         for each in node.body:
             match each:

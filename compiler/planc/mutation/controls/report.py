@@ -9,8 +9,8 @@ from itertools import groupby
 from pathlib import Path
 from typing import Any
 
-from planc.files import write_whole
-from planc.markup import markdown_text, xml_text
+from planc.atomic_write import write_atomically
+from planc.escaping import markdown_text, xml_text
 from planc.mutation.controls.results import Pair, Result, Results, ScenarioControls
 from planc_vocabulary.controls.catalog import CONTROLS
 from planc_vocabulary.formats import CONTROL_MATRIX
@@ -24,7 +24,7 @@ def write(results: Results, folder: Path) -> list[Path]:
         folder / "junit.xml": as_junit(results),
     }
     for path, text in texts.items():
-        write_whole(path, text, errors="replace")
+        write_atomically(path, text, errors="replace")
     return list(texts)
 
 

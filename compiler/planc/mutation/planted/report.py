@@ -8,8 +8,8 @@ from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
-from planc.files import write_whole
-from planc.markup import markdown_text, xml_text
+from planc.atomic_write import write_atomically
+from planc.escaping import markdown_text, xml_text
 from planc.mutation.planted.matrix import HEALTHY, Cell, Matrix, Row, proven_by
 from planc_vocabulary.formats import MATRIX
 
@@ -23,7 +23,7 @@ def write(matrix: Matrix, folder: Path) -> list[Path]:
         folder / "junit.xml": as_junit(matrix),
     }
     for path, text in texts.items():
-        write_whole(path, text, errors="replace")
+        write_atomically(path, text, errors="replace")
     return list(texts)
 
 

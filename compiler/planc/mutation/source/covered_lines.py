@@ -8,8 +8,8 @@ from pathlib import Path
 from planc import model as m
 from planc.cache import Inputs
 from planc.diff.code_references import SUFFIX, code_references, files_of
-from planc.pipeline.outputs import generated_from
-from planc.pipeline.snapshots import snapshot
+from planc.pipeline.diff_snapshots import snapshot
+from planc.pipeline.generated_files import generated_from
 from planc.project.project import Compiled
 from planc.runner.session import RunRequest
 from planc_runtime.results.line_coverage import read_line_coverage

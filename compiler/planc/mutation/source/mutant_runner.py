@@ -11,10 +11,10 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from pathlib import Path
 
+from planc.atomic_write import write_atomically
 from planc.cli import CLEAN, FINDINGS
 from planc.cli.output.verdicts import totals
 from planc.errors import UsageError
-from planc.files import write_whole
 from planc.mutation.source import mutant_result
 from planc.mutation.source.covered_lines import (
     CoveredLines,
@@ -69,7 +69,7 @@ def try_changes(
             with ThreadPoolExecutor(workers) as pool:
                 found = list(pool.map(runs.tried, wanted))
     print(mutant_result.summary(found))
-    write_whole(path, mutant_result.as_json(found))
+    write_atomically(path, mutant_result.as_json(found))
     print(f"report: {display_path(path)}")
     return CLEAN
 

@@ -1,0 +1,50 @@
+"""A planc.yaml that was found good, kept with its text: it is not validated twice.
+
+Validating takes longer than checking an unchanged plan. An entry counts only for the very same
+text and the very same rules; whatever else is wrong with it, it counts as absent.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+_CACHE_FILE = os.path.join(".planc", "config.json")
+_RULES = ("__init__.py", "reading.py", "schema.py", "shares.py")
+"""The files that decide what is good and what it means."""
+
+
+def load_cached(root: str | os.PathLike[str], text: str) -> dict[str, Any] | None:
+    """Return the settings that this text stood for, or None when that is not known."""
+    try:
+        with open(os.path.join(root, _CACHE_FILE), encoding="utf-8") as file:
+            cached = json.load(file)
+        settings: dict[str, Any] = cached["settings"]
+        same = cached["text"] == text and cached["rules"] == _rules()
+        return settings if same and isinstance(settings, dict) else None
+    except (OSError, ValueError, KeyError, TypeError):
+        return None
+
+
+def store_cached(root: str | os.PathLike[str], text: str, settings: dict[str, Any]) -> None:
+    """Remember it; a folder that can't be written is no reason to fail."""
+    from planc.atomic_write import write_atomically
+
+    path = os.path.join(root, _CACHE_FILE)
+    try:
+        content = json.dumps({"text": text, "rules": _rules(), "settings": settings})
+        os.makedirs(os.path.dirname(path), exist_ok=True)
+        write_atomically(path, content)
+    except (OSError, TypeError):
+        # Options of backends may be dates, which JSON does not know.
+        return
+
+
+def _rules() -> list[list[int]]:
+    folder = os.path.dirname(__file__)
+    found = (os.stat(os.path.join(folder, name)) for name in _RULES)
+    return [[each.st_size, each.st_mtime_ns] for each in found]

@@ -1,0 +1,185 @@
+"""What the parser could take at the cursor, and what stands before it in its statement.
+
+The piece is parsed as far as the cursor, where a word is put in: when the parser asks for that
+word, its stacks say which terminals could come instead. Mistakes on the way are mended as always.
+"""
+
+from __future__ import annotations
+
+import re
+from contextlib import suppress
+from dataclasses import dataclass, field
+
+from planc.source import SourceFile
+from planc.syntax.error_recovery import Recovery
+from planc.syntax.lalr import LalrParser
+from planc.syntax.lexer import END, OPEN_TEXT, UNCLOSED, Row, TooDeep
+from planc.syntax.parser import TreeBuilder
+from planc.syntax.string_scanner import scan_string
+from planc.syntax.tokens import RecordingLexer, Token
+
+_PARTIAL = re.compile(r"[A-Za-z_][\w-]*$|[A-Za-z_]\w*$")
+_NUMBER = re.compile(r"(?<![\w.])\d[\d_]*(?:\.\d+)?[A-Za-zµμ/%]*$")
+_PLACEHOLDER = "word"
+
+
+@dataclass(slots=True)
+class Cursor:
+    """The situation at one place of a piece."""
+
+    start: int
+    """Where the word that is being written begins."""
+    end: int
+    partial: str = ""
+    expected: frozenset[str] = frozenset()
+    """The terminals that could stand there."""
+    statement: list[Token] = field(default_factory=list)
+    """The words of the statement before the cursor."""
+    blocks: list[list[Token]] = field(default_factory=list)
+    """The heads of the blocks around it, the innermost last."""
+    text: int | None = None
+    """Where the text begins in which the cursor stands, outside of an interpolation."""
+    number: bool = False
+    """Whether a number is being written, to which a unit may belong."""
+
+    @property
+    def block(self) -> str:
+        """The kind of the innermost block: its first word."""
+        return self.blocks[-1][0].kind if self.blocks and self.blocks[-1] else ""
+
+    @property
+    def kinds(self) -> str:
+        return " ".join(token.kind for token in self.statement)
+
+    @property
+    def is_expression(self) -> bool:
+        return "NAME" in self.expected and "LPAR" in self.expected and "TEXT" in self.expected
+
+    @property
+    def begins(self) -> bool:
+        """Whether a statement begins at the cursor."""
+        return "BROKEN" in self.expected or {"CRASH", "RUN"} <= self.expected
+
+    @property
+    def is_target(self) -> bool:
+        return "NAME" in self.expected and {"ANY", "EACH", "ALL"} & self.expected != frozenset()
+
+
+def cursor_at(text: str, offset: int) -> Cursor | None:
+    """Look at a place of a piece; None inside of a comment."""
+    before = text[:offset]
+    number = _NUMBER.search(before)
+    if number:
+        cursor = _parse_to_cursor(before[: number.start()], offset)
+        if cursor:
+            cursor.number = "QUANTITY" in cursor.expected or "NUMBER" in cursor.expected
+            cursor.start, cursor.partial = number.start(), number.group()
+        return cursor
+    partial = _PARTIAL.search(before)
+    if partial is None:
+        return _parse_to_cursor(before, offset)
+    start = partial.start()
+    cursor = _parse_to_cursor(before[:start], offset)
+    if cursor and "-" in partial.group() and "DASHED" not in cursor.expected:
+        start = before.rindex("-") + 1
+        cursor = _parse_to_cursor(before[:start], offset)
+    if cursor:
+        cursor.start, cursor.partial = start, before[start:]
+    return cursor
+
+
+class _AtCursor(Exception):
+    pass
+
+
+class _CursorLexer(RecordingLexer):
+    """Stops at the cursor, whatever stands there."""
+
+    def __init__(self, source: SourceFile, start: int, end: int, cursor: int) -> None:
+        super().__init__(source, start, end)
+        self.cursor = cursor
+
+    def next(self, row: Row) -> str:
+        kind = super().next(row)
+        if self.start >= self.cursor or (kind in (END, UNCLOSED) and self.end >= self.limit):
+            raise _AtCursor
+        return kind
+
+
+def _parse_to_cursor(before: str, offset: int) -> Cursor | None:
+    source = SourceFile("", before + _PLACEHOLDER)
+    lexer = _CursorLexer(source, 0, len(source.text), len(before))
+    parser = LalrParser(lexer, TreeBuilder(source, []), "file")
+    recovery = _SilentRecovery(source, len(before))
+    with suppress(_AtCursor, TooDeep):
+        parser.run(recovery.on_error)
+    if lexer.comments and lexer.comments[-1].span.end > len(before):
+        return None
+    if recovery.inside is not None:
+        return _in_text(source, parser, lexer, recovery.inside, offset)
+    return _describe(parser, lexer, len(before), offset)
+
+
+class _SilentRecovery:
+    def __init__(self, source: SourceFile, cursor: int) -> None:
+        self.recovery = Recovery(source.span)
+        self.cursor = cursor
+        self.inside: int | None = None
+
+    def on_error(self, parser: LalrParser, kind: str) -> str:
+        lexer = parser.lexer
+        if kind == OPEN_TEXT and lexer.end >= self.cursor:
+            self.inside = lexer.start
+            raise _AtCursor
+        lexer.undo_bracket()
+        parser.reduce_defaults()
+        return self.recovery.resume(parser, kind)
+
+    def stop(self, parser: LalrParser, kind: str) -> str:
+        """End at the first mistake: in an interpolation there is nothing to go on with."""
+        if kind == OPEN_TEXT and parser.lexer.end >= self.cursor:
+            self.inside = parser.lexer.start
+        raise _AtCursor
+
+
+def _describe(parser: LalrParser, lexer: RecordingLexer, cut: int, offset: int) -> Cursor:
+    tokens = [token for token in lexer.tokens if token.start < cut]
+    found = Cursor(cut, offset)
+    found.expected = parser.expected()
+    found.statement = _statement(tokens)
+    opened = [place for kind, place in lexer.brackets if kind == "LBRACE" and place < cut]
+    found.blocks = [_statement([token for token in tokens if token.start < at]) for at in opened]
+    return found
+
+
+def _statement(tokens: list[Token]) -> list[Token]:
+    """Return the words after the last beginning of a statement."""
+    for index in range(len(tokens) - 1, -1, -1):
+        if tokens[index].kind in ("_NL", "LBRACE", "BROKEN"):
+            return tokens[index + 1 :]
+    return tokens
+
+
+def _in_text(
+    source: SourceFile, parser: LalrParser, lexer: RecordingLexer, start: int, offset: int
+) -> Cursor:
+    """Describe a place in a text: in one of its interpolations, or in its plain part."""
+    cut = len(source.text) - len(_PLACEHOLDER)
+    shape = scan_string(source.text, start, len(source.text))
+    found = _describe(parser, lexer, start, offset)
+    found.start = cut
+    if shape.unclosed_interpolation is None:
+        found.text, found.expected = start, frozenset()
+        return found
+    hole = _CursorLexer(source, shape.unclosed_interpolation + 1, len(source.text), cut)
+    hole.inside_text = True
+    inner = LalrParser(hole, TreeBuilder(source, []), "interpolation")
+    recovery = _SilentRecovery(source, cut)
+    with suppress(_AtCursor, TooDeep):
+        inner.run(recovery.stop)
+    if recovery.inside is not None:
+        found.text, found.expected = recovery.inside, frozenset()
+        return found
+    found.expected = inner.expected()
+    found.statement = [token for token in hole.tokens if token.start < cut]
+    return found

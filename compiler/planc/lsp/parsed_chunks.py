@@ -1,0 +1,114 @@
+"""A piece: a stretch of a file that begins with a declaration at the left margin.
+
+The parser closes whatever is open where such a line begins, so that a piece means the same alone as
+in its file. It is parsed once, whatever happens around it, and all places in it count from its own
+beginning.
+"""
+
+from __future__ import annotations
+
+import re
+from functools import cached_property
+
+from planc.diagnostics import Diagnostic
+from planc.format import ChunkLayout
+from planc.lsp.binding import names_of
+from planc.lsp.name_index import NameIndex
+from planc.source import SourceFile
+from planc.syntax.depth_limit import check_depth
+from planc.syntax.error_recovery import Recovery
+from planc.syntax.lalr import LalrParser
+from planc.syntax.lexer import TooDeep
+from planc.syntax.nodes import Broken, Comment, Header, Node
+from planc.syntax.parser import MAX_ERRORS, TreeBuilder
+from planc.syntax.string_scanner import DECLARATION_START, scan_string
+from planc.syntax.tokens import RecordingLexer, Token
+
+_SKIPPED = re.compile(r'#[^\n]*|"')
+
+
+class Chunk:
+    """The text of a stretch, and what can be known of it without its file."""
+
+    def __init__(self, text: str) -> None:
+        self.text = text
+        self.source = SourceFile("", text)
+        self.tokens: list[Token] = []
+        self.comments: list[Comment] = []
+        self.broken: list[Broken] = []
+        """The stretches that could not be read."""
+        self.is_valid = True
+        """Whether the parser has nothing to say about it."""
+        self.items: tuple[Node, ...] = tuple(self._parsed())
+        self.header = next((item for item in self.items if isinstance(item, Header)), None)
+
+    def _parsed(self) -> list[Node]:
+        lexer = RecordingLexer(self.source, 0, len(self.text))
+        found: list[Diagnostic] = []
+        builder = TreeBuilder(self.source, found)
+        recovery = _SilentRecovery(builder, self.broken)
+        items: list[Node] = []
+        try:
+            items = LalrParser(lexer, builder, "file").run(recovery.on_error)
+        except (TooDeep, _TooManyErrors):
+            self.broken.append(Broken(self.source.span(0, len(self.text))))
+        if lexer.long or builder.long_texts:
+            items = check_depth(items, builder)
+        self.tokens, self.comments = lexer.tokens, lexer.comments
+        self.is_valid = not (found or recovery.errors or self.broken)
+        return items
+
+    @cached_property
+    def layout(self) -> ChunkLayout:
+        """The one style of it, as far as that does not depend on its neighbours."""
+        return ChunkLayout(self.text, self.tokens, self.comments)
+
+    @cached_property
+    def names(self) -> NameIndex:
+        return names_of(self.items, self.text)
+
+
+class _TooManyErrors(Exception):
+    pass
+
+
+class _SilentRecovery:
+    """Goes on after a mistake as the parser does, and tells nobody."""
+
+    def __init__(self, builder: TreeBuilder, broken: list[Broken]) -> None:
+        self.recovery = Recovery(builder.span)
+        self.broken = broken
+        self.errors = 0
+
+    def on_error(self, parser: LalrParser, kind: str) -> str:
+        self.errors += 1
+        if self.errors > MAX_ERRORS:
+            raise _TooManyErrors
+        parser.lexer.undo_bracket()
+        parser.reduce_defaults()
+        found = self.recovery.resume(parser, kind)
+        self.broken += [
+            each.value for each in parser.symbols[-2:] if isinstance(each.value, Broken)
+        ]
+        return found
+
+
+def chunk_starts(text: str) -> list[int]:
+    """Return where the pieces of a text begin; the first begins at 0."""
+    starts = [match.start() for match in DECLARATION_START.finditer(text)]
+    if '"""' in text:
+        starts = _outside_texts(text, starts)
+    return starts if starts and starts[0] == 0 else [0, *starts]
+
+
+def _outside_texts(text: str, starts: list[int]) -> list[int]:
+    """Leave out what only stands in a text of several lines."""
+    kept: list[int] = []
+    position = 0
+    for start in starts:
+        while (found := _SKIPPED.search(text, position)) and found.start() < start:
+            is_text = found.group() == '"'
+            position = scan_string(text, found.start(), len(text)).end if is_text else found.end()
+        if position <= start:
+            kept.append(start)
+    return kept

@@ -1,0 +1,70 @@
+"""Signature help: the parameters of the function, operation or fault that is being called."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from planc.lsp.completion_candidates import operations_of
+from planc.lsp.cursor_context import cursor_at
+from planc.lsp.document import Document
+from planc.lsp.project import Project, qualified_name
+from planc.syntax import nodes as n
+from planc.syntax.tokens import Token
+from planc.vocabulary import FUNCTIONS
+
+
+@dataclass(frozen=True, slots=True)
+class Signature:
+    label: str
+    parameters: tuple[str, ...]
+    active: int
+
+
+def signature(project: Project, document: Document, offset: int) -> Signature | None:
+    """Return the signature of the innermost call around a place."""
+    positioned = document.at(offset)
+    cursor = cursor_at(positioned.chunk.text, offset - positioned.start)
+    if cursor is None or cursor.text is not None:
+        return None
+    opened: list[int] = []
+    for index, token in enumerate(cursor.statement):
+        if token.kind in ("LPAR", "LSQB", "_RECORD"):
+            opened.append(index)
+        elif token.kind in ("RPAR", "RSQB", "RBRACE") and opened:
+            opened.pop()
+    if not opened or cursor.statement[opened[-1]].kind != "LPAR" or opened[-1] == 0:
+        return None
+    at = opened[-1]
+    active = _commas(cursor.statement[at + 1 :])
+    return _of_name(project, document, cursor.statement[:at], active)
+
+
+def _commas(tokens: list[Token]) -> int:
+    depth = commas = 0
+    for token in tokens:
+        depth += token.kind in ("LPAR", "LSQB", "_RECORD")
+        depth -= token.kind in ("RPAR", "RSQB", "RBRACE")
+        commas += token.kind == "COMMA" and depth == 0
+    return commas
+
+
+def _of_name(
+    project: Project, document: Document, tokens: list[Token], active: int
+) -> Signature | None:
+    name = tokens[-1].text
+    if len(tokens) > 2 and tokens[-2].kind == "DOT":
+        owner = tokens[-3].text
+        for found, _, form in operations_of(project, document, owner):
+            if found == name:
+                inside = form[form.index("(") + 1 : -1]
+                return Signature(form, tuple(filter(None, inside.split(", "))), active)
+        name = f"{owner}.{name}"
+    if symbol := project.lookup(document, name):
+        node = symbol[1].declaration.node
+        if isinstance(node, n.FaultDeclaration):
+            parameters = tuple(qualified_name(each) for each in node.parameters)
+            return Signature(f"{name}({', '.join(parameters)})", parameters, active)
+    if function := FUNCTIONS.get(name):
+        label = f"{name}({', '.join(function.parameters)}) -> {function.returns}"
+        return Signature(label, function.parameters, active)
+    return None

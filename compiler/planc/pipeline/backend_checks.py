@@ -1,0 +1,53 @@
+"""`planc check --on BACKEND`: everything that is known to keep a scenario from running there."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+
+from planc import model as m
+from planc.analysis.preflight import check_plan
+from planc.analysis.problems import Problems
+from planc.cache import Inputs
+from planc.config import Config
+from planc.diagnostics import Diagnostic
+from planc.pipeline.build import Build
+from planc.pipeline.prerequisites import Prerequisites
+from planc.pipeline.project_diagnostics import HostProbe, check_capabilities
+from planc.pipeline.result import PlanResult
+from planc.vocabulary import BACKENDS
+
+
+def check_backends(
+    root: str,
+    config: Config,
+    results: list[PlanResult],
+    on: Sequence[str],
+    machine: HostProbe | None,
+) -> list[Diagnostic]:
+    """Report what the backends cannot do; with a `machine`, also what is missing on this one."""
+    found = check_capabilities(results, on, machine)
+    refused = {each.label for each in found}
+    build = Build(Inputs(root), None, config)
+    for result in results:
+        plan = None if result.index is None else build.model(result.path)
+        if plan is None:
+            continue
+        for backend in (name for name in on if name in BACKENDS):
+            selected = tuple(each for each in plan.scenarios if _runs_on(each, backend))
+            strict = Problems()
+            check_plan(
+                strict, plan.changed(scenarios=selected), build.analyzer.of.names.model, strict=True
+            )
+            found += strict.all()
+            prerequisites = Prerequisites(Path(root), config, plan, backend)
+            for scenario in selected:
+                # What a scenario would need is of no interest once the backend cannot run it.
+                if f'needed by "{scenario.name}"' not in refused:
+                    unsupported = prerequisites.unsupported(scenario)
+                    found += unsupported or (prerequisites.missing(scenario) if machine else ())
+    return found
+
+
+def _runs_on(scenario: m.Scenario, backend: str) -> bool:
+    return backend in (scenario.only_on or (backend,)) and backend not in dict(scenario.skip_on)

@@ -1,0 +1,140 @@
+"""Check a reference such as `module:function` by reading source files. Nothing is imported."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from planc.diagnostics import did_you_mean
+from planc_vocabulary.installed import find_module
+
+_DYNAMIC = ("import *", "__getattr__", "globals()", "sys.modules", "setattr(", "exec(")
+"""A module with one of these may have names that its source does not show."""
+
+
+@dataclass(frozen=True, slots=True)
+class UnresolvedReference:
+    message: str
+    help: str
+
+
+class PythonReferenceChecker:
+    """Looks into the modules of one project. Installed packages only have to exist."""
+
+    def __init__(self, root: Path) -> None:
+        self._root = root
+
+    def missing(
+        self,
+        reference: str,
+        folders: Sequence[Path],
+        methods: Collection[str] = (),
+    ) -> UnresolvedReference | None:
+        """Say why a reference cannot be loaded, or return None.
+
+        `methods` are those that its class needs.
+        """
+        module, _, name = reference.partition(":")
+        if find_module(module, folders) is None:
+            known = (file.stem for folder in folders for file in folder.glob("*.py"))
+            places = ", ".join(f"`{self._shown(folder)}`" for folder in folders)
+            help = did_you_mean(module, known) or f"install it, or put it into one of {places}"
+            return UnresolvedReference(f"there is no module `{module}`", help)
+        file = _source(module, folders)
+        if file is None:
+            return None
+        try:
+            text = file.read_text("utf-8")
+            tree = ast.parse(text)
+        except SyntaxError as error:
+            where = f"{self._shown(file)}:{error.lineno}"
+            return UnresolvedReference(
+                f"`{module}` cannot be imported: {error.msg}", f"correct {where}"
+            )
+        except (OSError, ValueError, RecursionError):
+            return None
+        static = not any(word in text for word in _DYNAMIC)
+        found = _missing_name(tree, module, name.partition(".")[0], methods) if static else None
+        return found or self._missing_import(file, folders, set())
+
+    def _missing_import(
+        self, file: Path, folders: Sequence[Path], seen: set[Path]
+    ) -> UnresolvedReference | None:
+        """Follow the unconditional imports of a module through the project."""
+        seen.add(file)
+        try:
+            text = file.read_text("utf-8")
+            tree = ast.parse(text)
+        except (OSError, ValueError, SyntaxError, RecursionError):
+            return None
+        if "sys.path" in text or "importorskip" in text:
+            return None
+        for module, line in _imports(tree):
+            top = module.partition(".")[0]
+            if find_module(top, folders) is None:
+                message = f"there is no module `{top}`, which {self._shown(file)}:{line} imports"
+                return UnresolvedReference(message, f"install the package that provides `{top}`")
+            inner = _source(module, folders)
+            if (
+                inner
+                and inner not in seen
+                and (found := self._missing_import(inner, folders, seen))
+            ):
+                return found
+        return None
+
+    def _shown(self, path: Path) -> str:
+        return (
+            path.relative_to(self._root).as_posix()
+            if path.is_relative_to(self._root)
+            else str(path)
+        )
+
+
+def _source(module: str, folders: Sequence[Path]) -> Path | None:
+    """Return the file of a module of the project."""
+    path = module.replace(".", "/")
+    files = (folder / f"{path}{end}" for folder in folders for end in ("/__init__.py", ".py"))
+    return next((file for file in files if file.is_file()), None)
+
+
+def _imports(tree: ast.Module) -> Iterator[tuple[str, int]]:
+    for node in tree.body:
+        if isinstance(node, ast.Import):
+            yield from ((alias.name, node.lineno) for alias in node.names)
+        elif isinstance(node, ast.ImportFrom) and node.module and not node.level:
+            yield node.module, node.lineno
+
+
+def _bound(tree: ast.AST) -> set[str]:
+    """Return every name that is bound anywhere in a tree. Too many is safe, too few is not."""
+    found = set()
+    for node in ast.walk(tree):
+        match node:
+            case ast.FunctionDef() | ast.AsyncFunctionDef() | ast.ClassDef():
+                found.add(node.name)
+            case ast.Name(ctx=ast.Store()):
+                found.add(node.id)
+            case ast.Attribute(ctx=ast.Store()):
+                found.add(node.attr)
+            case ast.alias():
+                found.add((node.asname or node.name).partition(".")[0])
+    return found
+
+
+def _missing_name(
+    tree: ast.Module, module: str, name: str, methods: Collection[str]
+) -> UnresolvedReference | None:
+    names = _bound(tree)
+    if name and name not in names:
+        help = did_you_mean(name, names) or f"define `{name}` in it"
+        return UnresolvedReference(f"the module `{module}` has no `{name}`", help)
+    for node in tree.body:
+        if isinstance(node, ast.ClassDef) and node.name == name:
+            inherits = node.bases or node.decorator_list or node.keywords
+            if not inherits and (lacking := [each for each in methods if each not in _bound(node)]):
+                help = "each operation that the plan declares is a method of the class"
+                return UnresolvedReference(f"the class `{name}` has no method `{lacking[0]}`", help)
+    return None

@@ -1,0 +1,181 @@
+"""The index of a plan: its scenarios and their tests, as plain data for those who run them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import product
+from typing import Any
+
+from planc import model as m
+from planc.source.span import Span
+from planc.vocabulary import FAULTS
+
+
+def index(plan: m.Plan, tests: tuple[str, ...]) -> dict[str, Any]:
+    """Describe a plan and its scenarios as JSON."""
+    return {
+        "path": plan.path,
+        "title": plan.title,
+        "owner": plan.owner,
+        "severity": plan.severity,
+        "tags": list(plan.tags),
+        "about": plan.about,
+        "seed": plan.seed,
+        "line": plan.line,
+        "uses": list(plan.uses),
+        "scenarios": [
+            _scenario(plan, scenario, test)
+            for scenario, test in zip(plan.scenarios, tests, strict=True)
+        ],
+    }
+
+
+def _scenario(plan: m.Plan, scenario: m.Scenario, test: str) -> dict[str, Any]:
+    return {
+        "title": scenario.name,
+        "test": test,
+        "line": scenario.span.line,
+        "span": list(scenario.title.span),
+        "severity": scenario.severity or plan.severity,
+        "tags": [*plan.tags, *(tag for tag in scenario.tags if tag not in plan.tags)],
+        "covers": list(scenario.covers),
+        "catches": list(scenario.catches),
+        "clusters": [plan.declaration(key).name for key in scenario.clusters]
+        + [cluster.name for cluster in scenario.own_clusters],
+        "services": _services(plan, scenario),
+        "mocks": [plan.declaration(key).name for key in scenario.mocks],
+        "abilities": list(scenario.abilities),
+        "needs": _needs(plan, scenario),
+        "timeout": scenario.timeout,
+        "seed": scenario.seed if scenario.seed is not None else plan.seed,
+        "only_on": list(scenario.only_on),
+        "skip_on": dict(scenario.skip_on),
+        "parameters": _parameters(scenario),
+        "cases": _cases(plan, scenario),
+    }
+
+
+def _clusters(plan: m.Plan, scenario: m.Scenario) -> list[m.Cluster]:
+    shared = (plan.declaration(key) for key in scenario.clusters)
+    return [each for each in (*shared, *scenario.own_clusters) if isinstance(each, m.Cluster)]
+
+
+def _services_of(plan: m.Plan, cluster: m.Cluster) -> list[m.Service]:
+    named = (plan.declaration(nodes.service.key) for nodes in cluster.members)
+    return [each for each in named if isinstance(each, m.Service)]
+
+
+def _services(plan: m.Plan, scenario: m.Scenario) -> dict[str, list[str]]:
+    """Return the services that a scenario starts, each with the programs that it needs."""
+    return {
+        service.name: [need.name for need in service.needs if need.form == "binary"]
+        for cluster in _clusters(plan, scenario)
+        for service in _services_of(plan, cluster)
+    }
+
+
+def _needs(plan: m.Plan, scenario: m.Scenario) -> list[list[Any]]:
+    """Return where each ability is first needed: the ability, the form it is written in, its span.
+
+    Faults need abilities, and so does a cluster that has a network of its own kind, and whoever
+    speaks of a node's IPv6 address.
+    """
+    found: dict[str, list[Any]] = {}
+    for fault in builtin_faults(plan, scenario):
+        if fault.ability is not None:
+            form = FAULTS[fault.name].form
+            found.setdefault(fault.ability, [fault.ability, form, list(fault.span)])
+    for cluster in _clusters(plan, scenario):
+        for capability, form, span in [*_network(cluster), *_addresses(plan, cluster)]:
+            found.setdefault(capability, [capability, form, list(span)])
+    for capability, form, span in _of_steps(plan, scenario):
+        found.setdefault(capability, [capability, form, list(span)])
+    return list(found.values())
+
+
+def _network(cluster: m.Cluster) -> list[tuple[str, str, Span]]:
+    """Return what the normal state of a cluster's links needs."""
+    found = []
+    if (links := cluster.links) is not None:
+        wanted = (
+            ("slow", "links D", True),
+            ("drop", "links D loss P%", links.loss),
+            ("limit", "links D rate R", links.rate),
+        )
+        found += [(capability, form, links.span) for capability, form, on in wanted if on]
+    if cluster.retransmit is not None:
+        found.append(("retransmit", "retransmit D", cluster.span))
+    return found
+
+
+def _addresses(plan: m.Plan, cluster: m.Cluster) -> Iterator[tuple[str, str, Span]]:
+    """Yield the IPv6 addresses that the services of a cluster speak of."""
+    for service in _services_of(plan, cluster):
+        yield from _ipv6(service)
+
+
+def _of_steps(plan: m.Plan, scenario: m.Scenario) -> Iterator[tuple[str, str, Span]]:
+    """Yield what the steps of a scenario and of its clusters need, faults apart."""
+    clusters = _clusters(plan, scenario)
+    setup = [each.after_ready for cluster in clusters for each in _services_of(plan, cluster)]
+    for item in (*m.reached(plan, scenario), *m.walk((*clusters, *setup))):
+        if isinstance(item, m.Member) and item.field == "ip6":
+            yield "ipv6", "{node.ip6}", item.span
+        elif isinstance(item, m.ClientCall | m.HttpCall) and item.origin is not None:
+            # A backend that cannot tell links apart has one address for all callers.
+            yield "partition", "call ... from HOST", item.origin.span
+
+
+def _ipv6(part: m.Service) -> Iterator[tuple[str, str, Span]]:
+    for item in m.walk(part):
+        match item:
+            case m.Member(field="ip6") | m.Reference(means="word", name="ip6"):
+                yield "ipv6", "{node.ip6}", item.span
+
+
+def builtin_faults(plan: m.Plan, scenario: m.Scenario) -> list[m.Trouble]:
+    """Return every fault of the list that a scenario uses, through declared ones too."""
+    return [part for part in m.reached(plan, scenario) if isinstance(part, m.Trouble)]
+
+
+def _parameters(scenario: m.Scenario) -> list[str]:
+    """Return the names that a test of a table has values for; none without a table."""
+    columns = scenario.cases.columns if scenario.cases else ()
+    return [*(loop.name for loop in scenario.loops), *columns]
+
+
+def _cases(plan: m.Plan, scenario: m.Scenario) -> list[dict[str, Any]]:
+    """Return the parameters of each test of a table, in the order in which pytest runs them."""
+    tables: list[list[dict[str, Any]]] = []
+    for loop in scenario.loops:
+        tables.append([{loop.name: value} for value in _members(plan, loop.values)])
+    if scenario.cases is not None:
+        columns = scenario.cases.columns
+        rows = scenario.cases.rows
+        tables.append([dict(zip(columns, map(_shown, row), strict=True)) for row in rows])
+    if not tables:
+        return []
+    return [{k: v for part in parts for k, v in part.items()} for parts in product(*tables)]
+
+
+def _members(plan: m.Plan, values: m.Expression) -> list[Any]:
+    """Return the values that a loop goes through, written down or named by a `let`."""
+    match values:
+        case m.ListOf(items=items):
+            return [_shown(item) for item in items]
+        case m.Reference(means="let", key=key):
+            named = plan.declaration(key)
+            return _members(plan, named.value) if isinstance(named, m.Let) else []
+    return []
+
+
+def _shown(cell: m.Expression) -> Any:
+    """Return a cell's value where it is known, as it was written where it is not."""
+    match cell:
+        case m.Constant(value=value):
+            return value
+        case m.Reference(known=True, value=value):
+            return value
+        case m.Reference(name=name):
+            return name
+    return None

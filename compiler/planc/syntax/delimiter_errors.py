@@ -1,0 +1,158 @@
+"""Mistakes the parser sees by itself: something was opened and not closed, or closed twice."""
+
+from __future__ import annotations
+
+import re
+
+from planc.diagnostics.diagnostic import Diagnostic, Edit, Related
+from planc.syntax.error_context import ErrorContext
+from planc.syntax.lexer import OPEN_TEXT, UNCLOSED, MissingOpenBrace
+from planc.syntax.string_scanner import DECLARATION_START
+from planc.syntax.suggestions import Line, block_kind_at, indented_below, is_valid_in, line_at
+
+_OPENING = {"LPAR": "(", "LSQB": "[", "_RECORD": "{", "LBRACE": "{"}
+_CLOSING = {"(": ")", "[": "]", "{": "}"}
+
+
+def unclosed(context: ErrorContext) -> Diagnostic | None:
+    """A brace that is open when the file ends, or when a new declaration begins."""
+    if context.kind != UNCLOSED:
+        return None
+    kind, position = _likely_unclosed(context)
+    sign = _OPENING[kind]
+    closing = _CLOSING[sign]
+    end_of_file = context.start >= context.lexer.limit
+    if end_of_file:
+        where = "the file ends"
+        related: tuple[Related, ...] = ()
+    else:
+        where = "the next declaration begins"
+        place = context.source.span(context.lexer.position, context.lexer.position + 1)
+        related = (Related(place, "here something new begins"),)
+    return Diagnostic(
+        "PLC0103" if sign == "{" else "PLC0105",
+        f"this `{sign}` is not closed before {where}",
+        context.source.span(position, position + 1),
+        label=f"no `{closing}` belongs to it",
+        help=f"add a `{closing}`" + (_where(context, position) if sign == "{" else ""),
+        related=related,
+    )
+
+
+def _where(context: ErrorContext, brace: int) -> str:
+    """Say above which line the `}` belongs, as far as the indentation tells."""
+    line = line_at(context.source, brace)
+    end = context.source.text.find("\n", line.end) + len(indented_below(line))
+    rest = context.source.text[end:].lstrip()
+    if not rest or rest.startswith("}"):
+        return " in a line of its own"
+    number = context.source.line_and_column(len(context.source.text) - len(rest))[0]
+    return f" in a line of its own, above line {number}"
+
+
+def _likely_unclosed(context: ErrorContext) -> tuple[str, int]:
+    """Return the opening sign that is most likely the unclosed one.
+
+    If a `}` stands further left than the line whose `{` it closes, that `{` is the one; else it
+    is the innermost.
+    """
+    text, outer = context.source.text, context.lexer.brackets[0][1]
+    open_lines: list[tuple[int, int]] = []
+    for match in re.finditer(r'"[^"\n]*"|#[^\n]*|[{}]', text[outer : context.lexer.start]):
+        position = outer + match.start()
+        line_start = text.rfind("\n", 0, position) + 1
+        line = text[line_start:position]
+        indent = len(line) - len(line.lstrip())
+        if match[0] == "{":
+            open_lines.append((position, indent))
+        elif match[0] == "}" and open_lines:
+            opened, opened_indent = open_lines.pop()
+            if not line.strip() and indent < opened_indent:
+                return "LBRACE", opened
+    return context.lexer.brackets[-1]
+
+
+def open_text(context: ErrorContext) -> Diagnostic | None:
+    """A text without its closing quote."""
+    if context.kind != OPEN_TEXT:
+        return None
+    triple = context.source.text.startswith('"""', context.start)
+    quote, where = ('"""', "the file") if triple else ('"', "its line")
+    return Diagnostic(
+        "PLC0106",
+        f"this text is not closed: {where} ends before a `{quote}`",
+        context.source.span(context.start, context.start + len(quote)),
+        label="opened here",
+        help=f"add `{quote}`" + ("" if triple else ', or use `"""` for several lines'),
+    )
+
+
+def stray_brace(context: ErrorContext) -> Diagnostic | None:
+    """A `}` at the top of a file."""
+    if context.kind != "RBRACE" or context.parser.open_blocks:
+        return None
+    if line := _unopened(context):
+        raise MissingOpenBrace(context.source.text.index("\n", line.end), _brace_missing(line))
+    return Diagnostic(
+        "PLC0104",
+        "this `}` closes nothing",
+        context.place,
+        label="no `{` belongs to it",
+        help="remove it, or look above for a block that is closed too early",
+    )
+
+
+def missing_brace(context: ErrorContext) -> Diagnostic | None:
+    """A line that begins a block, by what stands below it, and has no `{`."""
+    line = context.line
+    if not context.line_ends or "LBRACE" not in context.expected or not indented_below(line):
+        return None
+    return _brace_missing(line)
+
+
+def _unopened(context: ErrorContext) -> Line | None:
+    """Return the line above a stray `}` that could open its block, by what stands below it."""
+    source = context.source
+    top = max(
+        (found.start() for found in DECLARATION_START.finditer(source.text, 0, context.start)),
+        default=0,
+    )
+    for start in reversed(source.line_starts):
+        if top <= start < context.start:
+            line = line_at(source, start)
+            inside = block_kind_at(source, line.start)
+            known = source.text.find("\n", line.end) in context.lexer.unopened
+            opens = not known and not line.text.endswith("{") and indented_below(line)
+            if line.text and opens and is_valid_in(f"{line.text} {{", inside):
+                return line
+    return None
+
+
+def _brace_missing(line: Line) -> Diagnostic:
+    end = line.source.span(line.end, line.end)
+    return Diagnostic(
+        "PLC0126",
+        "a block stands in braces: `{` is missing at the end of this line",
+        line.source.span(line.end, min(line.end + 1, len(line.source.text))),
+        label="here",
+        help=f"write `{line.text} {{`, and `}}` in a line of its own at the end of the block",
+        fix=(Edit(end, " {"),),
+    )
+
+
+def unclosed_bracket(context: ErrorContext) -> Diagnostic | None:
+    """A parenthesis, list or record in which the line, or its block, ends."""
+    brackets = context.lexer.brackets
+    new_line = "\n" in context.source.text[context.lexer.previous_end : context.start]
+    if not brackets or brackets[-1][0] == "LBRACE" or not (new_line or context.kind == "RBRACE"):
+        return None
+    sign = _OPENING[brackets[-1][0]]
+    closing = _CLOSING[sign]
+    position = brackets[-1][1]
+    return Diagnostic(
+        "PLC0105",
+        f"this `{sign}` is not closed",
+        context.source.span(position, position + 1),
+        label=f"no `{closing}` belongs to it",
+        help=f"add a `{closing}`",
+    )

@@ -1,0 +1,171 @@
+"""A syntax error in words: what was found, what could stand there, what was probably meant.
+
+First come the mistakes that the parser sees by itself (something is not closed), then what people
+say who come from elsewhere (planc_grammar/habits.toml), the table of mistakes by example
+(planc_grammar/mistakes/syntax.toml), words that are misspelt or stand in the wrong place, and last
+the plain truth: this was found, that was expected.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+from dataclasses import replace
+
+from planc.diagnostics.diagnostic import Diagnostic, Edit
+from planc.diagnostics.spelling import nearest
+from planc.source.file import SourceFile
+from planc.syntax.delimiter_errors import (
+    missing_brace,
+    open_text,
+    stray_brace,
+    unclosed,
+    unclosed_bracket,
+)
+from planc.syntax.error_context import ErrorContext
+from planc.syntax.expected_tokens import describe, keywords, line_keywords
+from planc.syntax.lalr import LalrParser
+from planc.syntax.similar_examples import examples
+from planc.syntax.single_token_repair import repair_line
+from planc.syntax.suggestions import Line, is_valid_in, suggest_rewrite
+from planc.syntax.unknown_keyword_errors import unknown_word
+from planc_grammar.error_examples import ErrorExample, load_error_examples
+from planc_grammar.foreign_syntax import load_foreign_keywords
+
+
+def explain(source: SourceFile, parser: LalrParser, kind: str) -> tuple[Diagnostic, Line]:
+    """Return the diagnostic for the token at which the parser cannot go on, and its line."""
+    context = ErrorContext(source, parser, kind)
+    for check in _CHECKS:
+        if found := check(context):
+            return found, context.line
+    return unexpected(context), context.line
+
+
+def known_error(context: ErrorContext) -> Diagnostic | None:
+    """Look the error up in the table of mistakes by example; offer the line as it was meant."""
+    known = _in_table(context, vague=False)
+    offer = suggest_rewrite(context.line, context.facts.inside)
+    if known and offer:
+        return replace(known, help=offer.help, fix=offer.fix)
+    return known or offer or _foreign_keyword(context) or _in_table(context, vague=True)
+
+
+def _foreign_keyword(context: ErrorContext) -> Diagnostic | None:
+    """Explain a line that begins with a word for which the language needs none."""
+    line, inside = context.line, context.facts.inside
+    first = re.match(r"[\w-]+", line.text)
+    word = first[0].lower() if first else ""
+    if first is None or first[0] in line_keywords(inside):
+        return None
+    for keyword in load_foreign_keywords():
+        if word in keyword.words and inside in keyword.inside:
+            span = line.source.span(line.start, line.start + len(word))
+            return Diagnostic(
+                "PLC0115",
+                keyword.message.replace("{said}", first[0]),
+                span,
+                label="a word of another language",
+                help=keyword.help,
+            )
+    return None
+
+
+def _in_table(context: ErrorContext, *, vague: bool) -> Diagnostic | None:
+    for entry in load_error_examples("syntax"):
+        if entry.message and entry.vague == vague and entry.when.holds(context.facts):
+            return _from_table_entry(context, entry)
+    return None
+
+
+def _from_table_entry(context: ErrorContext, entry: ErrorExample) -> Diagnostic:
+    place = context.word_before if entry.at == "before" else context.place
+    words = {
+        "{found}": context.lexer.value,
+        "{before}": context.source.text[context.word_before.start : context.word_before.end],
+        "{inside}": context.facts.inside or "the file",
+        "{expected}": describe(context.expected) or "something else",
+    }
+
+    def filled(text: str) -> str:
+        return re.sub(r"\{\w+\}", lambda part: words.get(part[0], part[0]), text)
+
+    fix = () if entry.fix is None else (Edit(place, filled(entry.fix)),)
+    return Diagnostic(
+        entry.code,
+        filled(entry.message),
+        place,
+        label=filled(entry.label),
+        help=filled(entry.help),
+        fix=fix,
+    )
+
+
+def misspelt(context: ErrorContext) -> Diagnostic | None:
+    """Offer the keyword that the word before was meant to be, if the line can be read with it."""
+    place, line = context.word_before, context.line
+    word = context.source.text[place.start : place.end]
+    if not word.isidentifier() or len(context.parser.states) < 2:
+        return None
+    below = context.parser.expected(before_last=True)
+    suggestion = nearest(word, keywords(below))
+    if suggestion is None or suggestion == word or not line.start <= place.start < line.end:
+        return None
+    start, end = place.start - line.start, place.end - line.start
+    if not is_valid_in(f"{line.text[:start]}{suggestion}{line.text[end:]}", context.facts.inside):
+        return None
+    return Diagnostic(
+        "PLC0101",
+        f"`{word}` is no word of the language",
+        place,
+        label="not known here",
+        help=f"did you mean `{suggestion}`?",
+        fix=(Edit(place, suggestion),),
+    )
+
+
+def unexpected(context: ErrorContext) -> Diagnostic:
+    """Say what was found and what could have stood there."""
+    wanted = describe(context.expected)
+    before = context.source.text[context.word_before.start : context.word_before.end]
+    alike = " or ".join(f"`{each}`" for each in examples(context.line.text))
+    write = f"for instance {alike}" if alike else ""
+    if before and wanted and not alike and " or " not in wanted:
+        write = f"write {wanted} after `{before}`"
+    known = keywords(context.expected)
+    suggestion = nearest(context.lexer.value, known) if context.kind == "NAME" else None
+    if suggestion is None and (repaired_line := repair_line(context)):
+        line = context.line
+        return Diagnostic(
+            "PLC0101",
+            f"{context.shown} is not expected here",
+            context.place,
+            label=f"expected {wanted}" if wanted else "cannot stand here",
+            help=f"write `{repaired_line}`",
+            fix=(Edit(line.source.span(line.start, line.end), repaired_line),),
+        )
+    if context.line_ends:
+        message = f"{context.shown} where {wanted or 'more'} was expected"
+        return Diagnostic(
+            "PLC0126", message, context.place, label="something is missing", help=write
+        )
+    return Diagnostic(
+        "PLC0101",
+        f"{context.shown} is not expected here",
+        context.place,
+        label=f"expected {wanted}" if wanted else "cannot stand here",
+        help=f"did you mean `{suggestion}`?" if suggestion else write,
+        fix=(Edit(context.place, suggestion),) if suggestion else (),
+    )
+
+
+_CHECKS: tuple[Callable[[ErrorContext], Diagnostic | None], ...] = (
+    unclosed,
+    open_text,
+    stray_brace,
+    missing_brace,
+    known_error,
+    unclosed_bracket,
+    unknown_word,
+    misspelt,
+)

@@ -1,0 +1,139 @@
+"""Go on after a mistake as if it had been mended.
+
+Where a message says what a line should be, the parser reads that instead: nothing else is then
+reported only because the line is not there. The tree is of no use for anything but finding further
+mistakes, as always when there is one; all that comes of the line stands where the line stands.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from planc.diagnostics.diagnostic import Diagnostic
+from planc.source.file import SourceFile
+from planc.source.span import Span
+from planc.syntax.lalr import Builder, LalrParser, Symbol, map_inlined
+from planc.syntax.lexer import END, UNCLOSED, Lexer, TooDeep
+from planc.syntax.node_base import Node
+from planc.syntax.nodes import Broken
+from planc.syntax.suggestions import Line, indented_below
+from planc.syntax.tree_builder.base import Option
+
+BuilderOf = Callable[[SourceFile], Builder]
+
+
+def parse_fixed_line(
+    parser: LalrParser, line: Line, diagnostic: Diagnostic, builder_of: BuilderOf
+) -> str | None:
+    """Read a line as `told` says it should be; return the kind of the token after it.
+
+    None, and nothing has changed, if the diagnostic does not know or the line is not whole.
+    """
+    text = _apply_fix(line, diagnostic)
+    base = max((i for i, each in enumerate(parser.symbols) if each.end <= line.start), default=-1)
+    if text is None or base < 0 or not parser.can_start_item(base):
+        return None
+    for number, sentence in enumerate(text.split("\n")):
+        if number:
+            parser.feed("_NL", "\n", line.end, line.end)
+            base = len(parser.states) - 1
+        if not _read_sentence(parser, base, line, sentence.strip(), builder_of):
+            return parser.lexer.next(parser.row) if number else None
+    return parser.lexer.next(parser.row)
+
+
+def _read_sentence(
+    parser: LalrParser, base: int, line: Line, sentence: str, builder_of: BuilderOf
+) -> bool:
+    """Read one sentence above the `base` of the stacks, as if it stood in the line."""
+    whole = line.source.text
+    source = SourceFile(line.source.path, whole[: line.start] + sentence + whole[line.end :])
+    lexer = Lexer(source, line.start, line.start + len(sentence))
+    reader = LalrParser(lexer, builder_of(source), "file")
+    reader.states[:] = parser.states[: base + 1]
+    reader.symbols[:] = parser.symbols[: base + 1]
+    if not _read(reader, base + 1):
+        return False
+    _adopt_stacks(parser, reader, base, line)
+    return True
+
+
+def _apply_fix(line: Line, diagnostic: Diagnostic) -> str | None:
+    """Return the line with the edits of a diagnostic made."""
+    text = line.text
+    for edit in sorted(diagnostic.fix, key=lambda edit: edit.span.start, reverse=True):
+        start, end = edit.span.start - line.start, edit.span.end - line.start
+        if not 0 <= start <= end <= len(text):
+            return None
+        text = text[:start] + edit.replacement + text[end:]
+    return text if diagnostic.fix else None
+
+
+def _read(reader: LalrParser, base: int) -> bool:
+    """Read all words of a line above `base` symbols, and close what is complete at its end."""
+    lexer = reader.lexer
+    try:
+        while (kind := lexer.next(reader.row)) not in (END, UNCLOSED):
+            if not reader.accepts(kind):
+                return False
+            reader.feed(kind, lexer.value, lexer.start, lexer.end)
+    except TooDeep:
+        return False
+    if kind == UNCLOSED:
+        return all(opened == "LBRACE" for opened, _ in lexer.brackets)
+    if not reader.accepts("_NL"):
+        return False
+    reader.reduce_above(base, "_NL")
+    return True
+
+
+def _adopt_stacks(parser: LalrParser, reader: LalrParser, base: int, line: Line) -> None:
+    """Give the parser what the reader made of the line, in the place of what it had."""
+    span = line.source.span(line.start, line.end)
+    parser.states[base + 1 :] = reader.states[base + 1 :]
+    parser.symbols[base + 1 :] = [
+        Symbol(map_inlined(each.value, lambda value: _with_span(value, span)), line.start, line.end)
+        for each in reader.symbols[base + 1 :]
+    ]
+    lexer = parser.lexer
+    opened = [("LBRACE", line.end - 1) for _ in reader.lexer.brackets]
+    lexer.brackets[parser.open_blocks - len(opened) :] = opened
+    lexer.start = lexer.end = lexer.position = line.end
+    lexer.kind = "LBRACE" if opened else reader.lexer.kind
+    if opened and not line.text.endswith("{"):
+        _leave_unclosed(parser, line)
+
+
+def _leave_unclosed(parser: LalrParser, line: Line) -> None:
+    """Pass over a block by indentation alone: no brace closes it, so none may be missed."""
+    inside = indented_below(line)
+    lexer, text = parser.lexer, line.source.text
+    end = text.find("\n", line.end) + len(inside)
+    if not inside or text[end:].lstrip().startswith("}"):
+        return
+    if not parser.accepts("BROKEN", "RBRACE"):
+        return
+    span = line.source.span(line.end, end)
+    parser.feed("BROKEN", Broken(span), line.end, end)
+    parser.feed("RBRACE", "}", end, end)
+    lexer.brackets.pop()
+    lexer.start = lexer.end = lexer.position = end
+    lexer.kind = "RBRACE"
+
+
+def _with_span(value: Any, span: Span) -> Any:
+    """Return nodes as they would be if they stood at `span`."""
+    match value:
+        case Span():
+            return span
+        case Node():
+            fields = [getattr(value, name) for name in value.__match_args__]
+            return type(value)(*(_with_span(each, span) for each in fields))
+        case Option():
+            return Option(value.name, span, _with_span(value.value, span))
+        case list():
+            return [_with_span(each, span) for each in value]
+        case tuple():
+            return tuple(_with_span(each, span) for each in value)
+    return value

@@ -1,0 +1,39 @@
+"""Lines of the reference that are like one that cannot be read."""
+
+from __future__ import annotations
+
+import re
+from functools import cache
+from itertools import takewhile
+
+from planc_grammar.reference import read_pages
+
+_WORD = re.compile(r"\w+|[^\w\s]")
+_TIMELINE_PREFIX = re.compile(r"(?:at \S+|weight \d+) +(?=[a-z])")
+_MAX_EXAMPLES = 2
+
+
+def examples(line: str) -> list[str]:
+    """Return examples of what the first word of a line begins, those most like it first."""
+    words = _WORD.findall(_TIMELINE_PREFIX.sub("", line))
+    known = _by_first_word().get(words[0], ()) if words else ()
+
+    def similarity(example: str) -> tuple[int, int, int]:
+        others = _WORD.findall(example)
+        pairs = takewhile(lambda pair: pair[0] == pair[1], zip(words, others, strict=False))
+        begins = len(list(pairs))
+        return -begins, -len({*words} & {*others}), len(example)
+
+    return sorted(known, key=similarity)[:_MAX_EXAMPLES]
+
+
+@cache
+def _by_first_word() -> dict[str, list[str]]:
+    found: dict[str, list[str]] = {}
+    for page in read_pages():
+        for entry in page.entries:
+            for line in entry.example if entry.place != "expression" else ():
+                example = re.sub(r"\s+", " ", _TIMELINE_PREFIX.sub("", line.strip()))
+                if words := _WORD.match(example):
+                    found.setdefault(words[0], []).append(example)
+    return {word: sorted(set(lines)) for word, lines in found.items()}

@@ -1,0 +1,40 @@
+"""A line that is right but for one word or sign: find it by trying."""
+
+from __future__ import annotations
+
+import re
+
+from planc.syntax.error_context import ErrorContext
+from planc.syntax.expected_tokens import insertable_tokens
+from planc.syntax.suggestions import is_valid_in
+
+_REMOVABLE = frozenset(
+    {":", "=", ",", ";", "->", "-", "the", "a", "an", "is", "from", "with", "port"}
+)
+
+
+def repair_line(context: ErrorContext) -> str | None:
+    """Return the line with the offending word replaced, left out, or one put before it.
+
+    Only what the parser could take there is tried, and only a single way to mend it is offered.
+    """
+    line = context.line
+    start, end = context.start - line.start, context.end - line.start
+    if context.line_ends or not 0 <= start < end <= len(line.text):
+        return None
+    before, word, after = line.text[:start], line.text[start:end], line.text[end:]
+    words = [
+        each for each in insertable_tokens(context.expected) if each != "-"
+    ]  # Fits nearly everywhere.
+    is_argument = re.search(rf"\([^()]*\b{re.escape(word)}\b[^()]*\)", before)
+    strategies = (
+        [f'{before}"{{{word}}}"{after}'] if is_argument and "TEXT" in context.expected else [],
+        [f"{before.rstrip()} {each} {after.lstrip()}" for each in words],
+        [f"{before.rstrip()} {after.lstrip()}"] if word in _REMOVABLE else [],
+        [f"{before.rstrip()} {each} {word}{after}" for each in words],
+    )
+    for tried in strategies:
+        found = [each for each in tried if is_valid_in(each, context.facts.inside)]
+        if found:
+            return found[0] if len(found) == 1 else None
+    return None

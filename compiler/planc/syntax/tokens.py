@@ -1,0 +1,50 @@
+"""The words of a plan as the parser took them: for laying text out, not for its meaning."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from planc.source.file import SourceFile
+from planc.syntax.lalr import LalrParser
+from planc.syntax.lexer import END, UNCLOSED, Lexer, Row
+from planc.syntax.nodes import Comment
+from planc.syntax.parser import TreeBuilder
+
+
+class Token(NamedTuple):
+    kind: str
+    """The terminal: a keyword only where it was one."""
+    text: str
+    start: int
+    end: int
+
+
+class RecordingLexer(Lexer):
+    """Keeps the words it hands out; what is read again after a mistake is kept once."""
+
+    def __init__(self, source: SourceFile, start: int, end: int) -> None:
+        super().__init__(source, start, end)
+        self.tokens: list[Token] = []
+
+    def next(self, row: Row) -> str:
+        kind = super().next(row)
+        tokens, start = self.tokens, self.start
+        while tokens and tokens[-1].start >= start:
+            tokens.pop()
+        if kind not in _NOT_RECORDED:
+            tokens.append(Token(kind, self.text[start : self.end], start, self.end))
+        return kind
+
+
+_NOT_RECORDED = frozenset({END, UNCLOSED})
+
+
+def read_tokens(source: SourceFile) -> tuple[list[Token], tuple[Comment, ...]]:
+    """Return the words and the comments of a file that parses without a diagnostic."""
+    lexer = RecordingLexer(source, 0, len(source.text))
+    LalrParser(lexer, TreeBuilder(source, []), "file").run(_no_errors)
+    return lexer.tokens, tuple(lexer.comments)
+
+
+def _no_errors(parser: LalrParser, kind: str) -> str:
+    raise ValueError(f"the file does not parse: {kind} at {parser.lexer.start}")

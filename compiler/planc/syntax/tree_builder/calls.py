@@ -1,0 +1,98 @@
+"""Calls and requests, from the grammar's rules to nodes."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from planc.source.span import Span
+from planc.syntax import nodes as n
+from planc.syntax.request_path_fixes import fix_path
+from planc.syntax.tree_builder.base import Children, Option
+from planc.syntax.tree_builder.expressions import Expressions
+
+
+class Calls(Expressions):
+    def call_statement(self, span: Span, children: Children) -> n.CallStatement:
+        return n.CallStatement(span, children[0])
+
+    def client_call(self, span: Span, children: Children) -> n.ClientCall:
+        path, arguments, on, origin = children
+        client, _, operation = path.id.rpartition(".")
+        if not client:
+            self.report(
+                "PLC0142",
+                path.span,
+                f"`call {operation}` does not say which client is meant",
+                label="an operation, or a client?",
+                help=f"write `call CLIENT.{operation}(...)`",
+            )
+        middle = path.span.end - len(operation)
+        return n.ClientCall(
+            span,
+            n.Name(self.span(path.span.start, max(middle - 1, path.span.start)), client),
+            n.Name(self.span(middle, path.span.end), operation),
+            arguments or (),
+            on,
+            origin,
+        )
+
+    def ends_ok(self, span: Span, children: Children) -> n.CallOutcome:
+        return n.CallOutcome(span, children[0])
+
+    def ends_with(self, span: Span, children: Children) -> n.CallOutcome:
+        return n.CallOutcome(span, children[0], "has", children[1])
+
+    def ends_badly(self, span: Span, children: Children) -> n.CallOutcome:
+        return n.CallOutcome(span, children[0], "fails")
+
+    def ends_late(self, span: Span, children: Children) -> n.CallOutcome:
+        return n.CallOutcome(span, children[0], "late")
+
+    def http_call(self, span: Span, children: Children) -> n.HttpCall:
+        method, url, *options, origin = children
+        return n.HttpCall(span, method, url, origin=origin, **self.options(options))
+
+    def http_request(self, span: Span, children: Children) -> n.HttpCall:
+        method, url, port, *options = children
+        self.check_path(url, ())
+        return n.HttpCall(span, method, url, port=port, **self.options(options))
+
+    def http_action(self, span: Span, children: Children) -> n.HttpCall:
+        return self.http_call(span, [*children, None])
+
+    def check_path(self, url: n.Text, parameters: tuple[str, ...]) -> None:
+        """Report what is no path for the node that a request goes to."""
+        written = self.source.text[url.span.start : url.span.end]
+        found = fix_path(written.strip('"'), parameters)
+        if found is not None:
+            message, path = found
+            self.report("PLC0157", url.span, message, help=f'write `"{path}"`', replace=f'"{path}"')
+
+    def exec_call(self, span: Span, children: Children) -> n.ExecCall:
+        return n.ExecCall(span, children[0], children[1])
+
+    def exec_request(self, span: Span, children: Children) -> n.ExecCall:
+        return n.ExecCall(span, children[0])
+
+    def python_call(self, span: Span, children: Children) -> n.PythonCall:
+        return n.PythonCall(span, children[0], children[1] or ())
+
+    def python_request(self, span: Span, children: Children) -> n.PythonCall:
+        return n.PythonCall(span, children[0])
+
+    def header_name(self, span: Span, children: Children) -> n.Text:
+        name = children[0]
+        return name if isinstance(name, n.Text) else n.Text(span, (name,))
+
+    def option_header(self, span: Span, children: Children) -> Option:
+        return Option("headers", span, (children[0], children[1]))
+
+
+def _option(name: str) -> Callable[..., Option]:
+    return lambda self, span, children: Option(name, span, children[0])
+
+
+for _rule, _name in {"for": "duration", "fails": "fails_when", "unknown": "unknown_when"}.items():
+    setattr(Calls, f"option_{_rule}", _option(_name))
+for _name in ("json", "body", "text", "timeout", "after", "every", "returns", "cut"):
+    setattr(Calls, f"option_{_name}", _option(_name))
