@@ -1,6 +1,6 @@
-"""What carries a scenario out: set up, drive, heal, check, store, tear down.
+"""The scenario engine, which sets up, drives, heals, checks, stores and tears down a scenario.
 
-`run.py` is the page to begin with. Everything that several parts of a running scenario share is on
-the `Stage`; what a body may say is `script.py`. Three rooms around them: `nodes` brings the system
-up and talks to it, `watching` keeps what is seen of it, `verdicts` judges and says how it ended.
+Read `lifecycle.py` first: it has these phases in order. `wiring.py` constructs the components of a
+run, and each component receives only the components that it uses. The import contract in
+pyproject.toml lists the layers.
 """

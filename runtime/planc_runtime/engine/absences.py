@@ -1,7 +1,7 @@
-"""HTTP 404 and 410 in calls and final reads, by the rule that `history.absent` applies to loads.
+"""Interpretation of HTTP 404 and 410 in calls and final reads, as `history.absent` does for loads.
 
-A call cannot wait for the end of the run to learn whether its URL is right. It takes the status for
-"absent" at once, and the scenario is inconclusive if that read never found anything.
+A call cannot wait until the end of the run to learn whether its URL is correct. It treats the
+status as "key absent" immediately, and the scenario is inconclusive if that read never finds a key.
 """
 
 from __future__ import annotations
@@ -22,13 +22,13 @@ if TYPE_CHECKING:
 
 
 def found_nothing(client: Client, name: str, reply: Reply) -> bool:
-    """Say whether a reply is 404 or 410 to a read."""
+    """Return whether a reply is a 404 or 410 response to a read."""
     not_found = reply.outcome is Outcome.FAIL and reply.error in NOT_THERE
     return not_found and client.operations[name].meaning.verb == "read"
 
 
 class Absences:
-    """Records which reads have worked in a scenario, and which were assumed to work."""
+    """Tracker of the reads that have succeeded in a scenario, and of those assumed to work."""
 
     def __init__(self, stage: Stage) -> None:
         self._stage = stage
@@ -36,12 +36,14 @@ class Absences:
         self._assumed: dict[tuple[Client, str], str | None] = {}
 
     def record(self, client: Client, name: str, reply: Reply) -> None:
-        """Record the reply to a call or to a read of the engine."""
+        """Record the reply to a call or to a final read."""
         if reply.outcome is Outcome.OK:
             self._working.add((client, name))
 
     def is_proven(self, client: Client, name: str) -> bool:
-        """Say whether this operation has ended ok in a call or a load, so that its URL is right."""
+        """Return whether the operation has succeeded in a call or a load, which validates its
+        URL.
+        """
         if (client, name) not in self._working:
             loads = {each.name for each in self._stage.workloads if each.client is client}
             history = self._stage.history if loads else ()
@@ -52,18 +54,20 @@ class Absences:
         return (client, name) in self._working
 
     def interpreted(self, client: Client, name: str, reply: Reply) -> Reply:
-        """Return the reply to a final read: a 404 that is proven to mean "absent" becomes ok."""
+        """Return the reply to a final read, turning a 404 that is known to mean "absent" into
+        ok.
+        """
         self.record(client, name, reply)
         if found_nothing(client, name, reply) and self.is_proven(client, name):
             return Reply(Outcome.OK, node=reply.node, fields=reply.fields)
         return reply
 
     def assume(self, client: Client, name: str, reply: Reply) -> None:
-        """Record that the scenario went on as if this reply meant "absent"."""
+        """Record that the scenario continued as if this reply meant "absent"."""
         self._assumed.setdefault((client, name), reply.error)
 
     def was_stored(self, client: Client, name: str, args: Sequence[Any]) -> bool:
-        """Say whether the last call that changed the key of this read stored something there."""
+        """Return whether the last call that changed the key of this read stored a value."""
         place = client.operations[name].meaning.key
         if place is None:
             return False
@@ -81,7 +85,7 @@ class Absences:
         return last is not None and last.outcome is Outcome.OK and last.f in ("write", "cas")
 
     def doubts(self) -> Iterator[str]:
-        """Yield a sentence for each read that was assumed to work and never did."""
+        """Yield a reason for each read that was assumed to work but never succeeded."""
         for (client, name), status in self._assumed.items():
             if not self.is_proven(client, name):
                 yield (

@@ -1,4 +1,4 @@
-"""Wait until a service has worked off the requests of an overloaded trial.
+"""Recovery wait between two trials of `find largest`, until the service has cleared its backlog.
 
 A client that times out leaves its request in the server's queue. Without this wait, the next trial
 of `find largest` would measure the backlog of the previous one.
@@ -28,7 +28,7 @@ _UNANSWERED = ("timeout", "never sent", "no connection")
 
 
 async def drain(workloads: Sequence[Workload], since: float, stage: Stage) -> str:
-    """Probe the service until it serves again; return why it did not, or nothing.
+    """Probe the service until it serves again. Return why it did not, or an empty string.
 
     `since` is when the trial began. The probes are operations of its workloads and stay in the
     history, because checkers must know every write.
@@ -46,7 +46,7 @@ async def drain(workloads: Sequence[Workload], since: float, stage: Stage) -> st
             return ""
         await asyncio.sleep(_PAUSE)
     if not any(o.served for o in _operations(stage, 0.0)):
-        return ""  # A service that never served anything has no backlog to blame.
+        return ""  # A service that never served a request cannot have a backlog.
     return (
         f"the service had not recovered from the previous trial after {limit:g} s; begin the block"
         " with a `restart` of the cluster, or try smaller values"
@@ -54,7 +54,7 @@ async def drain(workloads: Sequence[Workload], since: float, stage: Stage) -> st
 
 
 async def _probe(workloads: Sequence[Workload], stage: Stage) -> None:
-    """Send about two requests to each node. This is no load, so no block is recorded for it."""
+    """Send about two requests to each node. The probes are not load, so no block is recorded."""
     nodes = max(len(stage.nodes_of(workload.on.name)) for workload in workloads)
     try:
         await Block(stage).carry_out(workloads, (2 * nodes - 0.5) / _RATE, _RATE)

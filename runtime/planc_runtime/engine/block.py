@@ -1,7 +1,7 @@
-"""A run or over block: load and troubles side by side, for a time, and everything mended after.
+"""Execution of `run` and `over` blocks, which drive load and inject faults concurrently.
 
-Statements of the block are collected while the scenario's body goes through it; they begin when
-the body leaves it. Whatever ends the block, time or trouble, its faults are healed on the way out.
+The statements of a block are collected while the scenario body passes through it, and they start
+when the body leaves it. The block heals its faults however it ends.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ if TYPE_CHECKING:
 
 
 class Block:
-    """Plays `Timeline` for the scenario's body."""
+    """The `Timeline` that a scenario body sees inside a block."""
 
     def __init__(self, stage: Stage) -> None:
         self._stage = stage
@@ -57,9 +57,10 @@ class Block:
     async def carry_out(
         self, workloads: Sequence[Workload], seconds: float | None, rate: Any, until: Any = None
     ) -> None:
-        """Drive, trouble, watch; return when the time is over and all is mended.
+        """Drive the load, inject the faults and monitor the invariants, then heal the faults.
 
-        With `until` it is over when that holds; raises what is to be said where it never did.
+        With `until`, the block ends when that condition holds, and raises an error if it never
+        does.
         """
         stage = self._stage
         made = {w: await values_for(w, stage, seconds, rate) for w in workloads}
@@ -95,7 +96,7 @@ class Block:
                     await monitor.once()
                 self._cut_off(running.performer, record, early=until is not None)
                 running.stop()
-                # What is under way at the end finds a mended system.
+                # Operations that are still in flight complete against a healed system.
                 await finished(running.performer.heal_opened())
             record.loads = [task.result() for task in loads]
         except BaseExceptionGroup as troubles:
@@ -128,7 +129,7 @@ class Block:
     async def _until_true(
         self, condition: Any, seconds: float, reached: asyncio.Future[float]
     ) -> PlancError | None:
-        """Wait until a condition holds, and say so to the load; return what is wrong if not."""
+        """Wait until a condition holds and stop the load. Return the error if it never holds."""
         stage = self._stage
         since = stage.world.now()
         after, last = await becomes_true(condition, seconds, stage, since)
@@ -140,7 +141,7 @@ class Block:
     async def _until_over(
         self, running: Running, loads: Sequence[asyncio.Task[Load]], seconds: float | None
     ) -> None:
-        """Without a duration a block lasts until its load and its statements are done."""
+        """Wait for the duration, or without one until the load and the statements have finished."""
         if seconds is not None:
             await asyncio.sleep(seconds)
             return
@@ -150,12 +151,12 @@ class Block:
 
 
 class Running:
-    """The tasks of a block that is under way."""
+    """The tasks of a running block."""
 
     def __init__(self, stage: Stage, until: float) -> None:
         self._stage = stage
         self._tasks: dict[asyncio.Task[None], None] = {}
-        # A dict, not a set: they are cancelled in an order that is the same in every run.
+        # A dict keeps the order of cancellation deterministic, which a set would not.
         self._done = 0
         self._progress = asyncio.Event()
         self.group: asyncio.TaskGroup | None = None
@@ -194,10 +195,10 @@ def _step(action: Action, stage: Stage) -> dict[str, str]:
 async def block(
     stage: Stage, workloads: Sequence[Workload], seconds: Any, rate: Any, until: Any = None
 ) -> AsyncIterator[Block]:
-    """Collect the statements of a block, then carry them out."""
+    """Collect the statements of a block, then execute them."""
     collected = Block(stage)
     yield collected
-    # What repeats goes on for longer; what has a moment keeps it, and what must come about.
+    # `--stretch` lengthens the block, but it scales neither `at` times nor `until` deadlines.
     stretch = stage.options.stretch if until is None else 1.0
     length = None if seconds is None else number(seconds, stage.scope()) * stretch
     limited(limits.DURATION if until is None else limits.TIME_BOUND, length or 0.0)

@@ -1,9 +1,9 @@
-"""Changes that a plan makes itself to the keys of a load: whoever judges the load has to know them.
+"""Recording of `call` steps in the history, where the checkers need them.
 
-A value that a step wrote is read by the load, and would be one that nobody wrote. Such a call
-carries no workload's name, as the engine's own reads, and belongs to every load with that key.
-
-Where a scenario judges its history and runs no load, its calls are the history: reads as well.
+If a step writes to a key of a load, the load may read a value that the history does not explain.
+Such a call is recorded without a workload name, like a final read, and belongs to every load that
+uses the key. In a scenario that checks its history and runs no load, all calls are recorded,
+including reads.
 """
 
 from __future__ import annotations
@@ -26,20 +26,21 @@ if TYPE_CHECKING:
     from planc_runtime.interfaces.client import Reply
 
 _CHANGES = frozenset(VERBS) - {"read", "contains"}
-"""What judges know: another word would say nothing to them about a key that is a load's."""
+"""The verbs that change a key. The checkers can draw no conclusion from any other verb."""
 _NOTED = _CHANGES | {"read"}
 
 
 @dataclass(slots=True)
 class Called:
-    """All that calls did to keys of one cluster, for the question whether any of it is lost.
+    """The calls to the keys of one cluster, kept for the durability check.
 
-    It is kept apart: beside a load's registers a call's set would leave other judges no model.
+    They are separate from the main history because a call's set next to a load's registers would
+    leave the other checkers without a model.
     """
 
     history: History = field(default_factory=History)
     clients: list[Client] = field(default_factory=list)
-    """Of each operation."""
+    """The client of each operation."""
 
 
 async def noted(
@@ -50,12 +51,12 @@ async def noted(
     args: Sequence[Any],
     call: Awaitable[Reply],
 ) -> Reply:
-    """Await a call, and keep it among the `Called` if it changes or reads a key."""
+    """Await a call, and add it to its cluster's `CallHistory` if it reads or changes a key."""
     meaning = client.operations[name].meaning if name in client.operations else None
     if meaning is None or meaning.verb not in _NOTED or meaning.key is None or not nodes:
         return await call
     if meaning.verb in ("add", "append", "remove") and len(meaning.order) == 1:
-        return await call  # It names an element, whatever its parameter is called.
+        return await call  # Its only argument is an element, not a key.
     called, now = stage.called.setdefault(nodes[0].cluster, Called()), stage.world.now()
     operation = Recorded(
         -1, len(called.clients), name, tuple(args), now, now, means=told(name, meaning)
@@ -70,7 +71,7 @@ async def noted(
 async def recorded(
     stage: Stage, client: Client, name: str, args: Sequence[Any], call: Awaitable[Reply]
 ) -> Reply:
-    """Await a call, and keep it in the history where judges have to know it."""
+    """Await a call, and record it in the history if the checkers need it."""
     if not (_concerns_a_load(stage, client, name, args) or _is_the_history(stage, client, name)):
         return await call
     if client.over == "redis":
@@ -89,7 +90,7 @@ async def recorded(
 
 
 def close(operation: Recorded, reply: Reply, stage: Stage, history: History | None = None) -> None:
-    """Enter how an operation has ended, now."""
+    """Record that an operation has completed now with this reply."""
     operation.completed = stage.world.now()
     operation.outcome = reply.outcome
     operation.value = reply.value

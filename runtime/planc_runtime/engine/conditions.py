@@ -1,10 +1,9 @@
-"""Conditions over time: eventually, stays, always, never, wait until.
+"""Temporal conditions: `eventually`, `stays`, `always`, `never` and `wait until`.
 
-All of them look again with every observation, never by the clock alone. What cannot be evaluated
-(a node is down, nobody leads, a node does not say what it is) is neither true nor false:
-`eventually` goes on waiting, `always` and `never` let it pass. A condition that could never be
-looked at, or in less than half of the observations, proves nothing; and neither does one about a
-role in which nobody was ever seen.
+Each condition is evaluated again after every observation. It is undecided if a node is down, there
+is no leader, or a node reports no status: `eventually` then keeps waiting, and `always` and `never`
+ignore the observation. The result is inconclusive if fewer than half of the observations decided
+the condition, or if it refers to a role that no node ever had.
 """
 
 from __future__ import annotations
@@ -33,7 +32,7 @@ if TYPE_CHECKING:
 async def becomes_true(
     condition: Any, within: float, stage: Stage, since: float
 ) -> tuple[float | None, Look]:
-    """Wait until a condition holds; return after how many seconds, or None, and the last look."""
+    """Wait until a condition holds. Return the elapsed seconds, or None, and the last sample."""
     if isinstance(condition, Ends):
         return await _ends_so(condition, within, stage, since)
     clock = stage.world.now
@@ -54,12 +53,11 @@ async def becomes_true(
 async def _ends_so(
     condition: Ends, within: float, stage: Stage, since: float
 ) -> tuple[float | None, Look]:
-    """Make a call again and again until it ends as it is wanted; one under way at the end is left.
-
-    Nobody tells when it would: it can only be tried.
+    """Repeat a call until it has the expected outcome. A call in flight at the deadline is
+    dropped.
     """
     began = stage.world.now()
-    last = Look(None, [f"{condition.step.describe()} had not ended"])
+    last = Look(None, [f"{condition.step.describe()} had not completed"])
     with contextlib.suppress(TimeoutError):
         async with asyncio.timeout(within):
             while True:
@@ -96,10 +94,7 @@ async def _look_at_call(condition: Ends, stage: Stage, since: float) -> Look:
 
 
 async def now(condition: Any, stage: Stage) -> Look:
-    """Look at a condition after asking every node anew.
-
-    Where a node did not say what it is, the next observations may tell: it is given a moment.
-    """
+    """Poll every node and evaluate a condition, waiting briefly for nodes that do not respond."""
     await stage.observer.look_at_all()
     clock = stage.world.now
     began = clock()
@@ -113,15 +108,15 @@ async def now(condition: Any, stage: Stage) -> Look:
 
 
 _MOMENT = 2.0
-"""Seconds in which a node that is silent when it is asked may still answer."""
+"""Seconds to wait for a node that did not respond to a poll."""
 _BETWEEN_CALLS = 0.1
-"""Seconds from the end of a call that did not end as wanted to the next one."""
+"""Seconds between two attempts of a call."""
 _AT_ONCE = 0.0005
-"""Seconds that nobody calls a wait."""
+"""Waits shorter than this many seconds are reported as immediate."""
 
 
 async def eventually(condition: Any, within: float, stage: Stage) -> Verdict:
-    """Judge whether a condition comes true in time."""
+    """Check that a condition becomes true in time."""
     began = stage.world.now()
     after, last = await becomes_true(condition, within, stage, began)
     wanted = f"true within {within:g} s: {describe(condition)}"
@@ -133,27 +128,27 @@ async def eventually(condition: Any, within: float, stage: Stage) -> Verdict:
         return unseen(last, wanted)
     told = f"not true after {within:g} s" + (f": {last.mistake}" if last.mistake else "")
     if excuse := stage.strain.excuse(began):
-        told = f"can't tell: {told}, {excuse}"
+        told = f"inconclusive: {told}, {excuse}"
         return Verdict(Result.INCONCLUSIVE, told, wanted, evidence(last))
     return Verdict(Result.FAILED, told, wanted, evidence(last))
 
 
 def unseen(last: Look, wanted: str) -> Verdict:
-    """Say that nodes did not show what a condition depends on."""
-    return Verdict(Result.INCONCLUSIVE, f"can't tell: {last.doubts[0]}", wanted, evidence(last))
+    """Return the verdict on a condition that depends on the state of unresponsive nodes."""
+    return Verdict(Result.INCONCLUSIVE, f"inconclusive: {last.doubts[0]}", wanted, evidence(last))
 
 
 def unless_idle(
     verdict: Verdict, condition: Any, roles: Iterable[tuple[str, str]], stage: Stage
 ) -> Verdict:
-    """Return a verdict, but for a condition about a role in which nobody was ever seen."""
+    """Return the verdict, or inconclusive if the condition refers to a role that no node had."""
     if (idle := spoken.unheld(condition, roles, stage)) is None:
         return verdict
-    return Verdict(Result.INCONCLUSIVE, f"can't tell: {idle}", verdict.wanted, verdict.evidence)
+    return Verdict(Result.INCONCLUSIVE, f"inconclusive: {idle}", verdict.wanted, verdict.evidence)
 
 
 def evidence(last: Look) -> list[str]:
-    """Return what was seen, and what was not."""
+    """Return the observed values of a sample, and the reasons why others are unknown."""
     mistake = [last.mistake] if last.mistake else []
     return list(dict.fromkeys([*mistake, *last.seen, *last.doubts]))
 
@@ -161,9 +156,9 @@ def evidence(last: Look) -> list[str]:
 async def stays(
     condition: Any, seconds: float, stage: Stage, cut: Callable[[Verdict], object] | None = None
 ) -> Verdict:
-    """Judge whether a condition holds from now on for so many seconds.
+    """Check that a condition holds from now on for a number of seconds.
 
-    `cut` gets the verdict where a block ends the watch just before its time is up.
+    `cut` receives the verdict if the enclosing block ends just before that time is over.
     """
     monitor = Monitor(condition, True, stage, None)
     wanted = f"true for {seconds:g} s: {describe(condition)}"
@@ -183,7 +178,7 @@ async def stays(
 
 @dataclass(slots=True)
 class Monitor:
-    """Looks at an `always` or a `never` with every observation."""
+    """Monitor that evaluates an `always` or `never` condition after every observation."""
 
     condition: Any
     wanted: bool
@@ -193,7 +188,7 @@ class Monitor:
     since: float = field(init=False)
     looks: int = 0
     blind: int = 0
-    """Observations in which nodes did not show what it depends on."""
+    """The number of observations that were undecided because nodes did not respond."""
     broken: Look | None = None
     broken_at: float = 0.0
     unknown: Sequence[str] = ()
@@ -205,7 +200,7 @@ class Monitor:
         self.quiet = self.wanted if is_plain(self.condition) else None
 
     async def watch(self, *, until_broken: bool = False) -> None:
-        """Look until cancelled; the first violation stays the evidence."""
+        """Evaluate the condition until cancelled. The first violation is kept as the evidence."""
         while True:
             await self.once()
             if self.broken is not None and until_broken:
@@ -230,12 +225,16 @@ class Monitor:
             held = f"it {'did not hold' if self.wanted else 'held'} at {self.broken_at:.3f} s"
             return Verdict(Result.FAILED, held, wanted, self.broken.seen)
         if not self.looks:
-            return Verdict(Result.INCONCLUSIVE, "it could never be looked at", wanted, self.unknown)
+            return Verdict(
+                Result.INCONCLUSIVE, "the condition could never be evaluated", wanted, self.unknown
+            )
         found = spoken.shares(self.condition, self.stage, self.since)
         data = {"known": {name: round(share.of_time, 4) for name, share in found.items()}}
         count = f"{self.looks:,} observation{'s' if self.looks > 1 else ''}"
         if self.looks < self.blind:
-            told = f"it could be judged in {count} only, of {self.looks + self.blind:,}"
+            told = (
+                f"the condition could be evaluated in only {count} of {self.looks + self.blind:,}"
+            )
             return Verdict(Result.INCONCLUSIVE, told, wanted, self.unknown, data)
         told = f"true in all of {count}" if self.wanted else f"true in none of {count}"
         told = "; ".join(filter(None, (told, spoken.told(found))))

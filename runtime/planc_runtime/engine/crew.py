@@ -1,4 +1,4 @@
-"""The clients of a workload that one process drives."""
+"""Load worker: the clients of a workload that run in one process."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 class Member(NamedTuple):
     position: int
-    """Among all clients of the workload."""
+    """The index among all clients of the workload."""
     client: ClientSpec
     host: Context
 
@@ -44,7 +44,7 @@ class Crew:
 
     @asynccontextmanager
     async def connected(self) -> AsyncIterator[list[Connection]]:
-        """Yield a connection for each member, ready for its first operation."""
+        """Yield a connection for each client, ready for its first operation."""
         connections = [self._connect(each) for each in self.members]
         try:
             async with asyncio.TaskGroup() as group:
@@ -61,7 +61,7 @@ class Crew:
 
     @contextmanager
     def told(self) -> Iterator[None]:
-        """Note among the events when the workload begins and ends."""
+        """Emit the events that mark the start and the end of the workload."""
         self.stage.tell("workload", name=self.spec.name, phase="start")
         try:
             yield

@@ -1,7 +1,7 @@
-"""One workload, shared by several processes that need nothing of each other while it lasts.
+"""Pool of forked processes that share one workload.
 
-Each fork says that it is ready, is told to go, and hands in what it recorded. Meanwhile it hears
-who leads, and when to stop.
+Each process reports that it is ready, waits for the start signal, and returns its operations at the
+end. In between it receives only the current leaders and the time to stop.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from planc_runtime.workloads.client import Load
 from planc_runtime.workloads.numbers import Numbers
 
 _PATIENCE = 10.0
-"""Seconds in which a process whose load was broken off hands in what it has."""
+"""Seconds that an aborted process has to return its operations."""
 
 
 @dataclass
@@ -35,13 +35,13 @@ class _Handed:
     strained: list[tuple[float, float]]
     load: Load | None = None
     trouble: tuple[type[PlancError], dict[str, Any]] | None = None
-    """Kind and fields: an exception cannot always be made again of its arguments."""
+    """The type and attributes of an error, because not every exception survives pickling."""
 
 
 async def drive_apart(
     crew: Crew, parts: int, seconds: float | None, until: asyncio.Future[float] | None
 ) -> Load:
-    """Return what so many processes did; their operations wait in `Stage.apart`."""
+    """Drive a workload from several processes. Their operations go to `OperationLog.unmerged`."""
     async with AsyncExitStack() as stack:
         try:
             channels = [
@@ -49,8 +49,8 @@ async def drive_apart(
                 for each in _parted(crew, parts)
             ]
         except OSError as error:
-            said = f"the processes of {crew.spec.name} cannot begin: {error.strerror}"
-            raise CannotRun(said, help="ask for fewer `processes`") from error
+            said = f"cannot start the processes of {crew.spec.name}: {error.strerror}"
+            raise CannotRun(said, help="use fewer `processes`") from error
         for channel in channels:
             await _hear(crew, channel)
         with crew.told():
@@ -97,20 +97,20 @@ async def _lead(
             whole.add(part)
     finally:
         telling.cancel()
-        # What was done until a scenario broke off is its evidence.
-        say("break off")
+        # The operations completed before an abort are still evidence.
+        say("abort")
         await asyncio.wait([telling, *hearing], timeout=_PATIENCE)
     return whole
 
 
 async def _hear(crew: Crew, channel: Channel) -> Load | None:
-    """Wait until a process is ready, or take what it hands in; raises what has ended it."""
+    """Wait until a process is ready, or receive its result. Raises the error that ended it."""
     try:
         handed: _Handed | None = await channel.hear()
     except EOFError:
         raise CannotRun(
-            f"a process of the workload {crew.spec.name} was ended from outside",
-            help="its operations are lost; see whether the machine ran out of memory",
+            f"a process of the workload {crew.spec.name} was killed",
+            help="its operations are lost; check whether the host ran out of memory",
         ) from None
     if handed is None:
         return None
@@ -126,7 +126,7 @@ async def _hear(crew: Crew, channel: Channel) -> Load | None:
     return handed.load
 
 
-# --- in a fork ----------------------------------------------------------------------------------
+# --- in the forked process
 
 
 async def _work(crew: Crew, seconds: float | None, channel: Channel) -> None:
@@ -161,9 +161,9 @@ async def _work(crew: Crew, seconds: float | None, channel: Channel) -> None:
     if driving.done() and (trouble := driving.exception()):
         trouble = first_of(trouble) if isinstance(trouble, BaseExceptionGroup) else trouble
         if not isinstance(trouble, PlancError):
-            trouble = CannotRun(f"a process of the workload {crew.spec.name} met {trouble!r}")
+            trouble = CannotRun(f"a process of the workload {crew.spec.name} raised {trouble!r}")
         handed.trouble = type(trouble), vars(trouble)
     driving.cancel()
     channel.say(handed)
-    # Were it gone before the last word is said to it, what it said could be lost in a reset.
+    # Exiting before the last message arrives could reset the connection and lose the result.
     await listening

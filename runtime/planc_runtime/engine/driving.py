@@ -1,4 +1,4 @@
-"""Run a workload against its cluster, each of its clients on a machine of its own."""
+"""Workload runner, which drives a workload with each client on a host of its own."""
 
 from __future__ import annotations
 
@@ -35,7 +35,9 @@ async def drive_workload(
     until: asyncio.Future[float] | None = None,
     generated: Sequence[Any] = (),
 ) -> Load:
-    """Return what a workload did; see `workloads.drive` for `seconds` and `until`."""
+    """Drive a workload and return its statistics. See `workloads.drive` for `seconds` and
+    `until`.
+    """
     spec, client = load_spec(workload, stage, rate), workload.client
     _check_limits(spec, seconds if until is None else None)
     spec = replace(spec, values=replace(spec.values, generated=generated))
@@ -78,7 +80,7 @@ def _check_limits(spec: LoadSpec, seconds: float | None) -> None:
 
 
 def _processes(workload: Workload, clients: int, stage: Stage) -> int:
-    """Return how many share a load. A simulation has all the time it needs, and one order."""
+    """Return the number of load processes. A simulation uses one, to stay deterministic."""
     if not isinstance(asyncio.get_running_loop(), asyncio.SelectorEventLoop):
         return 1
     return max(
@@ -87,18 +89,21 @@ def _processes(workload: Workload, clients: int, stage: Stage) -> int:
 
 
 def _works_elsewhere(client: Client, stage: Stage) -> bool:
-    """Say whether a client's Python has processes of its own: then those share the work."""
+    """Return whether a client runs in worker processes, which then share the load."""
     in_python = client.python or (client.token and client.token.client.python)
     return bool(in_python) and isinstance(stage.world, CanExec)
 
 
 async def asked(workload: Workload, stage: Stage) -> Sequence[ClusterNode]:
-    """Return the nodes that a workload goes to."""
+    """Return the nodes that a workload sends its requests to."""
     nodes = stage.nodes_of(workload.on.name)
     if workload.nodes is None:
         return nodes
     named = await named_nodes(workload.nodes, stage)
     if found := [node for node in nodes if node in named]:
         return found
-    said = f"nobody is asked: no node of {workload.on.name} is one of {describe(workload.nodes)}"
+    said = (
+        f"the workload has no target: no node of {workload.on.name} is one of "
+        f"{describe(workload.nodes)}"
+    )
     raise StepFailed(said)

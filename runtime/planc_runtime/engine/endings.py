@@ -1,4 +1,4 @@
-"""How the calls of a plan end, where it asks for just that."""
+"""Outcomes of calls that a plan uses as conditions, as in `expect call ... fails`."""
 
 from __future__ import annotations
 
@@ -21,13 +21,13 @@ from planc_runtime.plan.requests import NOTHING
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
 
-_MEND = "a syntax error is no refusal: mend the query, or ask for the error with `has`"
+_MEND = "a syntax error is not a rejection: fix the query, or expect the error with `has`"
 _LATE = ("timeout", "no connection")
-"""What the history says of an operation that nobody answered."""
+"""The errors of an operation that got no response."""
 
 
 async def ending_of(steps: Steps, step: Step, stage: Stage | None = None) -> Ending:
-    """Make a call, and say how it ended; whatever keeps it from being made is an end, too."""
+    """Make a call and return its outcome. A call that cannot be sent has an outcome too."""
     first, *rest = step.arguments
     try:
         match step.kind:

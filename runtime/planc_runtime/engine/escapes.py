@@ -1,4 +1,4 @@
-"""The one way out of the language: functions of the plan's author, found when they are called."""
+"""Loader for the user's Python functions and client classes, named as `module:name`."""
 
 from __future__ import annotations
 
@@ -16,14 +16,13 @@ from planc_runtime.clients.blame import place_of, told
 from planc_runtime.errors import CannotRun, NotInstalled, PlancError, StepFailed
 
 _known: WeakValueDictionary[tuple[str, tuple[Path, ...]], ModuleType] = WeakValueDictionary()
-"""Modules by their names and the folders that they were looked for in: a status may be a function,
-which is called twenty times a second."""
+"""Cache of modules by name and search path. A status function is called twenty times a second."""
 
 
 def find_escape(reference: str, folders: Sequence[Path]) -> Any:
-    """Return what `package.module:callable` names, looked for beside the plan first.
+    """Return the object that `package.module:callable` names, searching `folders` first.
 
-    Raises CannotRun when there is no such module or name in it, or when its import fails.
+    Raises CannotRun if the module or the name does not exist, or if the import fails.
     """
     module_name, _, name = reference.partition(":")
     key = (module_name, tuple(folders))
@@ -39,21 +38,21 @@ def find_escape(reference: str, folders: Sequence[Path]) -> Any:
 
 
 def find_client(reference: str, folders: Sequence[Path], operations: Collection[str]) -> Any:
-    """Return the class of a client; raises CannotRun also when it lacks an operation."""
+    """Return a client class. Also raises CannotRun if the class lacks an operation."""
     made = find_escape(reference, folders)
-    # A function may return anything, and __getattr__ anything as well.
+    # The methods of a factory function, or of a class with __getattr__, cannot be checked.
     told = isinstance(made, type) and not hasattr(made, "__getattr__")
     missing = [name for name in operations if not callable(getattr(made, name, None))]
     if told and missing:
         raise CannotRun(
             f"the client {reference} has no method {missing[0]!r}",
-            help="each operation that the plan declares is a method of the class",
+            help="each operation that the plan declares must be a method of the class",
         )
     return made
 
 
 async def call_escape(reference: str, arguments: Sequence[Any], folders: Sequence[Path]) -> Any:
-    """Call such a function, which may be async; an exception of its own is a failed step."""
+    """Call a user function, which may be async. An exception that it raises fails the step."""
     function = find_escape(reference, folders)
     try:
         result = function(*arguments)
@@ -63,7 +62,7 @@ async def call_escape(reference: str, arguments: Sequence[Any], folders: Sequenc
 
 
 def failed(reference: str, trouble: Exception) -> PlancError:
-    """Return what a function's exception means for the scenario."""
+    """Translate an exception of a user function into the error that the scenario reports."""
     if isinstance(trouble, SkipTest):
         return NotInstalled(str(trouble), help="")
     if isinstance(trouble, AssertionError):
@@ -74,10 +73,10 @@ def failed(reference: str, trouble: Exception) -> PlancError:
 
 
 def _import(name: str, folders: Sequence[Path]) -> ModuleType:
-    """Import a module with the plan's folders first.
+    """Import a module, searching the plan's folders first.
 
-    Two plans may have a module of the same name each: one that was imported for another plan is
-    put aside.
+    Two plans may each have a module of the same name, so a module of another plan is unloaded
+    first.
     """
     paths = [str(folder) for folder in folders]
     top = name.partition(".")[0]
@@ -93,7 +92,7 @@ def _import(name: str, folders: Sequence[Path]) -> ModuleType:
         if missing.name is not None and f"{name}.".startswith(f"{missing.name}."):
             where = ", ".join(paths)
             raise CannotRun(
-                f"there is no module {name!r}", help=f"it is looked for in {where}"
+                f"there is no module {name!r}", help=f"the search path was {where}"
             ) from None
         way = f"is it installed? `pip install {missing.name}`" if missing.name else ""
         raise CannotRun(_unfit(name, missing), help=way) from missing
@@ -109,7 +108,7 @@ def _unfit(name: str, trouble: BaseException) -> str:
 
 
 def _belongs_elsewhere(module: ModuleType, top: str, folders: Sequence[Path]) -> bool:
-    """Say whether a folder of the plan has this module, and the one loaded is another."""
+    """Return whether a folder of the plan has this module and a different one is loaded."""
     own = [f / f"{top}.py" for f in folders] + [f / top / "__init__.py" for f in folders]
     mine = next((path for path in own if path.is_file()), None)
     file = getattr(module, "__file__", None)

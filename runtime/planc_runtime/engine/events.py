@@ -1,7 +1,7 @@
-"""The event log of a scenario: what happened, in order, on the controller's clock.
+"""The event log of a scenario, in order and on the controller's clock.
 
-On sim the file is a function of plan, code and seed: keys are sorted, numbers are written as they
-are, nothing of the machine it ran on is in it.
+On `sim` the file depends only on the plan, the code and the seed: keys are sorted, and nothing
+about the host is written.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from planc_vocabulary.formats import EVENTS
 
 
 class EventLog:
-    """Appends one line per event to `events.jsonl`, at once: a killed run leaves what it saw."""
+    """Writer of `events.jsonl`, with one line for each event."""
 
     def __init__(self, path: Path, clock: Callable[[], float]) -> None:
         self._clock = clock
@@ -26,13 +26,13 @@ class EventLog:
         self._begun = False
         self.listener: Callable[[dict[str, Any]], None] | None = None
         with writing(path):
-            # By the line, so that the last ones are there when the run is killed.
+            # Line buffering preserves the last events if the run is killed.
             self._file: IO[str] = path.open(
                 "w", encoding="utf-8", errors=HALVES, newline="\n", buffering=1
             )
 
     def add(self, kind: str, **fields: Any) -> None:
-        """Write an event; raises CannotRun when that is impossible."""
+        """Write an event. Raises CannotRun if the file cannot be written."""
         event = {"t": round(self._clock(), 6), "kind": kind, **fields}
         if not self._begun:
             event["version"], self._begun = EVENTS, True
@@ -50,7 +50,7 @@ class EventLog:
 
 
 def _plain(value: object) -> object:
-    """Stand-in for what JSON has no form for; never an address or a hash order."""
+    """Encode a value that JSON cannot represent, without memory addresses or hash order."""
     if isinstance(value, set | frozenset):
         return sorted(value, key=repr)
     return as_text(value) if isinstance(value, bytes) else f"<{type(value).__name__}>"

@@ -1,4 +1,4 @@
-"""Walk through the states of a machine, by events that are legal there and by ones that are not."""
+"""Random walk through a declared state machine, using both legal and illegal events."""
 
 from __future__ import annotations
 
@@ -22,14 +22,14 @@ if TYPE_CHECKING:
     from planc_runtime.engine.steps import Steps
 
 SETTLE = 5.0
-"""Seconds that a legal transition may take until the state is the new one."""
+"""Seconds that a legal transition may take to reach its target state."""
 SHARE_OF_ILLEGAL = 0.3
 _SHOWN = 8
 
 
 @dataclass(slots=True)
 class Exploration:
-    """What a walk found."""
+    """The results of one walk."""
 
     machine: Machine
     steps: int = 0
@@ -37,13 +37,13 @@ class Exploration:
     refused: int = 0
     unclear: int = 0
     wrong: list[str] = field(default_factory=list)
-    """Legal transitions that did not lead where they should."""
+    """Legal transitions that did not reach their target state."""
     accepted: list[str] = field(default_factory=list)
-    """Illegal ones that were not refused, or changed the state all the same."""
+    """Illegal transitions that were accepted, or that changed the state although rejected."""
     visited: dict[str, int] = field(default_factory=dict)
 
     def verdict(self) -> Verdict:
-        """Judge the legal part: every transition led where the plan says."""
+        """Check that every legal transition reached its target state."""
         wanted = "every legal transition leads where the plan says"
         data = {"steps": self.steps, "legal": self.legal, "visited": self.visited}
         counted = f"{self.legal} legal and {self.refused + len(self.accepted)} illegal events"
@@ -58,7 +58,7 @@ class Exploration:
         )
 
     def illegal_verdict(self) -> Verdict:
-        """Judge the illegal part: every one was refused, and changed nothing."""
+        """Check that every illegal transition was rejected and changed nothing."""
         wanted = "every illegal transition is refused"
         tried = self.refused + len(self.accepted)
         if self.accepted:
@@ -78,7 +78,7 @@ def states(machine: Machine) -> list[str]:
 
 
 async def explore(machine: Machine, steps: int, stage: Stage, take: Steps) -> Exploration:
-    """Take so many steps, each on a node and by an event drawn from the seed."""
+    """Take a number of steps, each with a node and an event drawn from the seed."""
     found = Exploration(machine)
     stage.explorations.append(found)
     walk = _Walk(machine, found, stage, take)
@@ -96,7 +96,7 @@ def _nodes(machine: Machine, stage: Stage) -> Sequence[ClusterNode]:
     else:
         nodes = [n for n in stage.patients() if machine.of is None or n.service is machine.of]
     if not nodes:
-        raise CannotRun(f"no node here is one that machine {machine.name!r} speaks of")
+        raise CannotRun(f"no node of this scenario belongs to the state machine {machine.name!r}")
     return nodes
 
 
@@ -165,7 +165,7 @@ class _Walk:
             return None
 
     def _expression(self, node: ClusterNode) -> Expr:
-        """Return the state as an expression; without a word of the plan it is `status.state`."""
+        """Return the expression for a node's state, which is `status.state` by default."""
         state = self._machine.state
         if state is None:
             return Known(NodeSet((node,), single=True), node.name)["status"]["state"]
@@ -173,7 +173,7 @@ class _Walk:
 
 
 class _OnNode(Expr):
-    """An expression over `status` and `node`, of one node."""
+    """An expression over `status` and `node`, bound to one node."""
 
     __slots__ = ("_node", "_state")
 

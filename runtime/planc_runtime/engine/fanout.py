@@ -1,4 +1,4 @@
-"""Splits a `call`, `exec` or `http` step that names several nodes into one step for each node."""
+"""Fan-out of a `call`, `exec` or `http` step that names several nodes into one step per node."""
 
 from __future__ import annotations
 
@@ -26,10 +26,10 @@ T = TypeVar("T")
 async def on_each_node(
     step: Step, stage: Stage, take: Callable[[Step], Awaitable[T]]
 ) -> dict[str, T]:
-    """Take a step on every node that it names, and return the results by node.
+    """Execute a step on every node that it names, and return the results by node.
 
-    Nodes are asked concurrently, except for `each of`. Raises StepFailed where the target does
-    not exist, as a leader that is never elected, and Inconclusive where it is an empty set.
+    The requests are concurrent, except for `each of`. Raises StepFailed if the target does not
+    exist, such as a leader that is never elected, and Inconclusive if it is an empty set.
     """
     steps, in_turn = (
         (_by_url(step, stage), False) if step.kind == "http" else await _by_node(step, stage)
@@ -59,7 +59,7 @@ async def on_each_node(
 
 
 async def _by_node(step: Step, stage: Stage) -> tuple[dict[str, Step], bool]:
-    """Return the step for each node, and whether the nodes are asked one after the other."""
+    """Return the step for each node, and whether the steps run sequentially."""
     target = step.options["on"]
     if target is None:
         return {"": step}, False
@@ -99,20 +99,20 @@ async def _resolved(target: Any, stage: Stage) -> NodeSet:
             found = nodes_in(target, stage.scope(stage.rng("on", len(stage.history))))
         except Missing as nobody:
             if late:
-                raise StepFailed(f"there is nobody to ask: {nobody.message}") from None
+                raise StepFailed(f"the step has no target: {nobody.message}") from None
         else:
             if found.nodes:
                 return found
             if late:
                 raise Inconclusive(
-                    f"no node was asked, because `{describe(target)}` was empty; "
-                    "wait until it has nodes, or name other nodes"
+                    f"no request was sent, because `{describe(target)}` was empty; wait until it "
+                    "has nodes, or name other nodes"
                 )
         await stage.observed()
 
 
 def _by_url(step: Step, stage: Stage) -> dict[str, Step]:
-    """Return one request for each address where the host of the URL stands for several nodes."""
+    """Return one request for each address if the host of the URL expands to several nodes."""
     method, url = step.arguments
     pieces = url.pieces if isinstance(url, Text) else (url,)
     values: list[Any] = []

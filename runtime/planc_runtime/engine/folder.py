@@ -1,4 +1,4 @@
-"""Where a scenario leaves what it knows: its folder below the reports."""
+"""The output folder of a scenario, below the reports directory."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ from planc_runtime.plan.sourcemap import project_root
 
 FILES = "files"
 PLACE_FOR_FILES = "PLANC_FILES"
-"""The environment variable that names that folder."""
+"""The environment variable that gives user code the path of the `files` folder."""
 _LONGEST = 100
 _SIMPLE = re.compile(r"([A-Za-z_][A-Za-z0-9_]*)(?:\[([A-Za-z0-9_.-]+)\])?((?:\+[A-Za-z0-9_-]+)*)")
-"""A test's name with a case whose letters all file systems know, and what else tells it apart."""
+"""A test name that is safe on all file systems, with an optional case and variant suffixes."""
 
 
 def scenario_folder(plan_key: str, test: Test, options: Options) -> Path:
-    """Return the folder of a test: its name, made fit for every file system."""
+    """Return the folder of a test, with a name that is valid on every file system."""
     parts = [test.name, *([f"repeat{test.repeat}"] if test.repeat else [])]
     parts += [f"plant-{bug}" for bug in options.plants]
     parts += [f"control-{options.control.partition(':')[0]}"] if options.control else []
@@ -32,7 +32,7 @@ def scenario_folder(plan_key: str, test: Test, options: Options) -> Path:
 
 
 def file_name(name: str) -> str:
-    """Return a name of plain characters; a long one ends with a digest of the rest."""
+    """Return a portable file name. A long or unusual name gets a digest as its suffix."""
     if len(name) <= _LONGEST and (simple := _SIMPLE.fullmatch(name)):
         function, case, variant = simple.groups()
         return f"{function}-{case}{variant}" if case else f"{function}{variant}"
@@ -43,7 +43,7 @@ def file_name(name: str) -> str:
 
 @contextmanager
 def writing(path: Path) -> Iterator[None]:
-    """Turn a full disk, or a folder that may not be written, into a message for the user."""
+    """Turn a write error, such as a full disk, into a message for the user."""
     try:
         yield
     except OSError as trouble:
@@ -54,7 +54,7 @@ def writing(path: Path) -> Iterator[None]:
 
 
 def make_fresh(folder: Path) -> None:
-    """Make an empty folder; raises CannotRun where that is impossible."""
+    """Create an empty folder. Raises CannotRun if that fails."""
     with writing(folder):
         if folder.exists():
             shutil.rmtree(folder)
@@ -63,7 +63,7 @@ def make_fresh(folder: Path) -> None:
 
 @contextmanager
 def offering_files(folder: Path) -> Iterator[None]:
-    """Say where the plan's own Python can leave files that belong to the scenario."""
+    """Create the folder in which user code can save files, and export its path."""
     place = (folder / FILES).absolute()
     with writing(place):
         place.mkdir()
@@ -75,27 +75,27 @@ def offering_files(folder: Path) -> Iterator[None]:
         del os.environ[PLACE_FOR_FILES]
         if before is not None:
             os.environ[PLACE_FOR_FILES] = before
-        with suppress(OSError):  # what is not empty stays
+        with suppress(OSError):  # A folder that is not empty stays.
             place.rmdir()
 
 
 def keep_plan(plan: Plan, folder: Path) -> None:
-    """Keep the plan's text beside what came of it: by the time it is read, it may be another."""
+    """Copy the plan into the scenario folder, because it may change before the report is read."""
     module = Path(plan.spot.file) if plan.spot else Path.cwd() / "module.py"
     with suppress(OSError):
         shutil.copyfile(project_root(module, plan.source) / plan.source, folder / "source.plan")
 
 
 def alias_of(folder: Path, options: Options) -> Path:
-    """Return another name for the nodes' data, short however long the title of a test is.
+    """Return a short alias for the nodes' data directory.
 
-    Servers make Unix sockets in their folder, whose paths may have 107 bytes.
+    Servers create Unix sockets in their directory, and a socket path is limited to 107 bytes.
     """
     digest = hashlib.sha256(str(folder).encode("utf-8", "surrogatepass")).hexdigest()[:8]
     return options.reports.absolute() / ".data" / digest
 
 
 def remove_data(folder: Path, alias: Path) -> None:
-    """Remove the nodes' files of a scenario that passed; what cannot be removed stays."""
+    """Remove the nodes' data of a scenario that passed, ignoring errors."""
     alias.unlink(missing_ok=True)
     shutil.rmtree(folder / "data", ignore_errors=True)

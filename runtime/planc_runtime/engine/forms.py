@@ -1,4 +1,4 @@
-"""Requests of operations, prepared: what does not depend on arguments is computed once."""
+"""Prepared requests, in which the parts that do not depend on arguments are computed once."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from planc_runtime.plan.scope import Scope
 
 
 def form_of(action: Http, parameters: tuple[str, ...], scope: Scope) -> Form | None:
-    """Return the form of a request; None where more than its path and its body may vary."""
+    """Return a prepared request, or None if more than its path and body can vary."""
     constant = (action.method, *action.headers.values())
     if any(isinstance(part, Expr) for part in constant):
         return None
@@ -34,7 +34,7 @@ def form_of(action: Http, parameters: tuple[str, ...], scope: Scope) -> Form | N
 
 
 def words_of(action: Redis, parameters: tuple[str, ...]) -> Callable[[Arguments], bytes] | None:
-    """Return what writes a command; None where only its tree knows it."""
+    """Return an encoder for a Redis command, or None if its expressions cannot be compiled."""
     pieces: list[bytes | Callable[[Arguments], Any]] = [b"*%d\r\n" % len(action.words)]
     quick = Quick.of_arguments(parameters)
     try:
@@ -43,7 +43,7 @@ def words_of(action: Redis, parameters: tuple[str, ...]) -> Callable[[Arguments]
             pieces.append(part if isinstance(each, Expr) else word(each))
     except (NotQuick, ValueError):
         return None
-    # What does not depend on arguments is one piece between those that do.
+    # Consecutive constant pieces are joined.
     begin = b""
     parts: list[tuple[Callable[[Arguments], Any], bytes]] = []
     for piece in pieces:

@@ -1,4 +1,4 @@
-"""What a declared client and workload come to: every expression bound to a function."""
+"""Client factory, which binds the expressions of a declared client and finds its endpoints."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ if TYPE_CHECKING:
 def client_spec(
     client: Client, stage: Stage, timeout: Any = None, part: int = 0, host: str = TESTER
 ) -> clients.ClientSpec:
-    """Bind a client's expressions; raises CannotRun when its python class cannot be found."""
+    """Bind a client's expressions. Raises CannotRun if its Python class cannot be found."""
     scope = stage.scope()
     folders = stage.folders(client.folder)
     given = client.connect
@@ -73,7 +73,7 @@ def client_spec(
 
 
 def _wire(client: Client, stage: Stage) -> Callable[[clients.ClientSpec], Any] | None:
-    """Return what makes the client's transport, where that is not its protocol's default."""
+    """Return the factory of the client's transport, or None for its protocol's default."""
     if client.token is not None:
         return partial(TokenWire, login=_login(client, stage))
     served = (node for nodes in stage.clusters.values() for node in served_by(client, nodes))
@@ -83,7 +83,7 @@ def _wire(client: Client, stage: Stage) -> Callable[[clients.ClientSpec], Any] |
 
 
 def _enables_redis_cluster(service: Service) -> bool:
-    """Say whether a service is configured as Redis Cluster. Others get no CLUSTER SLOTS unasked."""
+    """Return whether a service runs Redis Cluster. Other servers are not sent CLUSTER SLOTS."""
     texts = (service.command, *service.files.values())
     pieces = (
         each for text in texts for each in (text.pieces if isinstance(text, Text) else [text])
@@ -92,7 +92,7 @@ def _enables_redis_cluster(service: Service) -> bool:
 
 
 def _login(client: Client, stage: Stage) -> Login:
-    """Bind what brings a client its token."""
+    """Bind the call that obtains a client's token."""
     token, scope = client.token, stage.scope()
     assert token is not None
     return Login(
@@ -158,7 +158,7 @@ def _builder(action: Request, scope: Scope) -> Callable[[clients.Scope], clients
 
 
 def statement(text: Any, scope: Scope, names: clients.Scope) -> clients.Statement:
-    """Return a query with its values beside it."""
+    """Return a SQL statement with its bound parameters."""
     inner = Scope(names, scope.view)
     pieces, values = [""], []
     for piece in text.pieces if isinstance(text, Text) else (text,):
@@ -182,10 +182,10 @@ def _http(action: Http, scope: Scope) -> clients.HttpRequest:
 
 
 def served_by(client: Client, nodes: Sequence[ClusterNode]) -> list[ClusterNode]:
-    """Return those of a cluster that a client is for: where it has several services, of one kind.
+    """Return the nodes of a cluster that a client can use.
 
-    Two services may give their ports the same name. The first with the client's port counts, and
-    others that run the same program, as a primary and its replicas do.
+    Two services may use the same port name. The first node with the client's port is selected,
+    along with the nodes that run the same program, such as a primary and its replicas.
     """
     having = [node for node in nodes if client.port is None or client.port in node.placement.ports]
     if client.port is None or not having:
@@ -195,7 +195,7 @@ def served_by(client: Client, nodes: Sequence[ClusterNode]) -> list[ClusterNode]
 
 
 def _program(service: Service) -> object:
-    """Return what tells one kind of service from another: the command up to its options."""
+    """Return the identity of a service's program: its command up to the first option."""
     if service.python is not None:
         return service.folder, service.python
     command = service.command.pieces[0] if isinstance(service.command, Text) else service.command
@@ -204,7 +204,7 @@ def _program(service: Service) -> object:
 
 
 def endpoints(client: Client, nodes: Sequence[ClusterNode], stage: Stage) -> list[clients.Endpoint]:
-    """Return where a client may go: every node that has the client's port, spare ones too."""
+    """Return an endpoint for every node that has the client's port, including spare nodes."""
     found = []
     named = client.tls and client.tls.name
     name = None if named is None else filled(named, stage.scope())
@@ -227,7 +227,7 @@ def _leads(node: ClusterNode) -> bool:
 
 
 def load_spec(workload: Workload, stage: Stage, rate: Any = None) -> loads.LoadSpec:
-    """Settle every number of a workload."""
+    """Evaluate all settings of a workload."""
     scope = stage.scope()
     declared = workload.client.operations
     mix = workload.mix or dict.fromkeys(declared, 1.0)
@@ -289,7 +289,9 @@ def _values(workload: Workload, scope: Scope) -> loads.ValueShape:
 
 
 def _steps(workload: Workload, scope: Scope) -> loads.StepShape:
-    """Return what transactions are made of: of all that the client can do in one, if not said."""
+    """Return the shape of transactions, which by default mix all operations that the client
+    allows.
+    """
     said, usual = workload.steps, loads.StepShape()
     operations = workload.client.operations
     shares = dict(said.shares) if said is not None else {}

@@ -1,4 +1,4 @@
-"""Where modules of the project lie: the same for whoever imports them, and on every backend."""
+"""The import path for a project's modules, which is the same on every backend."""
 
 from __future__ import annotations
 
@@ -8,9 +8,9 @@ from pathlib import Path
 
 
 def project_path(root: Path) -> list[Path]:
-    """Return the project's folder, and those in it that the run itself finds modules in.
+    """Return the project root and the folders inside it that are on `sys.path`.
 
-    pytest puts some there: those of its setting `pythonpath`, of a conftest.py.
+    pytest adds such folders for its `pythonpath` setting and for each conftest.py.
     """
     root = root.absolute()
     return list(dict.fromkeys([root, *_found_in(root)]))

@@ -1,4 +1,4 @@
-"""How scenarios are to be run: what pytest's options, or their absence, come to."""
+"""Options for running scenarios, as given to pytest."""
 
 from __future__ import annotations
 
@@ -14,26 +14,26 @@ Progress = Callable[[dict[str, Any]], None]
 class Options:
     backend: str = "sim"
     seed: int | None = None
-    """None: the scenario's, else the plan's, else 0."""
+    """None selects the scenario's seed, else the plan's, else 0."""
     reports: Path = Path("reports")
     plant: str | None = None
     """The planted bugs to switch on, separated by commas."""
     coverage: bool = False
     stretch: float = 1.0
-    """How many times as long run and over blocks last, and scenarios may take."""
+    """The factor on the length of `run` and `over` blocks and on scenario timeouts."""
     new_baseline: bool = False
-    """Whether runs that were kept as a baseline are forgotten."""
+    """True to discard the stored baseline runs."""
     progress: Progress | None = None
     debug: bool = False
-    """Whether a debugger stops where an expectation fails."""
+    """True to start a debugger when an expectation fails."""
     verdict_only: bool = False
-    """Whether nobody will read more than summary and events: no power, history or messages."""
+    """True to write only the summary and events, without power, history or messages."""
     simulator: int | None = None
     """The version of the simulator's behaviour; None: see `replay.simulator_version`."""
     control: str | None = None
     """The control to apply, with its settings."""
     survey: bool = False
-    """Whether this is a run of `planc mutate --controls`, healthy or under a control."""
+    """True in every run of `planc mutate --controls`, with or without a control."""
 
     @property
     def plants(self) -> list[str]:
@@ -42,7 +42,7 @@ class Options:
 
 @dataclass(frozen=True, slots=True)
 class Test:
-    """One test as pytest counts them: its name, with the case, and which repetition it is."""
+    """The identity of a pytest test: its name with the case, and the number of its repetition."""
 
     name: str
     node_id: str = ""

@@ -1,4 +1,4 @@
-"""The machine that a call comes from, where a plan says `from`."""
+"""The hosts that calls come from, including those that a plan selects with `from`."""
 
 from __future__ import annotations
 
@@ -16,18 +16,18 @@ if TYPE_CHECKING:
 
 
 async def host_of(origin: Any, stage: Stage) -> str:
-    """Return the name that the world knows it by.
+    """Return the backend's name for the host of a `from` clause.
 
-    Raises CannotRun and NotSupported, never StepFailed: `fails` would take that for a refusal.
+    Raises CannotRun or NotSupported, never StepFailed, which `fails` would accept as a rejection.
     """
     world, said = stage.world, f"no call can come from {describe(origin)}"
     if "partition" not in world.capabilities:
-        # Who cannot tell links apart has one address for all callers.
-        raise NotSupported(world.name, "give a caller an address of its own on this machine")
+        # A backend without link faults has one address for all callers.
+        raise NotSupported(world.name, "give a caller an address of its own on this host")
     try:
         value = value_of(origin, stage.scope())
     except Missing:
-        value = NodeSet()  # A leader may be on its way.
+        value = NodeSet()  # A leader may still be elected.
     if isinstance(value, str) and HOST_NAME.fullmatch(value):
         return f"caller-{value}"
     if not isinstance(value, NodeSet):

@@ -1,4 +1,4 @@
-"""The one command that runs a scenario again exactly as it ran."""
+"""The command that replays a scenario with the same settings."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from planc_vocabulary.simulator import version_for
 
 
 def simulator_version(declaration: ScenarioDeclaration, options: Options) -> int | None:
-    """Return the version of the simulator that runs a scenario; None on other backends."""
+    """Return the simulator version for a scenario, or None on other backends."""
     if options.backend != "sim":
         return None
     plan = declaration.plan
@@ -24,7 +24,7 @@ def simulator_version(declaration: ScenarioDeclaration, options: Options) -> int
 def command(summary: ScenarioSummary, stretch: float = 1.0) -> str:
     """Return `planc run PLAN::TEST --on BACKEND --seed N`, quoted for a shell.
 
-    A module of one's own has no plan: it is run by pytest.
+    A hand-written module has no plan, so its command uses pytest.
     """
     words, option = ["planc", "run"], "--"
     backend = ["--on", summary.backend]

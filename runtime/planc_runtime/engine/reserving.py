@@ -1,6 +1,6 @@
-"""Decides what a load must keep as evidence, by what its scenario expects and injects.
+"""Reserved keys and other evidence that a load keeps for its scenario's expectations.
 
-Other scenarios are left as they are, so that their seeds do what they always did.
+Scenarios that need no evidence are unchanged, so that their seeds send the same operations.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ _LEAST_PAUSE = 0.05
 
 
 def keeps_evidence(stage: Stage) -> bool:
-    """Say whether loads may keep evidence: an older finding must send the same operations."""
+    """Return whether loads may keep evidence. An older finding must send the same operations."""
     return simulator_version(stage.declaration, stage.options) != FIRST
 
 
@@ -73,7 +73,7 @@ def first_reserved(workload: Workload, stage: Stage) -> int:
 
 
 def is_reserved(key: object, first: int) -> bool:
-    """Say whether a key of a load is a reserved one, given the number of the first."""
+    """Return whether a key of a load is reserved, given the number of the first reserved key."""
     digits = str(key).rpartition("-")[2]
     return digits.isdecimal() and int(digits) >= first
 
@@ -87,7 +87,7 @@ def disown_rejected(spec: LoadSpec, stage: Stage) -> None:
 
 
 def has_fixed_keys(workload: Workload, stage: Stage) -> bool:
-    """Say whether the store has rejected the reserved keys of a load."""
+    """Return whether the store has rejected the reserved keys of a load."""
     first, prefix = first_reserved(workload, stage), f"{workload.key_name}-"
     return any(
         not (o.workload or o.f == "final_read" or o.succeeded)
@@ -98,13 +98,15 @@ def has_fixed_keys(workload: Workload, stage: Stage) -> bool:
 
 
 def operation_of(client: Client, verb: str) -> Operation | None:
-    """Return the client's operation of that meaning, the one of that very name first."""
+    """Return the client's operation for a verb, preferring the one that is named like the verb."""
     found = [each for each in client.operations.values() if each.meaning.verb == verb]
     return next((each for each in found if each.name == verb), found[0] if found else None)
 
 
 def reader_of(workload: Workload, stage: Stage) -> Client | None:
-    """Return the client that reads a workload's keys: its own, or that of a load with them."""
+    """Return a client that can read a workload's keys: its own, or that of a load that shares
+    them.
+    """
     others = declared(stage.declaration.body.__globals__, Workload)
     for each in (workload, *stage.workloads, *others):
         read = operation_of(each.client, "read")
@@ -115,7 +117,7 @@ def reader_of(workload: Workload, stage: Stage) -> Client | None:
 
 
 def _sends_tokens(spec: LoadSpec) -> bool:
-    """Say whether a load gets or uses fencing tokens."""
+    """Return whether a load acquires or uses fencing tokens."""
     meanings = [spec.operations[name].meaning for name in spec.mix]
     return any(each.verb == "acquire" or "token" in each.roles for each in meanings)
 

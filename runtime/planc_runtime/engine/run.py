@@ -1,8 +1,4 @@
-"""A scenario on one page: set up, drive, heal, check, store, tear down.
-
-Everything here is about the order of these and about every way out of them. Whatever happens, the
-faults are healed, the nodes are gone and the folder tells what is known.
-"""
+"""Entry point of the engine, which runs one scenario on a backend and writes its summary."""
 
 from __future__ import annotations
 
@@ -49,7 +45,7 @@ from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.simulator import CURRENT
 
 TIMEOUT = 600.0
-"""Seconds that a scenario may take, on the controller's clock, whose plan does not say."""
+"""The default timeout of a scenario, in seconds on the controller's clock."""
 
 
 def run_scenario(
@@ -58,9 +54,9 @@ def run_scenario(
     options: Options,
     test: Test,
 ) -> tuple[ScenarioSummary, Path]:
-    """Run one scenario to its verdict; return what is known of it, and where that is written.
+    """Run one scenario, and return its summary and its output folder.
 
-    Raises only what is not the scenario's to judge: KeyboardInterrupt, and defects of planc.
+    Raises only errors that are not a verdict: KeyboardInterrupt and bugs in planc.
     """
     summary = outcome.opened(declaration, parameters, options, test)
     folder = scenario_folder(declaration.plan.key, test, options)
@@ -101,7 +97,7 @@ async def carry_out(
     folder: Path,
     world: World,
 ) -> None:
-    """The scenario inside its world: set up, drive, heal, check, store, tear down."""
+    """Run a scenario inside the world that its backend has created."""
     events = EventLog(folder / "events.jsonl", world.now)
     stage = Stage(declaration, options, summary.seed, folder, summary, world, events)
     script = Script(stage)
@@ -127,7 +123,7 @@ async def carry_out(
 
 
 async def set_up(stage: Stage) -> None:
-    """Start the mocks, then all clusters at once; nothing is started that cannot be used."""
+    """Start the mocks, then all clusters. Nothing starts if the backend lacks a required fault."""
     stage.tell("scenario", phase="setup", title=stage.summary.title, seed=stage.seed)
     for kind in troubles_spoken_of(stage.declaration.body):
         require(kind, stage.world)
@@ -143,11 +139,11 @@ async def set_up(stage: Stage) -> None:
 
 
 async def drive(stage: Stage, script: Script, parameters: Mapping[str, Any]) -> None:
-    """Go through the body; it is given up when the scenario's time is over."""
+    """Execute the scenario body, and cancel it when its timeout expires."""
     stage.tell("scenario", phase="drive")
     declaration = stage.declaration
     limit = declaration.timeout
-    # Without nodes nothing is observed, and a simulation finds out by itself that nobody goes on.
+    # Without nodes there is no default timeout, because a simulation detects a deadlock by itself.
     default = TIMEOUT if stage.patients() else None
     seconds = default if limit is None else number(limit, stage.scope())
     seconds = None if seconds is None else seconds * stage.options.stretch
@@ -159,21 +155,23 @@ async def drive(stage: Stage, script: Script, parameters: Mapping[str, Any]) -> 
     except TimeoutError as late:
         if not time_limit.expired():
             raise
-        told, excuse = f"it did not end within {seconds:g} s", stage.strain.excuse(began)
-        over = Inconclusive(f"can't tell: {told}, {excuse}") if excuse else outcome.OutOfTime(told)
+        told, excuse = f"the scenario did not end within {seconds:g} s", stage.strain.excuse(began)
+        over = (
+            Inconclusive(f"inconclusive: {told}, {excuse}") if excuse else outcome.OutOfTime(told)
+        )
         raise over.with_traceback(late.__traceback__) from late
     finally:
         stage.time_limit.timeout = None
 
 
 async def heal(stage: Stage) -> None:
-    """Mend whatever is still broken."""
+    """Heal all faults that are still active."""
     stage.tell("scenario", phase="heal")
     await stage.ledger.heal_all()
 
 
 async def check(stage: Stage, script: Script) -> None:
-    """Judge what was to hold until the end, and whether the run proved anything."""
+    """Check the remaining invariants and determine the verdict."""
     stage.tell("scenario", phase="check")
     await script.judge_monitors()
     outcome.conclude(stage)
@@ -184,7 +182,7 @@ async def check(stage: Stage, script: Script) -> None:
 
 
 def store(stage: Stage) -> None:
-    """Write the history; the event log has been written all along."""
+    """Write the history and the monitors' data. The event log is written continuously."""
     outcome.fill_in(stage)
     if stage.options.verdict_only:
         return
@@ -201,7 +199,7 @@ def store(stage: Stage) -> None:
 
 
 async def tear_down(stage: Stage, script: Script) -> None:
-    """Close what the engine opened; the backend ends the nodes and closes the world."""
+    """Close what the engine opened. The backend stops the nodes and closes the world."""
     await script.close()
     await stage.gauges.close()
     await stage.strain.close()
@@ -225,10 +223,10 @@ def skip_where_the_plan_says(declaration: ScenarioDeclaration, backend: str) -> 
 
 
 def check_plant(stage: Stage) -> None:
-    """Raise CannotRun when a planted bug is wanted that no service of the scenario has."""
+    """Raise CannotRun if no service of the scenario has the requested planted bug."""
     plant = stage.options.plant
     if stage.declaration.plan.version > 1:
-        # The compiler has looked, also at the clusters that the scenario starts itself.
+        # The compiler has checked this, including clusters that the scenario starts itself.
         return
     services = {m.service for cluster in stage.declaration.clusters for m in cluster.members}
     own_clusters = "cluster" in stage.declaration.body.__code__.co_names
@@ -245,7 +243,7 @@ def check_plant(stage: Stage) -> None:
 
 
 def run_alone(declaration: ScenarioDeclaration, parameters: Mapping[str, Any]) -> None:
-    """Run a scenario that was called as a plain function; raises ScenarioFailed."""
+    """Run a scenario that was called as a plain function. Raises ScenarioFailed."""
     summary, _ = run_scenario(declaration, parameters, Options(), Test(declaration.function))
     if summary.verdict is ScenarioVerdict.SKIPPED:
         raise NotSupported(summary.backend, summary.because)

@@ -1,4 +1,6 @@
-"""Play a schedule: which of its anomalies a database lets happen."""
+"""The `play` statement, which runs SQL interleavings to find the anomalies that a database
+allows.
+"""
 
 from __future__ import annotations
 
@@ -22,8 +24,10 @@ if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
 
 PATIENCE = (0.1, 0.4, 1.6)
-"""Seconds after which a step is taken to wait for another session. On a busy machine it may just be
-slow: what comes out otherwise than the plan says is played again, more patiently."""
+"""Seconds after which a step is assumed to be blocked by another session.
+
+On a busy host it may only be slow, so an unexpected result is retried with the next timeout.
+"""
 _SHOWN = 40
 
 
@@ -36,7 +40,7 @@ async def play(
     level: Any = None,
     showing: Any = None,
 ) -> Verdict:
-    """Play every interleaving; exactly those that `showing` names must show their anomaly."""
+    """Play every interleaving. Exactly those named in `showing` must show their anomaly."""
     scope = stage.scope()
     if level is not None:
         spec = replace(spec, isolation=filled(level, scope))
@@ -74,7 +78,7 @@ class _Player:
         self._scope = stage.scope()
 
     async def play(self, each: Interleaving, patience: float) -> tuple[bool, list[Turn]]:
-        """Say whether the anomaly happened, and what came of every step."""
+        """Return whether the anomaly happened, and the result of every step."""
         given = [Turn("given", self._statement(query)) for query in each.given]
         await self._take(given, self._spec.timeout)
         if failed := next((turn for turn in given if turn.value is None), None):
@@ -90,8 +94,8 @@ class _Player:
             if not _could_return(turn, value):
                 raise StepFailed(
                     f'"{each.title}" cannot be played: {turn.describe()} can never return {value}',
-                    help="`returns` takes rows with a value for each column, [[1, 2]]; "
-                    "of a change, how many it touched",
+                    help="`returns` takes rows with a value for each column, as in [[1, 2]], "
+                    "or the number of rows that a statement changed",
                 )
         return all(_fits(turn, value) for turn, value in pairs), turns
 
@@ -100,7 +104,7 @@ class _Player:
         try:
             await sessions.take(turns, patience)
         except (NotSent, NoAnswer) as refusal:
-            where = f"{self._endpoint.node} takes no session of client {self._spec.name!r}"
+            where = f"{self._endpoint.node} refused a session of client {self._spec.name!r}"
             raise StepFailed(f"{where}: {refusal}") from None
         finally:
             await sessions.close()
@@ -115,7 +119,7 @@ class _Player:
 
 
 def _could_return(turn: Turn, wanted: Any) -> bool:
-    """Whether `returns` has the shape of the answer: else no database could show the anomaly."""
+    """Return whether `returns` has the shape of the result. Otherwise it could never match."""
     if wanted is None or not isinstance(turn.answer, Rows):
         return True
     if not (width := len(turn.answer.columns)):
@@ -126,12 +130,12 @@ def _could_return(turn: Turn, wanted: Any) -> bool:
 
 
 def _fits(turn: Turn, wanted: Any) -> bool:
-    """Whether a step got through, and returned what makes it part of the anomaly."""
+    """Return whether a step succeeded with the result that the anomaly requires."""
     return turn.value is not None and (wanted is None or turn.value == wanted)
 
 
 def _told(turn: Turn) -> dict[str, Any]:
-    """Return a step for machines."""
+    """Return a step as JSON data."""
     told: dict[str, Any] = {"session": turn.session, "returned": turn.value}
     if turn.waited:
         told["waited"] = True

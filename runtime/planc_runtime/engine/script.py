@@ -1,4 +1,4 @@
-"""What the body of a scenario may say, carried out on a stage. See `plan.scenario.Scenario`."""
+"""Interpreter for the statements of a scenario body. See `plan.scenario.Scenario`."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ if TYPE_CHECKING:
 
 
 class Script:
-    """Plays `Scenario` for one running body."""
+    """The `Scenario` that a running body receives."""
 
     def __init__(self, stage: Stage) -> None:
         self._stage = stage
@@ -68,7 +68,7 @@ class Script:
         stage.step_asker = partial(ending_of, self._steps, stage=stage)
 
     async def judge_monitors(self) -> None:
-        """Judge what was to hold until now."""
+        """Evaluate the `always` and `never` statements one last time and record their verdicts."""
         for monitor, task in self._monitors:
             await monitor.once()
             task.cancel()
@@ -160,7 +160,9 @@ class Script:
         self._stage.tell("mark", name=word)
 
     def let(self, name: str, value: Any) -> Expr:
-        """Name a value as it is now: `let old = leader(store)` stays that node."""
+        """Bind a name to the current value: `let old = leader(store)` keeps referring to that
+        node.
+        """
         try:
             return Known(value_of(value, self._stage.scope(self._stage.rng("let", name))), name)
         except Missing as nothing:
@@ -197,7 +199,9 @@ class Script:
         found = await conditions.now(condition, self._stage)
         if found.holds is None:
             told = "; ".join(conditions.evidence(found))
-            raise (Inconclusive if found.unseen else StepFailed)(f"can't tell whether to: {told}")
+            raise (Inconclusive if found.unseen else StepFailed)(
+                f"the condition of `when` could not be evaluated: {told}"
+            )
         return found.holds
 
     def times(self, n: Any) -> Iterator[int]:
@@ -244,7 +248,7 @@ class Script:
     # --- steps as actions ----------------------------------------------------------------------
 
     async def take(self, step: Step) -> None:
-        """Carry out a step that stood among actions."""
+        """Execute a step that appears in a block or a fault declaration."""
         options = dict(step.options)
         match step.kind:
             case "call" | "http" | "exec":
@@ -266,7 +270,7 @@ class Script:
                 await self._expect(step.spot, step.arguments[0], options["window"])
 
     async def _ask(self, step: Step, *, must: bool) -> Expr:
-        """Take a `call`, `http` or `exec` step on every node that it names."""
+        """Execute a `call`, `http` or `exec` step on every node that it names."""
         with self._stage.controls.calls_of(step.spot, examined=not must):
             answers = await on_each_node(step, self._stage, partial(self._ask_one, must=must))
         if len(answers) == 1:

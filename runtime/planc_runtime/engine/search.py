@@ -1,10 +1,11 @@
-"""`for N in ... find largest`: the largest value for which what the block expects holds.
+"""The `find largest` statement: a binary search for the largest value for which a block passes.
 
-Values are tried by halving, one after the other on the same nodes; each is measured from when it
-began. What its expectations say is taken out of the scenario's own and decides where to look next.
-The search itself is one expectation, which carries all that was tried as data.
+Values are tried sequentially on the same nodes, and each trial is measured from its own start. Its
+expectations are removed from the scenario's and steer the search. The search is reported as one
+expectation with all trials as data.
 
-A safety violation is no threshold: it stays among the scenario's expectations and ends the search.
+A safety violation is not a threshold: it stays among the scenario's expectations and ends the
+search.
 """
 
 from __future__ import annotations
@@ -34,7 +35,7 @@ class Tried:
     value: float
     result: Result
     because: str
-    """Why it does not hold, or why that can't be told; empty where it does."""
+    """The reason why the trial failed or was inconclusive. Empty if it passed."""
     expectations: Sequence[ExpectationSummary]
 
     def data(self) -> dict[str, Any]:
@@ -43,7 +44,7 @@ class Tried:
 
 
 class Search(AsyncIterator[Expr]):
-    """Gives the next value to try until it is known which is the largest."""
+    """Iterator over the values to try, which ends when the largest passing value is known."""
 
     def __init__(
         self,
@@ -62,16 +63,16 @@ class Search(AsyncIterator[Expr]):
         self._words = f"for {name} in {describe(values)} find largest"
         self._values = _ordered(value_of(values, stage.scope()), self._words)
         self._holds = -1
-        """Place of the largest value that is known to hold; before the first there is none."""
+        """The index of the largest value that has passed, or -1."""
         self._beyond = len(self._values)
-        """Place of the smallest that is not."""
+        """The index of the smallest value that has not passed."""
         self._tried: dict[int, Tried] = {}
         self._trying: int | None = None
         self._first = 0
-        """The place among the scenario's expectations where those of this value begin."""
+        """The index of this trial's first entry in the scenario's expectations."""
         self._first_workload = 0
         self._backlog = ""
-        """Why this value may be measured on the backlog of the previous one."""
+        """The reason why this trial may be measuring the backlog of the previous one."""
 
     def __aiter__(self) -> AsyncIterator[Expr]:
         return self
@@ -96,7 +97,7 @@ class Search(AsyncIterator[Expr]):
         return Known(value, self._name)
 
     def _judge(self, place: int) -> bool:
-        """Decide whether a value holds and where to look next; say whether safety was violated."""
+        """Evaluate a trial and narrow the search. Return whether it violated a safety property."""
         stage = self._stage
         expectations = stage.summary.expectations
         said = expectations[self._first :]
@@ -139,7 +140,7 @@ class Search(AsyncIterator[Expr]):
         else:
             result = Result.INCONCLUSIVE
             least = "" if best is None else f"{self._shown(best)} holds, but "
-            found = f"can't tell: {least}at {self._shown(beyond.value)} {beyond.because}"
+            found = f"inconclusive: {least}at {self._shown(beyond.value)} {beyond.because}"
         data = {
             "value": best,
             "unit": self._unit,
@@ -164,17 +165,17 @@ def _ordered(found: Any, words: str) -> Sequence[float]:
         return range(math.ceil(found.low), math.floor(found.high) + 1)
     values = list(found)
     if strange := [v for v in values if isinstance(v, bool) or not isinstance(v, int | float)]:
-        raise StepFailed(f"{words}: {strange[0]!r} is no number")
+        raise StepFailed(f"{words}: {strange[0]!r} is not a number")
     return sorted(set(values))
 
 
 def _result(said: Sequence[ExpectationSummary], late: str) -> tuple[Result, str]:
-    """Return what a value's expectations come to, and why where that is not "it holds"."""
+    """Return the combined result of a trial's expectations, with the reason unless it passed."""
     for result in (Result.FAILED, Result.INCONCLUSIVE):
         if result is Result.INCONCLUSIVE and late:
             return result, late
         if found := next((each for each in said if each.result is result), None):
             return result, found.measured
     if not said:
-        return Result.INCONCLUSIVE, "nothing was expected"
+        return Result.INCONCLUSIVE, "the block evaluated no expectation"
     return Result.PASSED, ""

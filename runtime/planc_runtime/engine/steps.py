@@ -1,4 +1,6 @@
-"""Steps of a scenario: calls, requests, programs, functions. What fails here ends the scenario."""
+"""Executor of `call`, `http`, `exec`, `python` and `play` steps. A failed step ends the
+scenario.
+"""
 
 from __future__ import annotations
 
@@ -43,9 +45,10 @@ TESTER = "tester"
 
 
 class Unanswered(StepFailed):
-    """A request got no answer; `late` says whether it was waited for in vain.
+    """A request got no response.
 
-    `unsent` says that the plan is at fault: the request is invalid, or its host name is unknown.
+    `late` means that it timed out. `unsent` means that the plan is at fault: the request is
+    invalid, or its host name is unknown.
     """
 
     def __init__(self, message: str, *, help: str, late: bool, unsent: bool = False) -> None:
@@ -55,12 +58,12 @@ class Unanswered(StepFailed):
 
 
 class Steps:
-    """Takes steps, keeping connections for each client and the nodes it is used on."""
+    """Step executor with a connection pool for each client and set of nodes."""
 
     def __init__(self, stage: Stage) -> None:
         self._stage = stage
         self._idle: dict[tuple[Client, str, tuple[tuple[str, int], ...]], list[Connection]] = {}
-        """Those that no step is using: one takes an operation at a time."""
+        """The idle connections. A connection carries one operation at a time."""
 
     async def close(self) -> None:
         for connections in self._idle.values():
@@ -77,9 +80,9 @@ class Steps:
         must: bool,
         origin: Any = None,
     ) -> Reply:
-        """Call an operation; raises StepFailed when it does not end ok and `must`."""
+        """Call an operation. With `must`, raises StepFailed unless it succeeds."""
         if must and client.over == "sql":
-            # A wrong password is a mistake of the plan, unless it looks at what comes of it.
+            # A wrong password is an error in the plan, unless the plan examines the outcome.
             host = await self._host(origin)
             async with self._connection(client, await self._nodes(client, on), host) as connection:
                 await self.as_tester(connection.prepare(), host)
@@ -99,11 +102,11 @@ class Steps:
     async def reply(
         self, client: Client, operation: str, args: Sequence[Any], on: Any, origin: Any = None
     ) -> Reply:
-        """Call an operation and return its reply, however it ended."""
+        """Call an operation and return its reply, whatever the outcome."""
         return await self._invoke(client, operation, await self._values(args), on, origin)
 
     def assume_absent(self, client: Client, operation: str, reply: Reply) -> None:
-        """See `Absences.assume`."""
+        """See `AbsentKeys.assume`."""
         self._stage.absences.assume(client, operation, reply)
 
     async def _values(self, args: Sequence[Any]) -> list[Any]:
@@ -125,8 +128,8 @@ class Steps:
     async def _connection(
         self, client: Client, nodes: Sequence[ClusterNode], host: str
     ) -> AsyncIterator[Connection]:
-        """Lend a connection: one that waits to be used again, or a new one."""
-        # A connection to a life that is over would fail the first call of the next one.
+        """Borrow an idle connection, or open a new one."""
+        # The key includes the incarnation, because a connection does not survive a restart.
         idle = self._idle.setdefault(
             (client, host, tuple((node.machine, node.starts) for node in nodes)), []
         )
@@ -134,7 +137,7 @@ class Steps:
         try:
             yield connection
         except BaseException:
-            # Its answer may still come: the next operation must not take it for its own.
+            # A late response must not be mistaken for that of the next operation.
             await connection.close()
             raise
         idle.append(connection)
@@ -151,9 +154,9 @@ class Steps:
         must: bool,
         origin: Any = None,
     ) -> Any:
-        """Send a request; the answer has status, headers, json, text and latency (seconds).
+        """Send a request, and return its status, headers, json, text and latency in seconds.
 
-        Raises StepFailed when there is no answer, and with `must` when it is an error.
+        Raises StepFailed if there is no response, or with `must` if the status is an error.
         """
         given = NOTHING if json is None else json
         written = Http(method, address(url), headers=headers or {}, json=given, body=body)
@@ -186,7 +189,9 @@ class Steps:
         return {**fields, "latency": self._stage.world.now() - began}
 
     async def exec(self, text: Any, on: Any, *, must: bool) -> Any:
-        """Run a program, where a node runs or on our own host; returns exit, output and errors."""
+        """Run a program on a node or on the controller's host. Return its exit, output and
+        errors.
+        """
         if self._stage.world.name == "sim":
             raise NotSupported("sim", "run programs", help="exec needs real processes: --on local")
         scope = self._stage.scope()
@@ -213,7 +218,7 @@ class Steps:
         return await self.as_tester(played)
 
     async def as_tester(self, work: Coroutine[Any, Any, T], host: str = TESTER) -> T:
-        """Do something from the machine that steps are taken from, or from another."""
+        """Run a coroutine on a caller host, by default the one that steps come from."""
         context = self._stage.world.host(host)
         await self._stage.admit(host)
         return await asyncio.get_running_loop().create_task(work, context=context)
@@ -234,7 +239,9 @@ class Steps:
         for nodes in [HOME.get()] if HOME.get() else self._stage.clusters.values():
             if fitting := served_by(client, nodes):
                 return fitting
-        raise CannotRun(f"no cluster here has the port {client.port!r} of client {client.name!r}")
+        raise CannotRun(
+            f"no cluster of this scenario has the port {client.port!r} of client {client.name!r}"
+        )
 
     def _node(self, patient: Any) -> ClusterNode:
         assert isinstance(patient, ClusterNode)

@@ -1,4 +1,4 @@
-"""The scenario's `timeout`, which does not run while planc gathers evidence on its own account."""
+"""The scenario's `timeout`, which is suspended while planc gathers evidence."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Recognises calls that never reached the system for a reason on the side of the test.
+"""Detection of calls that never reached the system because of an error in the test.
 
 Such a call did not succeed, but the system did not refuse it either. A refused connection or TLS
 handshake is different: that is the system's response.

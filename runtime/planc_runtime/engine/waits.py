@@ -1,4 +1,4 @@
-"""What is to be said where something waited for did not come about in its time."""
+"""The error of a wait whose condition did not become true in time."""
 
 from __future__ import annotations
 
@@ -14,11 +14,13 @@ if TYPE_CHECKING:
 
 
 def not_in_time(last: Look, seconds: float, since: float, stage: Stage) -> PlancError:
-    """Return a failure with what was seen last, or why nobody can tell."""
+    """Return a failure with the last observed values, or the reason why the wait is
+    inconclusive.
+    """
     seen = "; ".join(conditions.evidence(last))
     if last.unseen:
-        return Inconclusive(f"can't tell within {seconds:g} s whether it is true: {seen}")
-    told = f"it did not come true within {seconds:g} s"
+        return Inconclusive(f"the condition could not be evaluated within {seconds:g} s: {seen}")
+    told = f"the condition did not become true within {seconds:g} s"
     if excuse := stage.strain.excuse(since):
-        return Inconclusive(f"can't tell: {told}, {excuse}: {seen}")
+        return Inconclusive(f"inconclusive: {told}, {excuse}: {seen}")
     return NeverCame(f"{told}: {seen}")

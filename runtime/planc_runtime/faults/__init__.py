@@ -1,5 +1,5 @@
-"""Troubles: from a value of the plan to something that is in force, proven, and mended again.
+"""Fault injection: from a statement of the plan to a fault that is applied, verified and healed.
 
-`perform.py` carries actions out; `install.py` knows how each kind of trouble is laid on the world;
-`ledger.py` keeps what is in force, so that every way out of a block can mend it.
+`injector.py` executes actions, `apply.py` applies each kind of fault to the world, and `active.py`
+tracks the active faults so that every exit from a block can heal them.
 """

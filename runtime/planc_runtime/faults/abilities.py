@@ -1,4 +1,4 @@
-"""Which ability of a backend each trouble needs, and which troubles a scenario speaks of."""
+"""The backend capability that each kind of fault requires."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from planc_runtime.plan.needs import needs_of
 from planc_vocabulary.faults import FAULTS, HOOKS
 
 ABILITIES = {kind: word.ability for kind, word in FAULTS.items() if word.ability != HOOKS}
-"""What is not here (lie, equivocate, ...) is asked of the service, not of the backend."""
+"""Byzantine faults, such as `lie`, are missing here because they use hooks of the service."""
 
 
 def require(kind: str, world: World) -> None:
-    """Raise NotSupported unless a world can lay this trouble, with the machine's reason if any."""
+    """Raise NotSupported unless a world can inject this kind of fault, with the reason if known."""
     ability = ABILITIES.get(kind)
     if ability is None or ability in world.capabilities:
         return
@@ -24,13 +24,13 @@ def require(kind: str, world: World) -> None:
     raise NotSupported(
         world.name,
         f"{words} here: {reason}" if reason else words,
-        help=f"`{words}` needs a backend with the ability {ability!r}",
+        help=f"`{words}` needs a backend with the capability {ability!r}",
     )
 
 
 def troubles_spoken_of(body: Callable[..., Any]) -> list[str]:
-    """Return the kinds of trouble that a scenario names, in itself and in the faults it uses.
+    """Return the kinds of fault that a scenario uses, directly or through fault declarations.
 
-    By them one that cannot run is skipped before anything is started.
+    They allow an unsupported scenario to be skipped before anything starts.
     """
     return [word for word in needs_of(body).words if word in ABILITIES]

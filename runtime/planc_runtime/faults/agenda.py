@@ -1,4 +1,4 @@
-"""Tracks whether each statement of a scenario was executed.
+"""Tracking of whether each statement of a scenario was executed.
 
 A statement gets an entry as soon as it is known to be due. The entry is either completed or given
 a reason why it was not. Any entry with a reason makes the scenario inconclusive.
@@ -22,13 +22,13 @@ class Entry:
     spot: Spot | None
     text: str
     once: bool = False
-    """Whether another, completed occurrence of the same statement makes up for this one."""
+    """True if another, completed occurrence of the same statement makes up for this one."""
     progress: str = ""
-    """How far the statement got, as in "it reached 2 of 5 nodes"."""
+    """The statement's progress, as in "it reached 2 of 5 nodes"."""
     harmless: Callable[[], bool] | None = None
-    """Returns whether the end of its block, at this moment, would leave nothing untested."""
+    """A function that returns whether ending the block now would leave nothing untested."""
     reason: str = ""
-    """Why it was not executed and what to change. Empty while it can still be executed."""
+    """The reason why it was not executed, with a remedy. Empty while it can still be executed."""
 
 
 class Agenda:

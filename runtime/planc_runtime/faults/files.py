@@ -1,6 +1,6 @@
-"""What can befall a file, whatever backend its node runs on: how much is left of so many bytes.
+"""Kinds of file damage, each a function from a file's size to the number of bytes that remain.
 
-A new one is a row of `planc_vocabulary.faults` and a function here.
+A new kind needs a row in `planc_vocabulary.faults` and a function here.
 """
 
 from __future__ import annotations
@@ -11,13 +11,13 @@ from planc_runtime.interfaces.backend import Damage
 
 
 def truncate(size: int, draw: Random) -> int:
-    """Cut the end off, as a crash in the middle of a write may."""
+    """Truncate the file at a random length, as a crash during a write may."""
     return draw.randrange(size) if size else 0
 
 
 def delete(size: int, draw: Random) -> None:
-    """Leave not even its name."""
+    """Delete the file."""
 
 
 DAMAGES: dict[str, Damage] = {"truncate": truncate, "delete": delete}
-"""By the kind of the fault."""
+"""The damage function for each kind of fault."""

@@ -1,4 +1,4 @@
-"""From a kind of trouble to leases on the world: the table of everything that can go wrong."""
+"""Dispatch from each kind of fault to the function that applies it."""
 
 from __future__ import annotations
 
@@ -23,11 +23,11 @@ LINK_TROUBLES = frozenset(
 )  # fmt: skip
 HOOKS = frozenset({"lie", "equivocate", "replay", "silence", "corrupt_messages"})
 ON_LINKS_WITHOUT_HOOK = {"silence": "partition", "corrupt_messages": "corrupt"}
-"""Misbehaviour that can be laid on a node's links when its service offers no hook for it."""
+"""The link fault that replaces a Byzantine fault if the service has no hook for it."""
 
 
 async def install(fault: Fault, victims: Victims, site: Site, rng: Random) -> list[FaultHandle]:
-    """Lay a trouble on its victims; each lease carries its proof."""
+    """Apply a fault to its targets. Each returned handle carries its evidence."""
     require(fault.kind, site.world)
     patients = victims.sides[0]
     match fault.kind:

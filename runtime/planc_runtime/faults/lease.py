@@ -1,4 +1,4 @@
-"""One trouble on one node or some links, as something that can be mended once."""
+"""A fault handle that is built from evidence and a healing callback."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from planc_runtime.interfaces.fault_evidence import Evidence, skipped
 
 
 class Mendable:
-    """A Lease made of its evidence and of what mends it."""
+    """A `FaultHandle` that calls its healing function at most once."""
 
     def __init__(
         self, evidence: Evidence, mend: Callable[[], Awaitable[Evidence]] | None = None
@@ -21,6 +21,6 @@ class Mendable:
         return self._evidence
 
     async def heal(self) -> Evidence:
-        """Mend it; a second time does nothing."""
+        """Heal the fault. A second call does nothing."""
         mend, self._mend = self._mend, None
-        return await mend() if mend is not None else skipped("there was nothing to mend")
+        return await mend() if mend is not None else skipped("there was nothing to heal")

@@ -1,4 +1,4 @@
-"""What is in force. Every block mends what it opened, and the scenario what is then left."""
+"""Registry of injected faults. Each block heals its own faults, and the scenario heals the rest."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ from planc_runtime.results.summary import FaultSummary
 T = TypeVar("T")
 
 BY_START = frozenset({"crash", "stop", "restart", "lose_unsynced"})
-"""Troubles that are over when the node runs again."""
+"""The faults that end when the node runs again."""
 
 
 @dataclass(eq=False, slots=True)
 class Trouble:
-    """A trouble with its record; open while `record.end` is None."""
+    """An injected fault with its record. It is active while `record.end` is None."""
 
     number: int
     kind: str
@@ -32,9 +32,9 @@ class Trouble:
     patients: Sequence[Patient] = ()
     leases: Sequence[FaultHandle] = ()
     statement: object = None
-    """The statement of the plan that it came from: several troubles may share one."""
+    """The statement that injected it. One statement may inject several faults."""
     since: float = 0.0
-    """When it had taken hold, on the world's clock: what lasts, lasts from then on."""
+    """The time on the world's clock at which it was applied, from which its duration counts."""
 
 
 @dataclass(slots=True)
@@ -47,9 +47,9 @@ class Ledger:
     def enter(
         self, fault: Fault, patients: Sequence[Patient], leases: Sequence[FaultHandle], since: float
     ) -> Trouble:
-        """Record a trouble that has been laid on some nodes, with its proof.
+        """Record a fault that has been applied to some nodes, with its evidence.
 
-        It began with its first lease that says when, or `since`: when it was begun with.
+        Its start is the earliest time that a handle reports, or else `since`, when injection began.
         """
         held = [
             self._moment(lease.since)
@@ -70,7 +70,7 @@ class Ledger:
         return self._entered(trouble)
 
     def miss(self, fault: Fault, why: str) -> Trouble:
-        """Record that a trouble could not be laid on anybody."""
+        """Record a fault that found no target."""
         now = self.site.world.now()
         record = FaultSummary(
             name=fault.describe(),
@@ -84,9 +84,9 @@ class Ledger:
         return self._entered(Trouble(self._next(), fault.kind, record, statement=fault))
 
     async def heal(self, trouble: Trouble) -> None:
-        """Mend a trouble, all its leases even when one fails; a second time does nothing.
+        """Heal all handles of a fault, even if one fails. A second call does nothing.
 
-        It is finished even if whoever asked for it is cancelled meanwhile.
+        Healing completes even if the caller is cancelled.
         """
         if trouble.record.end is None:
             trouble.record.end = self.site.world.now()
@@ -115,15 +115,15 @@ class Ledger:
         if trouble.record.hold is InjectionStatus.INSTALLED and set(holds) == {
             InjectionStatus.INDETERMINATE
         }:
-            # Some troubles are only seen to have been there when they are over.
+            # Some faults can be verified only after they have ended.
             trouble.record.hold = InjectionStatus.INDETERMINATE
             trouble.record.proof = trouble.record.healed
         self._tell(trouble, "end", trouble.record.healed)
         if failure is not None:
-            raise CannotRun(f"could not mend `{trouble.record.name}`: {failure.message}")
+            raise CannotRun(f"could not heal `{trouble.record.name}`: {failure.message}")
 
     async def heal_where(self, wanted: Callable[[Trouble], bool]) -> None:
-        """Mend all open troubles that are wanted, the newest first."""
+        """Heal the active faults that match a predicate, newest first."""
         failures = []
         for trouble in reversed([t for t in self.troubles if t.record.end is None]):
             if wanted(trouble):
@@ -135,7 +135,9 @@ class Ledger:
             raise failures[0]
 
     async def reach(self) -> None:
-        """Lay what is wrong with a node's links on those to machines that have turned up since."""
+        """Extend the active link faults to client hosts that have appeared since their
+        injection.
+        """
         hosts = self.site.load_hosts()
         for trouble in [t for t in self.troubles if t.record.end is None]:
             for lease in trouble.leases:
@@ -151,7 +153,7 @@ class Ledger:
         await self.heal_where(lambda _: True)
 
     async def heal_of(self, patients: Collection[Patient], kinds: Collection[str] = ()) -> None:
-        """Mend the open troubles of some nodes; of some kinds only, where those are named."""
+        """Heal the active faults of some nodes, optionally only those of some kinds."""
         await self.heal_where(
             lambda trouble: (
                 (not kinds or trouble.kind in kinds)
@@ -181,25 +183,27 @@ class Ledger:
         return len(self.troubles) + 1
 
     def _end_of(self, lease: FaultHandle) -> float:
-        """Return when a lease that is healed was lifted: not when that was seen, where it says."""
+        """Return the time at which a handle was healed, preferring the time that it reports
+        itself.
+        """
         if isinstance(lease, TimedFaultHandle) and lease.until is not None:
             return self._moment(lease.until)
         return self.site.world.now()
 
     def _moment(self, at: float) -> float:
-        """Return a moment of the event loop's clock on the world's."""
+        """Convert a time from the event loop's clock to the world's."""
         return self.site.world.now() - (asyncio.get_running_loop().time() - at)
 
 
 def _look_at_proof(trouble: Trouble) -> None:
-    """Record what is known by now of how a trouble took hold: some proofs take their time."""
+    """Update a fault's record from its handles, whose evidence may arrive late."""
     found = [lease.evidence for lease in trouble.leases]
     trouble.record.hold = weakest([evidence.hold for evidence in found])
     trouble.record.proof = "; ".join(dict.fromkeys(evidence.proof for evidence in found))
 
 
 def weakest(holds: Collection[InjectionStatus]) -> InjectionStatus:
-    """Return what can be said of a trouble as a whole: installed if it is so for anybody."""
+    """Return the status of a fault as a whole: installed if any of its handles is."""
     if InjectionStatus.INSTALLED in holds:
         return InjectionStatus.INSTALLED
     return (
@@ -210,7 +214,7 @@ def weakest(holds: Collection[InjectionStatus]) -> InjectionStatus:
 
 
 async def finished(work: Coroutine[Any, Any, T]) -> T:
-    """Do work that must not stop half-way: a cancellation is passed on when it is done."""
+    """Run a coroutine to completion, and defer any cancellation until it has finished."""
     task = asyncio.ensure_future(work)
     try:
         return await asyncio.shield(task)

@@ -1,4 +1,4 @@
-"""Troubles of links: which ordered pairs of machines they lie on, and by which rule."""
+"""Link faults: the ordered pairs of hosts that each affects, and the rule that it applies."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ CUT = LinkRule(cut=True)
 
 
 def one_way(sources: Iterable[str], targets: Iterable[str]) -> set[tuple[str, str]]:
-    """Return the links from some machines to others, never from one to itself."""
+    """Return the links from some hosts to others, excluding those from a host to itself."""
     reached = list(targets)
     return {(a, b) for a in sources for b in reached if a != b}
 
@@ -44,10 +44,10 @@ def machines(patients: Iterable[Patient]) -> list[str]:
 
 
 def pairs_for(fault: Fault, victims: Victims, site: Site, rng: Random) -> Pairs:
-    """Return the links that a trouble lies on.
+    """Return the links that a fault affects.
 
-    `links of T` lead to every other node and to every client: what is wrong with a machine's cable
-    is wrong for all. A partition is between the nodes it names; clients reach either side.
+    `links of T` includes the links to every other node and every client, like a faulty cable. A
+    partition separates only the nodes that it names, and clients reach both sides.
     """
     if fault.kind == "bridge":
         return frozenset(both_ways(*_halves(victims.sides[0], site, rng)))
@@ -55,7 +55,7 @@ def pairs_for(fault: Fault, victims: Victims, site: Site, rng: Random) -> Pairs:
 
 
 def pairs_to(fault: Fault, victims: Victims, hosts: Collection[str]) -> Pairs:
-    """Return those of a trouble's links that end at machines which are no nodes."""
+    """Return the links of a fault that end at the given client hosts."""
     if fault.kind == "bridge":
         return frozenset()
     links = _links(fault, victims, hosts)
@@ -88,7 +88,7 @@ def _links(fault: Fault, victims: Victims, outside: Collection[str]) -> Pairs:
 
 
 def _halves(through: Sequence[Patient], site: Site, rng: Random) -> tuple[list[str], list[str]]:
-    """Split the others of the bridge's clusters in two, by the seed."""
+    """Split the other nodes of the bridge's clusters into two random halves."""
     clusters = {patient.cluster for patient in through}
     rest = [p for p in site.patients() if p.cluster in clusters and p not in through]
     chosen = machines(rest)
@@ -97,7 +97,7 @@ def _halves(through: Sequence[Patient], site: Site, rng: Random) -> tuple[list[s
 
 
 def rule_for(kind: str, amounts: dict[str, float]) -> LinkRule:
-    """Return the rule of a kind of trouble with its amounts."""
+    """Return the link rule for a kind of fault and its parameters."""
     match kind:
         case "slow":
             return LinkRule(delay=amounts["delay"], jitter=amounts.get("jitter") or 0.0)
@@ -122,7 +122,7 @@ def rule_for(kind: str, amounts: dict[str, float]) -> LinkRule:
 
 
 async def impair(fault: Fault, victims: Victims, site: Site, rng: Random) -> list[FaultHandle]:
-    """Lay a rule on links."""
+    """Apply a link fault."""
     world = site.world
     if not isinstance(world, HasLinks):
         raise NotSupported(world.name, "impair links")
@@ -136,14 +136,14 @@ async def impair(fault: Fault, victims: Victims, site: Site, rng: Random) -> lis
 
     lease = await lay(pairs)
     if fault.kind == "cut":
-        # Connections are reset once; there is nothing that lasts.
+        # Connections are reset once, so the fault does not stay active.
         healed = await lease.heal()
         return [Mendable(replace(lease.evidence, effect=healed.effect))]
     return [Reaching(lease, known, partial(pairs_to, fault, victims), lay, linkless=not pairs)]
 
 
 async def flap(world: HasLinks, pairs: Pairs, period: float) -> FaultHandle:
-    """Cut links and mend them, each for half of a period, until it is healed."""
+    """Alternately cut and heal links, each for half of a period, until the fault is healed."""
     clock = asyncio.get_running_loop().time
     began, first = clock(), await world.impair(pairs, CUT)
     cuts = 1
@@ -154,7 +154,7 @@ async def flap(world: HasLinks, pairs: Pairs, period: float) -> FaultHandle:
         lease = first
         try:
             while True:
-                # By the clock: what is seen of a cut, and of its end, takes time as well.
+                # Absolute deadlines avoid drift, because verifying a cut and a heal takes time.
                 await asyncio.sleep(began + (cuts - 0.5) * period - clock())
                 healed.append(await lease.heal())
                 await asyncio.sleep(began + cuts * period - clock())
@@ -174,7 +174,7 @@ async def flap(world: HasLinks, pairs: Pairs, period: float) -> FaultHandle:
         if first.evidence.hold is not InjectionStatus.INSTALLED:
             return replace(first.evidence, effect=effect)
         times = f"{cuts} time{'s' if cuts > 1 else ''}"
-        whole = installed(f"{len(pairs)} links were cut {times}, and are whole")
+        whole = installed(f"{len(pairs)} links were cut {times}, and are healed")
         return replace(whole, effect=effect)
 
     return Mendable(first.evidence, mend)

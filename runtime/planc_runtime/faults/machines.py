@@ -1,4 +1,4 @@
-"""Troubles of a node's machine: its clock, disk, resources, names."""
+"""Faults of a node's host: its clock, disk, resources and name resolution."""
 
 from __future__ import annotations
 
@@ -27,9 +27,9 @@ RESOURCES = frozenset({"limit_memory", "throttle_cpu", "exhaust_files"})
 async def trouble_machine(
     kind: str, victim: Patient, amounts: dict[str, Any], site: Site, rng: Random
 ) -> FaultHandle:
-    """Lay a trouble on the machine of one node; raises NotSupported where the world cannot.
+    """Apply a fault to one node's host. Raises NotSupported if the world cannot.
 
-    A spread (`by 50ms +/- 10ms`) is drawn for each machine.
+    Jitter (`by 50ms +/- 10ms`) is drawn separately for each host.
     """
     world, name = site.world, victim.machine
     if spread := amounts.get("jitter"):

@@ -1,4 +1,4 @@
-"""Troubles of whole nodes: ended, frozen, started again."""
+"""Faults of a node's process: crash, stop, start, pause, signal and power loss."""
 
 from __future__ import annotations
 
@@ -18,31 +18,31 @@ UP = frozenset({NodeState.RUNNING, NodeState.PAUSED})
 async def on_each(
     victims: tuple[Patient, ...], trouble: Callable[[Patient], Awaitable[FaultHandle]]
 ) -> list[FaultHandle]:
-    """Lay a trouble on several nodes at the same time."""
+    """Apply a fault to several nodes concurrently."""
     return list(await asyncio.gather(*(trouble(victim) for victim in victims)))
 
 
 async def crash(victim: Patient) -> FaultHandle:
-    """End a node with SIGKILL; mending starts it again."""
+    """Kill a node with SIGKILL. Healing restarts it."""
     return _down(victim, await _end(victim, victim.kill))
 
 
 async def stop(victim: Patient) -> FaultHandle:
-    """End a node as its service says; mending starts it again."""
+    """Stop a node as its service declares. Healing restarts it."""
     return _down(victim, await _end(victim, victim.stop))
 
 
 async def start(victim: Patient) -> FaultHandle:
-    """Start a node that is down; nothing is left to mend."""
+    """Start a node that is down. There is nothing to heal."""
     if victim.state in UP:
-        return Mendable(skipped(f"{victim.name} runs already"))
+        return Mendable(skipped(f"{victim.name} is already running"))
     return Mendable(await victim.start())
 
 
 async def lose_unsynced(victim: Patient, site: Site) -> FaultHandle:
-    """Cut the power of a node: what it had not synced is gone.
+    """Cut a node's power, which discards its unsynced writes.
 
-    Of a node that is down already only the disk is concerned; whoever ended it starts it again.
+    If the node is already down, only its disk is affected, and the earlier fault restarts it.
     """
     world = site.world
     if not isinstance(world, HasDisks):
@@ -56,30 +56,30 @@ async def lose_unsynced(victim: Patient, site: Site) -> FaultHandle:
 
 
 async def pause(victim: Patient, site: Site) -> FaultHandle:
-    """Freeze a node; mending lets it go on."""
+    """Pause a node. Healing resumes it."""
     world = site.world
     if not isinstance(world, CanPause):
         raise NotSupported(world.name, "pause nodes")
     if victim.state is not NodeState.RUNNING:
-        return Mendable(skipped(f"{victim.name} was {victim.state.value} already"))
+        return Mendable(skipped(f"{victim.name} was already {victim.state.value}"))
     lease = await world.pause(victim.machine)
     victim.forget()
     return lease
 
 
 async def signal(victim: Patient, site: Site, name: str) -> FaultHandle:
-    """Send a signal to a node; nothing is left to mend."""
+    """Send a signal to a node. There is nothing to heal."""
     world = site.world
     if not isinstance(world, SendsSignals):
         raise NotSupported(world.name, "send signals")
     if victim.state not in UP:
-        return Mendable(skipped(f"{victim.name} was {victim.state.value} already"))
+        return Mendable(skipped(f"{victim.name} was already {victim.state.value}"))
     return Mendable(await world.send_signal(victim.machine, name))
 
 
 async def _end(victim: Patient, end: Callable[[], Awaitable[Evidence]]) -> Evidence:
     if victim.state not in UP:
-        return skipped(f"{victim.name} was {victim.state.value} already")
+        return skipped(f"{victim.name} was already {victim.state.value}")
     evidence = await end()
     victim.forget()
     return evidence
@@ -88,7 +88,7 @@ async def _end(victim: Patient, end: Callable[[], Awaitable[Evidence]]) -> Evide
 def _down(victim: Patient, evidence: Evidence) -> FaultHandle:
     async def mend() -> Evidence:
         if victim.state in UP:
-            return skipped(f"{victim.name} runs already")
+            return skipped(f"{victim.name} is already running")
         return await victim.start()
 
     return Mendable(evidence, mend if evidence.hold is not InjectionStatus.SKIPPED else None)

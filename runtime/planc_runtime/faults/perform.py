@@ -1,4 +1,6 @@
-"""Carry actions out: one trouble, or several in an order, by weight, again and again."""
+"""The fault injector (Jepsen's nemesis), which executes faults and the actions that combine
+them.
+"""
 
 from __future__ import annotations
 
@@ -54,15 +56,15 @@ from planc_vocabulary.faults import FAULTS
 Spawn = Callable[[Coroutine[Any, Any, None]], object]
 
 _LATER_ROUND: ContextVar[bool] = ContextVar("planc_later_round", default=False)
-"""Whether `repeat every` has finished a round. Its last round is always cut off by the block."""
+"""True once `repeat every` has finished a round. Its last round is always cut off by the block."""
 
 
 class Performer:
-    """Carries actions out.
+    """Executor of actions.
 
-    With `spawn`, inside a timeline: what lasts goes on in the background while the next statement
-    begins. Without it a statement takes the time it says. `until`, on the world's clock, is when
-    all of it ends: nothing is repeated from then on.
+    Inside a block, `spawn` runs a lasting fault in the background while the next statement starts.
+    Without `spawn`, a statement blocks for its duration. `until` is the end of the block on the
+    world's clock, after which nothing is repeated.
     """
 
     def __init__(
@@ -77,7 +79,7 @@ class Performer:
         self._ledger = ledger
         self._occurrences = occurrences
         self._spawn = spawn
-        self._until = until - 1e-6  # periods are added up, and sums of floats are not exact
+        self._until = until - 1e-6  # The margin absorbs rounding errors in sums of periods.
         self.opened: list[Trouble] = []
         self.entries: list[Entry] = []
         """The statements that became due here. The block reports those that it cuts off."""
@@ -85,7 +87,7 @@ class Performer:
         """The faults that are to last for a stated time."""
 
     def plan(self, action: Action) -> Entry:
-        """Put an action on the agenda."""
+        """Register an action as pending."""
         entry = self._site.agenda.add(action.spot, action.describe(), once=_LATER_ROUND.get())
         entry.harmless = partial(self._is_redundant, action)
         if self._spawn is not None:
@@ -93,7 +95,7 @@ class Performer:
         return entry
 
     async def perform(self, action: Action, entry: Entry | None = None) -> None:
-        """Carry an action out; raises what its steps raise, and NotSupported."""
+        """Execute an action. Raises NotSupported and the errors of its steps."""
         await _blamed(action, self._perform(action, entry or self.plan(action)))
 
     async def _perform(self, action: Action, entry: Entry) -> None:
@@ -141,7 +143,7 @@ class Performer:
         return lambda: lasted_enough(self._site.world.now() - since, wanted)
 
     def _is_redundant(self, action: Action) -> bool:
-        """Return whether an action asks nothing of the system that the end of the block omits."""
+        """Return whether the end of the block makes an action unnecessary."""
         if isinstance(action, Step):
             return action.kind in ("wait", "mark")
         if isinstance(action, Heal):
@@ -164,7 +166,7 @@ class Performer:
         )
 
     async def heal_opened(self) -> None:
-        """Mend everything that this performer opened and that is still in force."""
+        """Heal the faults of this injector that are still active."""
         await self._ledger.heal_where(lambda trouble: trouble in self.opened)
 
     async def _together(self, actions: Sequence[Action]) -> None:
@@ -203,13 +205,13 @@ class Performer:
     async def _repeat(self, action: RepeatEvery, entry: Entry) -> None:
         rng = self._stream(action)
         clock = self._site.world.now
-        # A round that begins as the block ends would trouble nobody and prove nothing.
+        # A round that starts as the block ends would have no effect.
         while (began := clock()) < self._until:
             period = drawn(value_of(action.period, self._site.scope(rng)), rng)
             self._site.agenda.complete(entry)
             await self._one_by_one(action.actions)
             _LATER_ROUND.set(True)
-            # A period of nothing must not keep the loop from everything else.
+            # A period of zero must not starve the event loop.
             await asyncio.sleep(max(0.001, began + period - clock()))
 
     def _pick(self, action: Pick) -> list[Action]:
@@ -246,7 +248,7 @@ class Performer:
             victims = await find_victims(fault, self._site, rng)
         except Missing as nobody:
             self._ledger.miss(fault, nobody.message)
-            agenda.complete(entry)  # The ledger reports a fault that missed.
+            agenda.complete(entry)  # A fault without a target is reported through its record.
             return
         entry.progress = ""
         check_counts(fault.spot, entry.text, targets_of(fault), self._site)
@@ -273,9 +275,10 @@ class Performer:
     async def _rolling(
         self, fault: Fault, victims: Victims, lasts: float | None, rng: Random, entry: Entry
     ) -> None:
-        """Lay a trouble on one node after the other.
+        """Inject a fault into one node after another.
 
-        With `every` they begin so far apart; without it the next begins when the one before ends.
+        With `every`, the injections start at that interval. Otherwise each starts when the last
+        ends.
         """
         every = seconds_of(fault.every, self._site, rng)
         patients = victims.sides[0]
@@ -294,7 +297,7 @@ class Performer:
                 await asyncio.sleep(max(0.0, began + every - self._site.world.now()))
 
     async def _lay(self, fault: Fault, victims: Victims, rng: Random) -> Trouble:
-        """Lay a trouble and record it, both or neither."""
+        """Apply a fault and record it, without interruption between the two."""
         return await finished(self._laid(fault, victims, rng))
 
     async def _laid(self, fault: Fault, victims: Victims, rng: Random) -> Trouble:
@@ -306,7 +309,7 @@ class Performer:
         trouble = self._ledger.enter(fault, _concerned(fault, victims), leases, since)
         if not _outlasts(fault):
             self.opened.append(trouble)
-        # A client may have turned up while it was being laid.
+        # A client may have appeared while the fault was being applied.
         await self._ledger.reach()
         if self._ledger.injected is not None:
             await self._ledger.injected(trouble)
@@ -315,16 +318,16 @@ class Performer:
         return trouble
 
     async def _start(self, victims: Victims) -> list[FaultHandle]:
-        """Start nodes; those that a crash of ours holds down are what it mends."""
+        """Start nodes, healing the faults that keep them down."""
         down = [patient for patient in victims.all if patient.state not in UP]
         await self._ledger.heal_of(victims.all, BY_START)
         revived = [patient for patient in down if patient.state in UP]
         rest = tuple(patient for patient in victims.all if patient not in revived)
-        again = [Mendable(installed(f"{patient.name} runs again")) for patient in revived]
+        again = [Mendable(installed(f"{patient.name} is running again")) for patient in revived]
         return [*again, *await on_each(rest, start)]
 
     async def _heal_after(self, fault: Fault, trouble: Trouble, seconds: float) -> None:
-        """Mend it when it has lasted so long, whatever time its proof and its record took."""
+        """Heal a fault when its duration has elapsed, counted from the time that it was applied."""
         agenda = self._site.agenda
         entry = agenda.add(fault.spot, fault.describe(), once=_LATER_ROUND.get())
         entry.progress = f"it was healed before its {seconds:.3g} s were over"
@@ -336,14 +339,14 @@ class Performer:
         await self._ledger.heal(trouble)
 
     def _stream(self, action: Action) -> Random:
-        """Return the statement's own stream: other statements may come and go beside it."""
+        """Return the statement's own random stream, which other statements cannot disturb."""
         words = action.describe()
         self._occurrences[words] += 1
         return self._site.rng("faults", words, self._occurrences[words])
 
 
 async def _blamed(action: Action, work: Coroutine[Any, Any, None]) -> None:
-    """Do a part of an action: a trouble names the innermost line that it came from."""
+    """Run part of an action, and attach the innermost plan location to its errors."""
     try:
         await work
     except PlancError as trouble:
@@ -357,17 +360,17 @@ def _is_rolling(fault: Fault) -> bool:
 
 
 def _outlasts(fault: Fault) -> bool:
-    """Say whether a trouble is there for good: the block that it stands in does not mend it."""
+    """Return whether a fault is injected `for good`, so that its block does not heal it."""
     return isinstance(fault.seconds, Known) and fault.seconds.known == math.inf
 
 
 def _duration(fault: Fault, lasts: float | None) -> float | None:
-    """A restart without a duration is over at once: down, and up again."""
+    """Return a fault's duration. A restart without one is healed immediately."""
     return 0.0 if fault.kind == "restart" and lasts is None else lasts
 
 
 def _concerned(fault: Fault, victims: Victims) -> Sequence[Patient]:
-    """The nodes that a record names: those the statement singles out, not `others`."""
+    """Return the nodes to record: those that the statement singles out, not `others`."""
     return victims.sides[0] if fault.links is None and len(victims.sides) > 1 else victims.all
 
 

@@ -1,7 +1,6 @@
-"""A trouble of links that reaches machines which turn up while it is in force.
+"""Extension of an active link fault to client hosts that appear after its injection.
 
-What is wrong with a node's cable is wrong for whoever uses it: also for the clients of a load that
-begins after the trouble did.
+A fault of a node's links also affects the clients of a load that starts later.
 """
 
 from __future__ import annotations
@@ -16,12 +15,12 @@ from planc_runtime.interfaces.fault_rules import Pairs
 from planc_runtime.interfaces.timed_fault_handle import TimedFaultHandle
 
 LinksTo = Callable[[Collection[str]], Pairs]
-"""The links of a trouble that end at some of the machines which are no nodes."""
+"""A function that returns the links of a fault that end at some client hosts."""
 Lay = Callable[[Pairs], Awaitable[FaultHandle]]
 
 
 class Reaching:
-    """One lease for all that a trouble has been laid on, `known` machines first."""
+    """A single handle for a link fault and all of its later extensions."""
 
     def __init__(
         self,
@@ -32,7 +31,7 @@ class Reaching:
         *,
         linkless: bool = False,
     ) -> None:
-        """`linkless` says that `first` covers no link, as on a single node without clients."""
+        """Wrap the first handle. `linkless` means that it covers no link, as on a single node."""
         self._leases = [first]
         self._linkless = linkless
         self._known = set(known)
@@ -42,7 +41,7 @@ class Reaching:
 
     @property
     def evidence(self) -> Evidence:
-        """The proof of its beginning, and of what it reached later."""
+        """The evidence of the injection and of all extensions."""
         first, *later = [lease.evidence for lease in self._leases]
         if not later:
             return first
@@ -67,24 +66,24 @@ class Reaching:
         return self.evidence
 
     def misses(self, machines: Collection[str]) -> bool:
-        """Tell whether it lies on links to some of these machines, and has not reached them."""
+        """Return whether the fault should affect links to some of these hosts and does not yet."""
         return bool(self._links_to_new(machines))
 
     async def reach(self, machines: Collection[str]) -> Evidence | None:
-        """Lay it on the links to those machines it did not know; None where there are none."""
+        """Extend the fault to the links of new hosts. Return None if there are none."""
         pairs = self._links_to_new(machines)
         self._known.update(machines)
         if not pairs:
             return None
         lease = await self._lay(pairs)
         if self._linkless:
-            # The fault is proven by the first links that exist, so the empty lease is dropped.
+            # The first links that exist verify the fault, so the empty handle is dropped.
             empty, self._leases, self._linkless = self._leases[0], [lease], False
             await empty.heal()
         else:
             self._leases.append(lease)
         if self._over:
-            # It was healed while this was on its way.
+            # The fault was healed while this extension was being applied.
             await lease.heal()
         return lease.evidence
 

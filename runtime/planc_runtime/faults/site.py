@@ -1,4 +1,4 @@
-"""What troubles need of the scenario they happen in. The engine's stage plays this role."""
+"""The interfaces through which fault injection uses the running scenario."""
 
 from __future__ import annotations
 
@@ -18,13 +18,13 @@ from planc_runtime.plan.spot import Spot
 
 
 class Patient(NodeView, Protocol):
-    """A node that troubles are laid on. `machine` is its name in the world."""
+    """A node or mock that faults can target. `machine` is the name of its host in the world."""
 
     @property
     def machine(self) -> str: ...
     @property
     def stands_in(self) -> bool:
-        """Whether it is a mock: nothing but its links can be troubled."""
+        """True for a mock, which supports only link faults."""
 
     @property
     def state(self) -> NodeState: ...
@@ -32,17 +32,17 @@ class Patient(NodeView, Protocol):
     def hooks(self) -> Mapping[str, Any]: ...
 
     async def start(self) -> Evidence:
-        """Start it as it was started before; spare nodes as they were placed."""
+        """Start the node with its original launch settings."""
 
     async def stop(self) -> Evidence: ...
 
     async def kill(self) -> Evidence: ...
 
     async def call_hook(self, name: str, on: bool) -> Evidence:
-        """Ask the service to misbehave, or to stop it."""
+        """Switch a Byzantine behaviour of the service on or off."""
 
     def forget(self) -> None:
-        """Drop what was observed of it: it is not so any more."""
+        """Discard the observed status, which the fault has made stale."""
 
 
 class Site(Protocol):
@@ -54,13 +54,13 @@ class Site(Protocol):
     def scope(self, rng: Random | None = None, taken: Sequence[NodeView] = ()) -> Scope: ...
 
     def patients(self) -> Sequence[Patient]:
-        """All nodes of the scenario, in the order of their clusters."""
+        """Return all nodes of the scenario, in the order of their clusters."""
 
     def load_hosts(self) -> Sequence[str]:
-        """Machines from which load comes."""
+        """Return the hosts of clients, callers and mocks."""
 
     def rng(self, *name: Any) -> Random:
-        """A stream of random numbers that no other statement draws from."""
+        """Return a random stream that depends only on the seed and its name."""
 
     def line(self, spot: Spot | None) -> PlanLine: ...
 

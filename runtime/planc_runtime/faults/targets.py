@@ -1,4 +1,4 @@
-"""Find out whom a statement means, at the moment it is carried out."""
+"""Resolution of a statement's targets and parameters at the time of its execution."""
 
 from __future__ import annotations
 
@@ -21,12 +21,12 @@ from planc_vocabulary import limits
 from planc_vocabulary.faults import FAULTS
 
 PATIENCE = 5.0
-"""Seconds in which a target (a leader) may still come to be before the statement is skipped."""
+"""Seconds to wait for a target, such as a leader, before the statement is skipped."""
 
 
 @dataclass(frozen=True, slots=True)
 class Victims:
-    """The sides of a statement, each with its nodes, and its amounts."""
+    """The nodes on each side of a fault, and its evaluated parameters."""
 
     sides: tuple[tuple[Patient, ...], ...]
     amounts: dict[str, Any]
@@ -41,10 +41,7 @@ class Victims:
 
 
 async def find_victims(fault: Fault, site: Site, rng: Random) -> Victims:
-    """Return whom a trouble is laid on; waits a while for somebody to be there.
-
-    Raises Missing when there is still nobody.
-    """
+    """Return the targets of a fault, waiting briefly for them to exist. Raises Missing."""
     began = site.world.now()
     state = rng.getstate()
     while True:
@@ -82,7 +79,7 @@ def check_counts(spot: Spot | None, text: str, targets: Iterable[Any], site: Sit
 def _victims(fault: Fault, site: Site, rng: Random, began: float) -> Victims:
     targets = targets_of(fault)
     found: dict[int, tuple[Patient, ...]] = {}
-    # Whoever is named by itself is found first; `others` is what is then left.
+    # Explicit targets are resolved first, because `others` means the remaining nodes.
     for position, target in sorted(enumerate(targets), key=lambda pair: _is_others(pair[1])):
         if isinstance(target, Mock):
             found[position] = (target.value(site.scope(rng)),)
@@ -92,7 +89,7 @@ def _victims(fault: Fault, site: Site, rng: Random, began: float) -> Victims:
     sides = tuple(found[position] for position in range(len(targets)))
     for target, side in zip(targets, sides, strict=True):
         if not side:
-            raise Missing(f"{target.describe()} is nobody")
+            raise Missing(f"{target.describe()} is empty")
     scope = site.scope(rng)
     amounts = {name: drawn(value_of(v, scope), rng) for name, v in fault.params.items()}
     if limit := limits.of_fault(fault.kind, FAULTS[fault.kind].amount):
@@ -109,7 +106,9 @@ def patients_in(
     taken: Sequence[Patient] = (),
     began: float | None = None,
 ) -> tuple[Patient, ...]:
-    """Return the nodes of a target as patients, for a statement that `began` before now."""
+    """Return the nodes of a target. `began` is the start time of a statement that has been
+    waiting.
+    """
     scope = site.scope(rng, taken)
     named = nodes_in(target, scope if began is None else replace(scope, since=began))
     known = {(p.cluster, p.name): p for p in site.patients()}
@@ -117,12 +116,12 @@ def patients_in(
 
 
 def drawn(amount: Any, rng: Random) -> Any:
-    """Return an amount; one that is a range is drawn from it."""
+    """Return a parameter, drawing it at random if it is a range."""
     return rng.uniform(amount.low, amount.high) if isinstance(amount, Range) else amount
 
 
 def seconds_of(duration: Any, site: Site, rng: Random) -> float | None:
-    """Return a duration in seconds, drawn where it is a range; None stays None."""
+    """Return a duration in seconds, drawing it at random if it is a range. None stays None."""
     if duration is None:
         return None
     found = drawn(value_of(duration, site.scope(rng)), rng)

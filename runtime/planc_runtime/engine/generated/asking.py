@@ -1,4 +1,4 @@
-"""The engine's end of the process that makes values, see `source.py`."""
+"""Client for the process that generates input values (`generator_process.py`)."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 
 def order(described: Described, stage: Stage, folder: str = "") -> dict[str, Any]:
-    """Return a description as the process is told it; raises CannotRun for a wrong schema."""
+    """Return the generator's request for a description. Raises CannotRun for an invalid schema."""
     if described.form == "python":
         return {"python": described.by, "folders": [str(each) for each in stage.folders(folder)]}
     schema = Schema(deep_value(described.by, stage.scope()))
@@ -33,10 +33,10 @@ def order(described: Described, stage: Stage, folder: str = "") -> dict[str, Any
 class Source:
     def __init__(self, name: str, wanted: Mapping[str, Any], stage: Stage) -> None:
         self._name = name
-        # The loop of a simulation has to stand still meanwhile.
+        # A simulation must block meanwhile, or virtual time would advance.
         self._waits = stage.world.name == "sim"
         with contextlib.ExitStack() as stack:
-            # Not a pipe, which an author's prints would fill.
+            # Output from user code could fill a pipe, so it goes to a file.
             self._said = stack.enter_context(tempfile.TemporaryFile())
             own = {
                 "PYTHONPATH": os.pathsep.join(filter(None, sys.path)),
@@ -55,7 +55,7 @@ class Source:
         self._tell(json.dumps(wanted, default=str))
 
     async def next(self) -> list[Any]:
-        """Return the next value in a list, which is empty after the last; raises CannotRun."""
+        """Return the next value in a list, or an empty list after the last. Raises CannotRun."""
         assert self._process.stdout is not None
         read = self._process.stdout.readline
         line = read() if self._waits else await asyncio.to_thread(read)
@@ -76,7 +76,7 @@ class Source:
 
     def _tell(self, line: str) -> None:
         assert self._process.stdin is not None
-        # Why it has ended is found out by whoever listens next.
+        # The next read reports why the process has exited.
         with contextlib.suppress(BrokenPipeError):
             self._process.stdin.write(f"{line}\n")
             self._process.stdin.flush()
@@ -89,4 +89,4 @@ class Source:
                 "generated values need the Python package 'hypothesis'",
                 help="pip install 'planc[inputs]'",
             )
-        return said.rpartition("\n")[2] or "what makes them has ended"
+        return said.rpartition("\n")[2] or "the generator process has exited"

@@ -1,6 +1,7 @@
-"""Strategies of hypothesis for the values that a schema accepts, and for some that it does not.
+"""Hypothesis strategies for values that a JSON schema accepts or rejects.
 
-A strategy only aims: every value is held against the schema before it is given out.
+A strategy is only an approximation, so every value is validated against the schema before it is
+used.
 """
 
 from __future__ import annotations
@@ -25,14 +26,14 @@ from planc_runtime.plan.schema import Schema, identity, of_item, of_property
 from planc_vocabulary.schemas import NOTHING, ONLY_IN, TYPES, Shape, listed
 
 _MANY = 5
-"""Items of a list that says nothing about how many it has."""
+"""The maximum length of a list whose schema sets no limit."""
 _LONG = 50
-"""Lists beyond this length repeat their items: hypothesis makes no large values."""
+"""Longer lists repeat their items, because Hypothesis does not generate large values."""
 _DEEP = 5
-"""From this depth on a value has only what it must have, so that trees end."""
+"""From this depth on, values have only their required parts, so that recursion ends."""
 _DEEPEST = 20
 _WAYS = 200
-"""How many combinations of the alternatives of one schema are used."""
+"""The maximum number of combinations of a schema's alternatives that are used."""
 _PLAIN: Mapping[str, Values] = {
     "null": st.none(),
     "boolean": st.booleans(),
@@ -55,15 +56,15 @@ _WORDS_OF = {
 
 
 def like(schema: Any) -> Values:
-    """Return values that a schema accepts; objects that name properties have no others."""
+    """Return valid values. An object whose schema lists properties gets no other properties."""
     whole = Schema(schema, "request")
     return _Maker(whole).like([whole.top], 0)
 
 
 def unlike(schema: Any) -> Values:
-    """Return values that a schema refuses; most are right but for one thing.
+    """Return invalid values, most of which violate a single constraint.
 
-    What is nearly right gets further into a service than what is plainly wrong.
+    An almost valid value reaches deeper into a service than an obviously invalid one.
     """
     whole = Schema(schema, "request", lenient=True)
     return _Maker(whole).unlike([whole.top], 0)
@@ -73,7 +74,7 @@ class _Maker:
     def __init__(self, schema: Schema) -> None:
         self._schema = schema
         self._made: dict[tuple[bool, int, str], Values] = {}
-        """Schemas refer to the same others many times over."""
+        """Cache of strategies, because schemas refer to the same subschemas many times."""
 
     def like(self, shapes: Shapes, depth: int) -> Values:
         shapes = [shape for shape in shapes if shape]
@@ -94,7 +95,7 @@ class _Maker:
         if key not in self._made:
             ways = islice(self._ways(shapes), _WAYS)
             near = st.one_of([each for way in ways for each in self._wrong(way, depth)])
-            # `one_of` would give all its parts the same chance, and repeated ones no more.
+            # `one_of` cannot weight its alternatives, even if one is repeated.
             made = st.integers(0, 4).flatmap(lambda at: near if at else _ANYTHING)
             made = _ANYTHING if near.is_empty else made
             self._made[key] = made.filter(lambda value: not self._fits(shapes, value))
@@ -104,7 +105,7 @@ class _Maker:
         return all(self._schema.accepts(value, shape) for shape in shapes)
 
     def _ways(self, shapes: Shapes) -> Iterator[Shapes]:
-        """Yield for each choice among alternatives all the schemas that then apply."""
+        """Yield the schemas that apply together, for each combination of alternatives."""
         if not shapes:
             yield []
             return
@@ -123,7 +124,7 @@ class _Maker:
             for way in self._ways(rest if chosen is None else [chosen, *rest]):
                 yield [first, *way]
 
-    # --- what is right --------------------------------------------------------------------------
+    # --- valid values
 
     def _right(self, way: Shapes, depth: int) -> Values:
         if choices := [*([each] for each in said(way, "const")), *said(way, "enum")]:
@@ -189,7 +190,7 @@ class _Maker:
         return st.builds(lambda some, more: {**dict(more), **some}, named, further)
 
     def _further(self, way: Shapes, depth: int) -> Values:
-        """Return names that no schema lists, each with its value."""
+        """Return (name, value) pairs for properties that no schema lists."""
         rules = [{"type": "string"}, *said(way, "propertyNames")]
         patterns = [each for table in said(way, "patternProperties") for each in table]
         names = [self.like([*rules, {"pattern": each}], depth + 1) for each in patterns]
@@ -199,7 +200,7 @@ class _Maker:
             lambda name: st.tuples(st.just(name), self.like(_properties(way, name), depth + 1))
         )
 
-    # --- what is nearly right -------------------------------------------------------------------
+    # --- almost valid values
 
     def _wrong(self, way: Shapes, depth: int) -> Iterator[Values]:
         right, kinds = self._right(way, depth), _types(way)
@@ -252,7 +253,7 @@ class _Maker:
 
 
 def _types(way: Shapes) -> list[str]:
-    """Return the types that schemas accept; where they name none, those of their words."""
+    """Return the types that the schemas accept, inferred from their keywords if they name none."""
     named = [listed(each) for each in said(way, "type")]
     if not named:
         spoken = [kind for kind, words in _WORDS_OF.items() if said(way, *words.split())]

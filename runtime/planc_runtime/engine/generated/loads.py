@@ -1,7 +1,7 @@
-"""`values like SCHEMA` in a workload: values are made before its block, and told of after it.
+"""Generated values for a workload, created before its block and summarized after it.
 
-A load cannot wait for each verdict, so that no value is made simpler. Of all that were answered in
-the same way the shortest is told.
+A load cannot wait for the result of each value, so values are not shrunk. The shortest value with
+each unexpected outcome is reported.
 """
 
 from __future__ import annotations
@@ -23,14 +23,16 @@ if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
 
 MOST = 1000
-"""Values of one run; after the last it begins anew. Each takes some milliseconds to make."""
+"""The maximum number of values per run, after which they repeat. Each takes milliseconds to
+generate.
+"""
 _MOST_TOLD = 5
 
 
 async def values_for(
     workload: Workload, stage: Stage, seconds: float | None, rate: Any
 ) -> tuple[Any, ...]:
-    """Return different values, one for each operation if those are few; none if not described."""
+    """Return distinct values, up to one per operation, or none if the workload has no schema."""
     if workload.values is None or workload.values.described is None:
         return ()
     spec = load_spec(workload, stage, rate)
@@ -49,7 +51,7 @@ async def values_for(
 
 
 def remarks(workload: Workload, operations: Iterable[Operation]) -> Iterator[str]:
-    """Tell of right values that were not taken, and of wrong ones that were not refused."""
+    """Report valid values that were rejected, and invalid values that were accepted."""
     if workload.values is None or workload.values.described is None:
         return
     usual = Outcome.FAIL if workload.values.described.form == "unlike" else Outcome.OK

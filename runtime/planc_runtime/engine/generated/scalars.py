@@ -1,4 +1,4 @@
-"""Strategies for numbers and texts of which several schemas speak at once."""
+"""Hypothesis strategies for numbers and strings that must satisfy several schemas at once."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ Values = st.SearchStrategy[Any]
 Shapes = Sequence[Shape]
 """Schemas that all have to accept a value."""
 _LONG = 1000
-"""Texts beyond this length are short ones, repeated: hypothesis makes no large values."""
+"""Longer strings are padded by repetition, because Hypothesis does not generate large values."""
 _CATEGORY = re.compile(r"\\p\{(\w+)\}")
 _CATEGORIES = {"Lu": "A-ZÄΩ", "Ll": "a-zéя", "L": "A-Za-zÄéя", "N": "0-9", "Z": " ", "P": "!,.;"}
 """Some characters of common Unicode categories."""
@@ -32,7 +32,7 @@ def said(shapes: Shapes, *words: str) -> list[Any]:
 
 
 def sizes(shapes: Shapes, of: str) -> tuple[int, float]:
-    """Return the least and the most of `Length`, `Items` or `Properties`."""
+    """Return the minimum and maximum of `Length`, `Items` or `Properties`."""
     return max(said(shapes, f"min{of}"), default=0), min(said(shapes, f"max{of}"), default=math.inf)
 
 
@@ -79,7 +79,7 @@ def texts(shapes: Shapes) -> Values:
     usual = st.text(min_size=least, max_size=None if most == math.inf else int(most))
     if most > _LONG * 100:
         return usual
-    # By chance no text is as long as it may be, where a column or a buffer is too short.
+    # Random strings rarely have the maximum length, which exposes short columns and buffers.
     longest = _fitted(st.text(min_size=1), int(most), most)
     return st.tuples(st.integers(0, 9), usual).flatmap(
         lambda drawn: longest if drawn[0] == 9 else st.just(drawn[1])
@@ -87,9 +87,9 @@ def texts(shapes: Shapes) -> Values:
 
 
 def _matching(pattern: str) -> Values:
-    """Return texts that match in Python and in a schema.
+    """Return strings that match the pattern both in Python and in JSON Schema.
 
-    In Python `$` also stands before a last line break, and `\\d` is a digit of any script.
+    In Python, `$` also matches before a final newline, and `\\d` matches a digit of any script.
     """
     flags = 0 if "(?u" in pattern else re.ASCII
     try:
@@ -119,7 +119,7 @@ def _in_python(pattern: str) -> str:
 
 @st.composite
 def _fitted(draw: st.DrawFn, made: Values, least: int, most: float) -> Any:
-    """Draw a text, and cut it or repeat one of its characters until its length is right."""
+    """Draw a string, then truncate it or repeat one of its characters to reach a valid length."""
     text = draw(made)
     if not text or len(text) >= least:
         return text[: int(min(most, len(text)))]
@@ -128,7 +128,7 @@ def _fitted(draw: st.DrawFn, made: Values, least: int, most: float) -> Any:
 
 
 def near_misses(shapes: Shapes, right: Values) -> Iterator[Values]:
-    """Give numbers and texts that are just beyond what schemas say; `right` ones are within."""
+    """Yield numbers and strings just outside the schemas' limits, derived from valid ones."""
     for bound in said(shapes, "minimum", "exclusiveMinimum"):
         yield st.just(bound) | st.integers(max_value=math.ceil(bound) - 1)
         yield st.sampled_from([math.ceil(bound) - 1, bound - 0.5])
@@ -166,7 +166,7 @@ def _versioned(version: int) -> Values:
 
 
 _WORD = st.text(string.ascii_lowercase + string.digits, min_size=1, max_size=12)
-# Names that are set aside for examples: a service that calls or writes to one reaches nobody.
+# These domains are reserved for examples, so a service that contacts one reaches no real host.
 _HOST = _joined(_WORD, ".example.", st.sampled_from(["com", "org", "net"]))
 _PATH = st.lists(_WORD, max_size=3).map(lambda words: "/" + "/".join(words))
 _URI = _joined(st.sampled_from(["https", "http"]), "://", _HOST, _PATH)
@@ -200,4 +200,4 @@ _FORMATS: Mapping[str, Values] = {
     "relative-json-pointer": _joined(st.integers(0, 9), _PATH),
     "uri-template": _joined(_URI, st.sampled_from(["", "/{id}", "{?page}"])),
 }
-"""Texts that have a format by anybody's rules."""
+"""Strings that every common validator accepts for each format."""

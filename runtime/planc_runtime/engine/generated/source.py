@@ -1,8 +1,8 @@
-"""The process that makes values: one line out for each, one line in for what became of it.
+"""The generator process, which writes one line per value and reads one line with its result.
 
 in   {"seed": 1, "count": 200, "like": SCHEMA}, or "unlike", or "python" and "folders"
 out  {"value": ...}      in  held | failed
-out  {"done": true}, or {"error": WHY, "help": WAY}
+out  {"done": true}, or {"error": REASON, "help": FIX}
 """
 
 from __future__ import annotations
@@ -25,12 +25,12 @@ from planc_runtime.interfaces.text_conversion import bytes_text
 
 
 class Failed(Exception):
-    """What was tried with a value did not hold."""
+    """The scenario's block failed for a value."""
 
 
 def main() -> None:
     wanted = json.loads(sys.stdin.readline())
-    # What a module of the author prints must not get between the values.
+    # Output from user modules must not mix with the protocol.
     answers = os.fdopen(os.dup(sys.stdout.fileno()), "w", encoding="utf-8")
     os.dup2(sys.stderr.fileno(), sys.stdout.fileno())
 
@@ -49,7 +49,8 @@ def main() -> None:
     except Unsatisfiable:
         said = {
             "error": "there is no such value, or it is too hard to find",
-            "help": "look for bounds that rule each other out, or make values `from python`",
+            "help": "look for bounds that contradict each other, or generate the values `from "
+            "python`",
         }
     except PlancError as trouble:
         said = {"error": trouble.message, "help": trouble.help}
@@ -79,15 +80,15 @@ def _strategy(wanted: dict[str, Any]) -> st.SearchStrategy[Any]:
         return like(found)
     raise CannotRun(
         f"{wanted['python']} gives {type(found).__name__}, which describes no values",
-        help="name a strategy of hypothesis, a schema, a model of pydantic, or a function that"
-        " returns a strategy or a schema",
+        help="name a Hypothesis strategy, a schema, a pydantic model, or a function that "
+        "returns a strategy or a schema",
     )
 
 
 def go_through(values: st.SearchStrategy[Any], holds: Callable[[str], bool], wanted: Any) -> None:
-    """Try values until one fails, and then simpler ones as long as those fail, too.
+    """Try values until one fails, then shrink it.
 
-    None is tried twice: a service that remembers answers otherwise the second time.
+    No value is tried twice, because a stateful service may respond differently the second time.
     """
     answers: dict[str, bool] = {}
     failing = False
@@ -119,7 +120,7 @@ def go_through(values: st.SearchStrategy[Any], holds: Callable[[str], bool], wan
 
 
 def _plain(value: Any) -> Any:
-    """Return as JSON what an author's strategy makes: dates, ids, dataclasses, models."""
+    """Convert the output of a user's strategy to JSON data, including dates, ids and models."""
     from pydantic_core import PydanticSerializationError, to_jsonable_python
 
     if isinstance(value, bytes | bytearray):
@@ -130,8 +131,8 @@ def _plain(value: Any) -> Any:
         return to_jsonable_python(value, by_alias=True)
     except PydanticSerializationError:
         raise CannotRun(
-            f"a value is a {type(value).__name__}, which JSON has no form for",
-            help="let the strategy `map` it to records, lists, texts and numbers",
+            f"a value is a {type(value).__name__}, which JSON cannot represent",
+            help="let the strategy `map` it to records, lists, strings and numbers",
         ) from None
 
 

@@ -1,11 +1,11 @@
-"""The scenario's side of generated values: what becomes of each, and one verdict for all.
+"""The `for X in N values` statement, which runs a block per value and reports one verdict.
 
-What a value's expectations say is taken out of the scenario's own, as with `find largest`; a step
-that fails is an answer, too. Told in the end is the simplest value that fails.
+The expectations of each trial are removed from the scenario's own, as in `find largest`. A failed
+step also fails the trial. The verdict reports the minimal failing value.
 
-A service remembers. One value may break it for all that follow, or it may refuse a name that it has
-seen, and then a simpler value fails without being to blame. So a value that held is tried again
-after the first failure and after the last; that says how far simpler ones are believed.
+A service has state: one value may break it for all later ones, or it may reject a name that it has
+seen. A shrunk value can then fail for an unrelated reason. A passing value is therefore retried
+after the first failure and after the last, which shows whether shrunk values can be trusted.
 """
 
 from __future__ import annotations
@@ -27,16 +27,16 @@ if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
 
 MOST_SIMPLER = 500
-"""How many values are tried to find a simpler one that fails, too."""
+"""The maximum number of values that are tried while shrinking."""
 LONGEST_SEARCH = 30.0
-"""Seconds of the scenario that this may take."""
+"""The maximum scenario time for shrinking, in seconds."""
 
 
 @dataclass(frozen=True, slots=True)
 class Failure:
     value: Any
     said: str
-    """What did not hold, or which step failed."""
+    """The expectation or step that failed."""
     evidence: list[str]
 
 
@@ -49,17 +49,17 @@ class Trials(AsyncIterator["Trial"]):
         self._source: Source | None = None
         self._tried = 0
         self._held: list[Any] = []
-        """The values that held before any failed."""
+        """The values that passed before the first failure."""
         self._failed: list[Failure] = []
         self._unsure = ""
-        """Why it can't be told of some value whether it holds."""
+        """The reason why a trial was inconclusive."""
         self._since = 0.0
-        """When the first one failed."""
+        """The time of the first failure."""
         self._checks = 0
-        """How often a value that held was tried again."""
+        """The number of times that a passing value was retried."""
         self._checking = False
         self._changed: Failure | None = None
-        """How that value failed."""
+        """The failure of the retried value."""
         self._over = False
 
     def __aiter__(self) -> AsyncIterator[Trial]:
@@ -82,7 +82,7 @@ class Trials(AsyncIterator["Trial"]):
         try:
             return [] if self._is_enough() else await self._source.next()
         except BaseException as trouble:
-            # That no simpler value can be made takes nothing from a failure.
+            # An error while shrinking does not invalidate the failure.
             if self._failed and isinstance(trouble, CannotRun):
                 return []
             self._source.close()
@@ -93,7 +93,7 @@ class Trials(AsyncIterator["Trial"]):
         return Trial(self, self._held[0])
 
     def note(self, value: Any, failure: Failure | None, unsure: str) -> None:
-        """Take down what became of a value."""
+        """Record the result of a trial."""
         assert self._source is not None
         if self._checking:
             self._checking, self._changed = False, failure
@@ -113,7 +113,7 @@ class Trials(AsyncIterator["Trial"]):
         self._source.answer(held=failure is None)
 
     def give_up(self, value: Any) -> None:
-        """End with the scenario, which something else has ended."""
+        """Stop the trials because an unrelated error has ended the scenario."""
         assert self._source is not None
         self._source.close()
         self.stage.summary.remarks.append(f"it ended while {self.name} was {show(value)}")
@@ -121,7 +121,7 @@ class Trials(AsyncIterator["Trial"]):
             self._conclude()
 
     def _is_enough(self) -> bool:
-        """Say whether a failure has been simplified for long enough."""
+        """Return whether the budget for shrinking is exhausted."""
         return bool(self._failed) and (
             self._tried > self._wanted["count"] + MOST_SIMPLER
             or self.stage.world.now() - self._since > LONGEST_SEARCH
@@ -135,7 +135,7 @@ class Trials(AsyncIterator["Trial"]):
         result = Result.INCONCLUSIVE if self._unsure else Result.PASSED
         said = self._unsure or f"it holds for {self._tried:,} value{'s' * (self._tried != 1)}"
         if self._failed:
-            # Each was simpler than the one before.
+            # Each failing value is simpler than the previous one.
             simplest = self._failed[-1]
             result = Result.FAILED
             said = self._told(simplest)
@@ -164,13 +164,13 @@ class Trials(AsyncIterator["Trial"]):
 
 
 class Trial:
-    """One value, for as long as the block runs with it."""
+    """Context manager for one run of the block with one value."""
 
     def __init__(self, trials: Trials, value: Any) -> None:
         self._trials = trials
         self._value = value
         self._first = 0
-        """The place among the scenario's expectations where those of this value begin."""
+        """The index of this trial's first entry in the scenario's expectations."""
 
     async def __aenter__(self) -> Expr:
         stage = self._trials.stage

@@ -1,1 +1,1 @@
-"""The nodes of a scenario: placed, started, waited for, asked; and what stands in for some."""
+"""The nodes of a scenario: their state, topology, certificates, templates and dependencies."""

@@ -1,4 +1,4 @@
-"""Steps that make a cluster fit for use, taken once when its nodes are ready."""
+"""The `after ready` steps, which initialize a cluster once its nodes are ready."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
 
 HOME: ContextVar[Sequence[ClusterNode]] = ContextVar("planc_home", default=())
-"""The nodes whose steps are being taken: a call that names none asks these."""
+"""The default targets of calls while the `after ready` steps of these nodes run."""
 PATIENCE = 600.0
-"""Seconds that such steps may take; the scenario's own time has not begun."""
+"""The time limit of these steps in seconds. The scenario's own timeout has not started yet."""
 
 
 async def start_cluster(cluster: Cluster, stage: Stage) -> None:
-    """Start the nodes and take the steps, in a task of its own; raises CannotRun."""
+    """Start the nodes and run their steps. Call this in a task of its own. Raises CannotRun."""
     nodes = stage.nodes_of(cluster.name)
     started = [node for node in nodes if not node.spare]
     owners = [

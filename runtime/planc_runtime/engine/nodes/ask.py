@@ -1,6 +1,6 @@
-"""The connection for probes, which repeat all the time: readiness, status, metrics and hooks.
+"""HTTP client for repeated probes: readiness, status, metrics and hooks.
 
-It keeps one connection per node. Requests are built and responses are read as in loads.
+It keeps one connection per node, and it encodes requests and parses responses as loads do.
 """
 
 from __future__ import annotations
@@ -23,18 +23,18 @@ from planc_runtime.clients.tls.terms import Terms
 
 
 class NoAnswer(Exception):
-    """Nobody answered, or not in HTTP; the text says which."""
+    """A probe got no usable response. The message gives the reason."""
 
 
 def names_of(answer: Answer) -> dict[str, Any]:
-    """Return the fields of a response for a probe, where `status` is the node's own status."""
+    """Return the fields of a response without `status`, which in a probe is the node's status."""
     names = fields_of(answer)
     del names["status"]
     return names
 
 
 class Asker:
-    """One connection to one address, one question at a time; opened again when it was lost."""
+    """A connection to one address, which sends one request at a time and reconnects when needed."""
 
     def __init__(self, address: str, port: int, tls: Terms | None = None) -> None:
         self._address = address
@@ -51,19 +51,19 @@ class Asker:
         *,
         repeatable: bool = True,
     ) -> Answer:
-        """Send a request and return the response; raises NoAnswer.
+        """Send a request and return the response. Raises ProbeFailed.
 
         Only a `repeatable` request is sent again when a reused connection is lost.
         """
         line, began = self._line, asyncio.get_running_loop().time()
         try:
             if line is not None and line.free and not self._turn.locked():
-                # Nearly always. The line keeps the time by itself, with one timer for many answers.
+                # This is the common case. The exchange enforces the timeout with one reused timer.
                 async with self._turn:
                     try:
                         return await self._over(line, question, timeout)
                     except (OSError, EOFError, ValueError) as lost:
-                        # It may have been closed since the last answer: a new one has no excuse.
+                        # The peer may have closed the idle connection, so retry once on a new one.
                         if isinstance(lost, TimeoutError) or not repeatable:
                             raise
                         self.drop()
@@ -87,11 +87,11 @@ class Asker:
     def drop(self) -> None:
         line, self._line = self._line, None
         if line is not None:
-            # Whoever waits for an answer is told that there will be none.
+            # This fails the request that is in flight.
             line.connection_lost(None)
 
     async def _open(self) -> _Line:
-        """Connect; raises OSError, and NoHandshake where somebody is there."""
+        """Connect. Raises OSError, or NoHandshake if the TLS handshake fails."""
         loop, terms = asyncio.get_running_loop(), self._tls
         line = _Line(Reader(), place_of(self._address, self._port))
         if terms is None:
@@ -101,7 +101,7 @@ class Asker:
         return line
 
     async def _over(self, line: _Line, question: HttpRequest, seconds: float) -> Answer:
-        """Ask over an open connection; raises OSError, EOFError, ValueError."""
+        """Send a request on an open connection. Raises OSError, EOFError or ValueError."""
         told: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
         data = self._requests.encoded(line.place, question)
         line.expect(question.method)
@@ -114,17 +114,17 @@ class Asker:
 
 
 def _in_full(data: bytes) -> bool:
-    """Take no answer before it has been read."""
+    """Disable the fast path, so that every response is parsed in full."""
     return False
 
 
 class _Line(Exchange):
-    """An exchange that says why it has no answer as the system says it."""
+    """An exchange that reports a missing response with the underlying exception."""
 
     _over = False
 
     def expect(self, method: str) -> None:
-        """Expect the answer to a request of some method."""
+        """Prepare the parser for the response to a request with this method."""
         if method != "GET":
             cast("Reader", self.reader).expect(method)
 

@@ -1,4 +1,4 @@
-"""Find the backend that a run asks for: by entry point, so that others can bring theirs."""
+"""Backend registry: the built-in backends and those that packages provide by entry point."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ BUILT_IN = {
     "local": "planc_runtime.backends.local.backend:LocalBackend",
     "docker": "planc_runtime.backends.docker.backend:DockerBackend",
 }
-"""Known without a look at the installed packages, which costs more than loading one of these."""
+"""These are listed here because scanning the entry points takes longer than loading a backend."""
 
 
 def find_backend(name: str) -> Backend:
-    """Return a backend by its name; raises CannotRun when nobody brings it."""
+    """Return the backend with this name. Raises CannotRun if there is none."""
     if lack := lacking(name):
         raise CannotRun(lack, help=WAY_OUT)
     if name in BUILT_IN:
@@ -34,13 +34,13 @@ def find_backend(name: str) -> Backend:
 
 
 def _brought(point: EntryPoint) -> Backend:
-    """Load what somebody else has written, which may fail in any way."""
+    """Load a third-party backend, which may raise any exception."""
     try:
         found: Backend = point.load()()
     except Exception as trouble:
         package = f" of {point.dist.name} {point.dist.version}" if point.dist else ""
         raise CannotRun(
             f"the backend {point.name!r}{package} cannot be loaded: {trouble}",
-            help=f"it is {point.value}",
+            help=f"its entry point is {point.value}",
         ) from trouble
     return found

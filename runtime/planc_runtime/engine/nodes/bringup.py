@@ -1,6 +1,6 @@
-"""Bring clusters up: place every node first, so that all know of all, then start them.
+"""Cluster launcher, which places all nodes so that they know each other, then starts them.
 
-At once, but for clusters whose settings name others: they start when those are ready.
+Clusters start concurrently, except that a cluster waits for the clusters that its settings name.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ if TYPE_CHECKING:
 
 
 def place_cluster(cluster: Cluster, stage: Stage) -> list[ClusterNode]:
-    """Reserve a place for every node of a cluster, spare ones included."""
+    """Reserve an address and directories for every node of a cluster, including spare nodes."""
     placed: list[ClusterNode] = []
     for name, members in _named(cluster, stage.scope()):
         taken = name in stage.machines or name in stage.hosts or name in (OBSERVER, TESTER)
@@ -73,7 +73,7 @@ def place_cluster(cluster: Cluster, stage: Stage) -> list[ClusterNode]:
 
 
 def _ip6(placement: Placement, world: World) -> Any:
-    """Return a node's IPv6 address, or what says why there is none once it is asked for."""
+    """Return a node's IPv6 address, or an expression that raises the reason why it has none."""
     if placement.address6 is not None:
         return placement.address6
     reason = world.missing.get("ipv6") if isinstance(world, ReportsMissing) else None
@@ -95,7 +95,9 @@ def _named(cluster: Cluster, scope: Scope) -> Iterator[tuple[str, Nodes]]:
 
 
 def prepare_launches(cluster: Cluster, nodes: Sequence[ClusterNode], stage: Stage) -> None:
-    """Work out how every node of a cluster is started; raises NotInstalled for what is missing."""
+    """Compute the launch settings of a cluster's nodes. Raises NotInstalled for missing
+    programs.
+    """
     peers = tuple(_peer(node) for node in nodes)
     check_needs(dict.fromkeys(node.service for node in nodes), stage)
     for node in nodes:
@@ -105,9 +107,8 @@ def prepare_launches(cluster: Cluster, nodes: Sequence[ClusterNode], stage: Stag
 
 
 def _host(placement: Placement, launch: Launch) -> str:
-    """Return at which of its addresses a node is asked: the one that it is told to listen at.
-
-    By IPv4 as well as by IPv6 when it is told both, or none.
+    """Return the address to connect to: IPv6 if the node is configured with only that, else
+    IPv4.
     """
     told = "\n".join([*(launch.argv or ()), *launch.env.values(), *launch.files.values()])
     six = placement.address6
@@ -117,7 +118,7 @@ def _host(placement: Placement, launch: Launch) -> str:
 
 
 def _is_named(address: str, text: str) -> bool:
-    """Tell whether a text has an address, and not only the beginning of a longer one."""
+    """Return whether a string contains this address, not merely as the prefix of a longer one."""
     longer = r"\w:" if ":" in address else r"\w."
     return re.search(rf"(?<![{longer}]){re.escape(address)}(?![{longer}])", text) is not None
 
@@ -180,7 +181,9 @@ def _cwd(path: str, folder: Path, root: Path) -> Path:
 def _parameters(
     cluster: Cluster, service: Service, plant: Plant | None, scope: Scope
 ) -> dict[str, Any]:
-    """A plant's values go before the cluster's, and those before the service's own."""
+    """Return a service's parameters. A planted bug overrides the cluster, which overrides the
+    service.
+    """
     chosen: dict[str, Any] = dict(service.params)
     chosen.update({name: v for name, v in cluster.settings.items() if name in service.params})
     chosen.update(plant.params if plant else {})
@@ -235,16 +238,17 @@ def _as_whom(
     scope: Scope,
     stage: Stage,
 ) -> tuple[str, ...] | None:
-    """Return a command that runs as the service's user; containers have users of their own."""
+    """Return a command that runs as the service's user. Containers manage their own users."""
     if argv is None or service.user is None or stage.world.name != "local":
         return argv
     return as_user(filled(service.user, scope), argv, node.placement.data)
 
 
 async def start_nodes(nodes: Sequence[ClusterNode], stage: Stage, *, usable: bool = True) -> None:
-    """Start a cluster's nodes at the same time and wait until all are ready.
+    """Start a cluster's nodes concurrently and wait until all are ready.
 
-    Raises CannotRun for the first that is not. `usable`: whether other clusters may go on then.
+    Raises CannotRun for the first node that fails. With `usable`, dependent clusters may start
+    next.
     """
     for node in _needed_first(nodes, stage):
         await node.usable.wait()
@@ -279,7 +283,7 @@ async def _set_up(node: ClusterNode, stage: Stage) -> None:
         return
     if stage.world.name == "sim":
         if node.service.command is not None:
-            return  # It is for the program, in whose place Python runs.
+            return  # It prepares the program, which the Python form replaces on `sim`.
         raise NotSupported("sim", f"run the setup command of service {node.service.name!r}")
     scope = stage.scope().with_names(**_names(node, node.launch.info))
     try:
@@ -301,9 +305,9 @@ async def _set_up(node: ClusterNode, stage: Stage) -> None:
 
 
 async def lay_normal_links(cluster: Cluster, nodes: Sequence[ClusterNode], stage: Stage) -> None:
-    """Give a cluster the network that its plan calls normal, and say so in the events.
+    """Apply a cluster's baseline network conditions, and record them in the events.
 
-    A limit of TCP's back-off is worth something only where links can be cut.
+    A limit on TCP's back-off matters only on backends that can cut links.
     """
     world, links, scope = stage.world, cluster.links or NormalLinks(), stage.scope()
     if cluster.links is not None and "slow" not in world.capabilities:
@@ -334,7 +338,7 @@ async def lay_normal_links(cluster: Cluster, nodes: Sequence[ClusterNode], stage
 
 
 async def together(work: Any) -> None:
-    """Do several things at the same time; raises the first trouble, not a group of them."""
+    """Run coroutines concurrently. Raises the first error rather than an exception group."""
     try:
         async with asyncio.TaskGroup() as group:
             for part in work:
@@ -344,7 +348,7 @@ async def together(work: Any) -> None:
 
 
 def first_of(troubles: BaseExceptionGroup[BaseException]) -> BaseException:
-    """Return the first real trouble of a group, however deep."""
+    """Return the first exception of a group that is not itself a group."""
     for trouble in troubles.exceptions:
         if isinstance(trouble, BaseExceptionGroup):
             return first_of(trouble)

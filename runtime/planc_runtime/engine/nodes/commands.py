@@ -1,7 +1,6 @@
-"""Commands of the plan that concern a node: they run where it runs, as an operator's would.
+"""Execution of a plan's commands on a node: on its host, in its directory, with its environment.
 
-On its host, so that they reach what it reaches; in its folder, with its environment. Those that the
-plan wants `on host` run on the machine that the scenario is watched from.
+Commands marked `on host` run on the controller's host instead.
 """
 
 from __future__ import annotations
@@ -25,20 +24,20 @@ if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
 
 _LONGEST = 1 << 20
-"""Bytes of output that are kept."""
+"""The maximum number of bytes that are kept of each output stream."""
 _numbers = itertools.count(1)
 
 
 async def run_command(node: ClusterNode, command: Command, stage: Stage) -> dict[str, Any]:
-    """Run a command by which a service is watched; see `run_beside`."""
+    """Run the command of a readiness, status or metrics probe. See `run_on_node`."""
     argv = words(command.text, stage.scope().with_names(**node.names()))
     return await (run_beside(node, argv, stage) if command.on is None else run_here(argv))
 
 
 async def run_beside(node: ClusterNode, argv: tuple[str, ...], stage: Stage) -> dict[str, Any]:
-    """Run a program where a node runs, to its end; returns exit, output and errors.
+    """Run a program on a node's host and return its `exit`, `output` and `errors`.
 
-    Raises StepFailed when it cannot be started. Cancelled, it takes all it has started along.
+    Raises StepFailed if it cannot be started. Cancellation kills all of its processes.
     """
     world = stage.world
     program = (_program(node, argv[0], stage), *argv[1:])
@@ -62,7 +61,9 @@ async def run_beside(node: ClusterNode, argv: tuple[str, ...], stage: Stage) -> 
 
 
 def _program(node: ClusterNode, name: str, stage: Stage) -> str:
-    """Return where a program is: as the service says, in the node's folder, or in the project."""
+    """Locate a program through the service's `needs`, in the node's directory, or in the
+    project.
+    """
     found = program_of(node.service, name, stage.root)
     if os.sep not in found or node.launch is None:
         return found
@@ -71,7 +72,7 @@ def _program(node: ClusterNode, name: str, stage: Stage) -> str:
 
 
 async def run_here(argv: tuple[str, ...], folder: Path | None = None) -> dict[str, Any]:
-    """Run a program on the host that we act from; see `run_beside`."""
+    """Run a program on the host of the current context. See `run_on_node`."""
     from planc_runtime.clients.programs import run
 
     try:
@@ -82,7 +83,7 @@ async def run_here(argv: tuple[str, ...], folder: Path | None = None) -> dict[st
 
 @contextlib.contextmanager
 def _files(folder: Path) -> Iterator[tuple[Path, Path]]:
-    """Have two files for what a program writes, as long as it is looked at."""
+    """Provide temporary paths for a program's standard output and standard error."""
     name = f".command-{next(_numbers)}"
     paths = folder.absolute() / f"{name}.out", folder.absolute() / f"{name}.err"
     try:

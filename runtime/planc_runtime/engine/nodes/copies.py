@@ -1,4 +1,4 @@
-"""Files of the project that nodes find in their folder."""
+"""Project files that are copied into a node's data directory."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from planc_runtime.plan.nouns import Service
 
 
 def copies_of(service: Service, root: Path) -> dict[str, str]:
-    """Return what is in them, by their names in the folder; raises CannotRun."""
+    """Return the contents of a service's copied files by name. Raises CannotRun."""
     found = {}
     for name, path in service.copies.items():
         try:

@@ -1,7 +1,7 @@
-"""Coverage of the nodes' code where the nodes run in this process: on the simulator.
+"""Code coverage of simulated nodes, which run in this process.
 
-Real processes are measured by their backend. Here one measurement spans the whole scenario, so that
-a simulated crash loses nothing of it. It lies where the reports look for data of either kind.
+Real processes are measured by their backend. Here one measurement spans the whole scenario, so a
+simulated crash loses no data. Both kinds of data go to the same folder.
 """
 
 from __future__ import annotations
@@ -27,12 +27,12 @@ _QUIET = ["no-data-collected", "module-not-imported", "module-not-measured", "al
 
 @contextmanager
 def measured(declaration: ScenarioDeclaration, options: Options, folder: Path) -> Iterator[None]:
-    """Measure the code of the module's services, if that is wanted here.
+    """Measure the code of the module's services, if coverage is enabled and the backend is `sim`.
 
-    That is all below their folders, and what runs of the rest of the project.
+    This includes all files below the services' folders and the executed files of the project.
     """
     folders = service_folders(declaration)
-    # Without a folder everything would be measured, planc itself first of all.
+    # Without a folder, coverage would measure everything, including planc.
     if not options.coverage or options.backend not in IN_PROCESS or not folders:
         yield
         return
@@ -58,7 +58,8 @@ def measured(declaration: ScenarioDeclaration, options: Options, folder: Path) -
         coverage.stop()
         coverage.save()
         kept = coverage.get_data()
-        # Modules of tests, and Python beside a plan, are run by the scenario and not by its nodes.
+        # Test modules and the Python files next to a plan are run by the scenario, not by its
+        # nodes.
         tests = {module.parent, (root / declaration.plan.source).parent} - {root}
         kept.purge_files([
             name for name in kept.measured_files()
@@ -85,14 +86,14 @@ def _places(declaration: ScenarioDeclaration) -> tuple[Path, Path]:
 
 
 def service_folders(declaration: ScenarioDeclaration) -> list[str]:
-    """Return the folders of all services that the scenario's module or its libraries know."""
+    """Return the folders of all services declared in the scenario's module or its libraries."""
     root, _ = _places(declaration)
     folders = (root / each.folder for each in _services(declaration.body.__globals__, set()))
     return list(dict.fromkeys(str(path.resolve()) for path in folders))
 
 
 def _services(names: Mapping[str, object], seen: set[str]) -> Iterator[Service]:
-    """Yield the services among what a module knows, and those of the libraries among it."""
+    """Yield the services in a module's namespace and in the libraries that it imports."""
     for thing in list(names.values()):
         if isinstance(thing, Service):
             yield thing

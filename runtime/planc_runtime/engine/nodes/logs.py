@@ -1,4 +1,4 @@
-"""The end of a node's log: what a reader wants to see first when the node has died."""
+"""The last lines of a node's log, which are shown when the node has failed."""
 
 from __future__ import annotations
 
@@ -6,13 +6,13 @@ import os
 from pathlib import Path
 
 TAIL = 15
-"""Lines that are shown."""
+"""The number of lines that are shown."""
 _LINE = 4096
-"""Bytes that are read for each of them."""
+"""The number of bytes that are read per line."""
 
 
 def last_lines(log: Path, count: int = TAIL) -> list[str]:
-    """Return the last lines, oldest first, however long the log is; none when there is no log."""
+    """Return the last lines, oldest first, or none if the log does not exist."""
     try:
         with log.open("rb") as file:
             file.seek(max(0, file.seek(0, os.SEEK_END) - count * _LINE))

@@ -1,7 +1,7 @@
-"""Stand-ins for services: they answer as the plan says, and remember what they were asked.
+"""Mock HTTP servers, which respond as the plan declares and record their requests.
 
-A mock is part of the scenario, not a node: it lives in the controller's process, on a machine of
-its own, so that `MOCK.requests` is exact at every moment.
+A mock is not a node. It runs in the controller's process, on a host of its own, so that
+`MOCK.requests` is always exact.
 """
 
 from __future__ import annotations
@@ -27,12 +27,12 @@ if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
 
 PORT = 8080
-"""On a simulated machine of its own; on this machine a free port is taken instead."""
+"""The default port on a simulated host. Real backends choose a free port."""
 _LONGEST_HEAD = 64 * 1024
 
 
 class RunningMock:
-    """Serves HTTP/1.1 until it is closed."""
+    """An HTTP/1.1 server for one mock."""
 
     stands_in = True
     cluster = ""
@@ -48,7 +48,7 @@ class RunningMock:
         self.requests: list[dict[str, Any]] = []
 
     def field(self, name: str) -> Any:
-        """Return what a plan may ask of a mock: url, requests."""
+        """Return a field of the mock: `url`, `requests` or `name`."""
         match name:
             case "url":
                 return f"http://{self.address}:{self.port}"
@@ -64,18 +64,18 @@ class RunningMock:
 
     @property
     def machine(self) -> str:
-        """What the host is called from which it answers."""
+        """The name of the mock's host."""
         return f"mock-{self.name}"
 
     def forget(self) -> None:
-        """Play a node whose status was troubled: a mock has none."""
+        """Do nothing: unlike a node, a mock has no status that a fault could invalidate."""
 
     def seen(self) -> MockSeen:
-        """Return it as it is at this moment, for code that runs elsewhere."""
+        """Return a snapshot for user code in a worker process."""
         return MockSeen(self._mock.name, self.field("url"), list(self.requests))
 
     async def open(self) -> None:
-        """Begin to serve; raises CannotRun when the port is taken."""
+        """Start the server. Raises CannotRun if the port is in use."""
         host = self.machine
         context = self._stage.world.host(host)
         self._stage.hosts[host] = None
@@ -141,7 +141,9 @@ class RunningMock:
     async def _answer(
         self, request: Mapping[str, Any]
     ) -> tuple[int, dict[str, str], bytes, int] | None:
-        """Return an answer, and how long its body would be as a whole; None: there is none."""
+        """Return the status, headers, body and declared length of a response, or None to send
+        none.
+        """
         scope = self._stage.scope()
         for route in self._mock.routes:
             names = matched(route, request)
@@ -153,14 +155,14 @@ class RunningMock:
                 if reply.status is None:
                     return None
                 status, headers, body = rendered(reply, inner)
-                # Of a body that is to be cut off something is missing, however short it is.
+                # A truncated body lacks at least one byte.
                 end = None if reply.cut is None else min(int(len(body) * reply.cut), len(body) - 1)
                 return status, headers, body[:end], len(body)
         said = f"the mock {self._mock.name} has no {request['method']} {request['path']}"
         return _refusal(404, said)
 
     def _choose(self, replies: Sequence[MockReply], scope: Scope) -> MockReply:
-        """Draw among the replies with a probability; the others share what is left in turn."""
+        """Choose a reply at random by probability, or else the next of the remaining replies."""
         drawn = self._rng.random()
         for reply in replies:
             if reply.probability is not None:
@@ -203,7 +205,7 @@ def rendered(reply: MockReply, scope: Scope) -> tuple[int, dict[str, str], bytes
 
 
 async def read_request(reader: asyncio.StreamReader) -> tuple[dict[str, Any], bool]:
-    """Read one request; return what it asks, and whether the connection is kept."""
+    """Read one request. Return its fields and whether the connection stays open."""
     head = (await reader.readuntil(b"\r\n\r\n")).decode("latin-1").split("\r\n")
     method, target, version = head[0].split(" ")
     pairs = (line.partition(":") for line in head[1:] if line)
@@ -233,5 +235,5 @@ async def _read_body(reader: asyncio.StreamReader, headers: Mapping[str, str]) -
     while size := int((await reader.readline()).partition(b";")[0], 16):
         chunks.append((await reader.readexactly(size + 2))[:size])
     while (await reader.readline()).strip():
-        pass  # Trailers.
+        pass  # Skip the trailers.
     return b"".join(chunks)

@@ -1,4 +1,4 @@
-"""Who is meant by the words of a plan, where somebody is to be asked."""
+"""Resolution of the nodes that a step or a workload targets."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 
 async def named_nodes(target: Any, stage: Stage) -> Sequence[Any]:
-    """Return the nodes of a target; a leader may still be on its way."""
+    """Return the nodes of a target, waiting briefly for roles such as the leader to be filled."""
     clock = stage.world.now
     deadline = clock() + PATIENCE
     while True:
@@ -22,5 +22,5 @@ async def named_nodes(target: Any, stage: Stage) -> Sequence[Any]:
             return patients_in(target, stage, stage.rng("on", len(stage.history)))
         except Missing as nobody:
             if clock() >= deadline:
-                raise StepFailed(f"there is nobody to ask: {nobody.message}") from None
+                raise StepFailed(f"the step has no target: {nobody.message}") from None
         await stage.observed()

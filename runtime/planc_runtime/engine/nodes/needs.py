@@ -1,8 +1,8 @@
-"""What a service needs on this machine: where it is found, or how to get it.
+"""Lookup of the programs and modules that a service needs, with installation hints.
 
-A plan says what brings a program, and with it which version: the wheel that is installed, a path of
-the project, a package of the system. Only for the last, or when nothing is said, the PATH is
-searched: what happens to lie there may be years older than what the plan speaks of.
+A plan names the source of a program, and thereby its version: a wheel, a project path or a system
+package. The PATH is searched only for a package or when no source is named, because a program on it
+may be much older than the plan assumes.
 """
 
 from __future__ import annotations
@@ -22,11 +22,11 @@ if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
 
 REQUIRE_SYSTEMS = "PLANC_REQUIRE_SYSTEMS"
-"""Environment variable: with 1, a system that is not installed is an error, not a skip."""
+"""If this environment variable is 1, a missing dependency is an error instead of a skip."""
 
 
 def check_needs(services: Iterable[Service], stage: Stage) -> None:
-    """Raise NotInstalled for all that is missing; a simulation runs no programs and needs none."""
+    """Raise NotInstalled listing all missing dependencies. A simulation needs no programs."""
     missing: dict[str, tuple[list[BinaryNeed | ModuleNeed], Path]] = {}
     wanting: dict[str, None] = {}
     for service in services:
@@ -43,8 +43,8 @@ def check_needs(services: Iterable[Service], stage: Stage) -> None:
     if not missing:
         return
     said = (
-        f"service{'s' * (len(wanting) > 1)} {_listed(wanting)} need{'s' * (len(wanting) == 1)}"
-        f" {_listed(missing)}, which {'is' if len(missing) == 1 else 'are'} not here"
+        f"service{'s' * (len(wanting) > 1)} {_listed(wanting)} need{'s' * (len(wanting) == 1)} "
+        f"{_listed(missing)}, which {'is' if len(missing) == 1 else 'are'} not installed"
     )
     ways = _ways(list(missing.values()), stage.root)
     if os.environ.get(REQUIRE_SYSTEMS) == "1":
@@ -58,7 +58,7 @@ def _listed(names: Iterable[str]) -> str:
 
 
 def _ways(missing: Sequence[tuple[Sequence[BinaryNeed | ModuleNeed], Path]], root: Path) -> str:
-    """Say how to get what is missing; modules that only pip brings, with one command."""
+    """Return installation hints, with a single command for all modules that need pip."""
     wheels = [
         need.wheel or need.name
         for choices, _ in missing
@@ -76,7 +76,7 @@ def _ways(missing: Sequence[tuple[Sequence[BinaryNeed | ModuleNeed], Path]], roo
 
 
 def program_of(service: Service, name: str, root: Path) -> str:
-    """Return where a program lies that the service says where to get; else its bare name."""
+    """Return the path of a program that the service declares in `needs`, or else its name."""
     for need in _flat(service.needs):
         if isinstance(need, BinaryNeed) and need.name == name:
             found = _find(need, root / service.folder, root)
@@ -86,7 +86,7 @@ def program_of(service: Service, name: str, root: Path) -> str:
 
 
 def program_folders(service: Service, root: Path) -> tuple[Path, ...]:
-    """Return the folders of the programs that a service needs and the PATH would not lead to."""
+    """Return the folders of a service's programs that the PATH would not find."""
     names = (need.name for need in _flat(service.needs) if isinstance(need, BinaryNeed))
     found = {name: program_of(service, name, root) for name in names}
     elsewhere = (at for name, at in found.items() if at not in (name, shutil.which(name)))
@@ -130,12 +130,12 @@ def _hint(need: BinaryNeed | ModuleNeed, folder: Path, root: Path) -> str:
         return hint(need.name, need.wheel, need.package)
     place = os.path.relpath(folder / need.path, root)
     script = _installer(folder, root)
-    brings = f", where `{os.path.relpath(script, root)}` brings it" if script else ""
-    return f"{need.name} is looked for at {place}{brings}"
+    brings = f", where `{os.path.relpath(script, root)}` installs it" if script else ""
+    return f"{need.name} is expected at {place}{brings}"
 
 
 def _installer(folder: Path, root: Path) -> Path | None:
-    """Return the command `install` of a suite: beside its systems, or in a folder above them."""
+    """Return a suite's `install` script, found in the service's folder or above it."""
     for above in (folder, *folder.parents):
         script = above / "install"
         if script.is_file() and os.access(script, os.X_OK):

@@ -1,4 +1,4 @@
-"""A node as the engine knows it: placed, launched, observed, and laid in trouble."""
+"""The engine's handle on a node: its launch settings, last observed status and lifecycle."""
 
 from __future__ import annotations
 
@@ -29,11 +29,13 @@ from planc_runtime.plan.requests import Http
 from planc_runtime.plan.scope import Missing, Scope, Silent
 
 UNKNOWN: Any = object()
-"""The status of a node that has not answered since it was last started."""
+"""The status of a node that has not responded since its last start."""
 
 
 class ClusterNode:
-    """Plays `NodeView` for expressions and `Patient` for troubles."""
+    """A node of a cluster. It implements `NodeView` for expressions and `FaultTarget` for
+    faults.
+    """
 
     def __init__(
         self,
@@ -62,28 +64,28 @@ class ClusterNode:
         self.papers: Callable[[], Terms | None] = lambda: None
         """Says how probes shake hands at its ports that speak TLS."""
         self.tls_files: Any = None
-        """What `tls` means in the texts of its service."""
+        """The value of `tls` in the templates of its service."""
         self.ip6: Any = None
         """Its IPv6 address, or the reason why it has none."""
         self.host = node.placement.address
-        """The address at which it is asked."""
+        """The address that planc connects to."""
         self.told_of: frozenset[str] = frozenset()
-        """Clusters that the settings of its own name."""
+        """The clusters that the settings of its own cluster refer to."""
         self.usable = asyncio.Event()
         """Set when it is ready for the first time."""
         self.starts = 0
         self.logged_before = 0
-        """Bytes of its log that earlier incarnations have written."""
+        """The size of its log when the current incarnation started."""
         self.killed = False
-        """Whether it is down because we wanted it."""
+        """True if planc has stopped or killed it."""
         self.held_down = False
-        """Whether a control prevents it from starting again."""
+        """True if a control prevents it from restarting."""
         self._status: Any = UNKNOWN
         self._role: str | None = None
         self.silence = ""
-        """Why there is no status, where it was asked for one."""
+        """The reason why the last status probe failed."""
         self.spoke = False
-        """Whether it has ever shown a status."""
+        """True if it has ever reported a status."""
         self.changes: dict[str, float] = {}
         """See `NodeView`."""
         self._shown: dict[str, Any] = {}
@@ -94,7 +96,7 @@ class ClusterNode:
     def __repr__(self) -> str:
         return self.name
 
-    # --- what expressions see -----------------------------------------------------------------
+    # --- fields for expressions
 
     @property
     def placement(self) -> Placement:
@@ -118,7 +120,7 @@ class ClusterNode:
 
     @property
     def known(self) -> bool:
-        """Whether it runs and has answered since it was last started or went on."""
+        """True if it is running and has responded since it was last started or resumed."""
         return self.running and self._status is not UNKNOWN
 
     @property
@@ -138,7 +140,7 @@ class ClusterNode:
         return field_of_node(self, name)
 
     def _tell_silence(self, what: str) -> None:
-        """Raise Silent where a node should have said what it is asked for, and did not."""
+        """Raise Silent if the node should have reported this field and did not."""
         if why := self.doubted(self):
             raise Silent(
                 f"the {what} of {self.name} is not known: {why}",
@@ -149,7 +151,7 @@ class ClusterNode:
         return value_of(self.ip6, Scope())
 
     def seen(self) -> NodeSeen:
-        """Return it as it is at this moment, for code that runs elsewhere."""
+        """Return a snapshot for user code in a worker process."""
         return NodeSeen(
             self.name,
             self.cluster,
@@ -168,22 +170,22 @@ class ClusterNode:
         )
 
     def names(self) -> dict[str, Any]:
-        """Return the names that texts and expressions of its service may use."""
+        """Return the variables that the templates and expressions of its service can use."""
         params = self.launch.info.params if self.launch else {}
         ports = dict(self.placement.ports)
         return {"node": self, "port": ports, "param": dict(params), "tls": self.tls_files}
 
-    # --- what the observer does ---------------------------------------------------------------
+    # --- observation
 
     def learn(self, status: Any, role: str | None) -> bool:
-        """Take a new status; say whether anything is different from before."""
+        """Store a new status, and return whether it differs from the previous one."""
         self.silence, self.spoke = "", True
         changed = self._status is UNKNOWN or status != self._status or role != self._role
         self._status, self._role = status, role
         return changed
 
     def note_changes(self, now: float) -> None:
-        """Note what differs from the last status that it showed, in this life or an earlier one."""
+        """Record which fields differ from the last reported status, also across restarts."""
         shown = dict(self._status) if isinstance(self._status, dict) else {}
         if self.service.roles:
             shown["role"] = self._role
@@ -193,13 +195,13 @@ class ClusterNode:
         self._shown |= shown
 
     def forget(self, why: str = "") -> None:
-        """Know nothing of it any more; `why` is what became of the last question."""
+        """Discard the observed status. `why` is the error of the last probe."""
         self._status, self._role, self.silence = UNKNOWN, None, why
         for asker in self._askers.values():
             asker.drop()
 
     def turn_to(self, host: str) -> None:
-        """Ask it at another of its addresses from now on."""
+        """Connect to another of its addresses from now on."""
         for asker in self._askers.values():
             asker.drop()
         self._askers.clear()
@@ -213,7 +215,7 @@ class ClusterNode:
         *,
         repeatable: bool = True,
     ) -> Answer:
-        """Send an HTTP request of the plan to this node; raises NoAnswer and Missing."""
+        """Send an HTTP request of the plan to this node. Raises ProbeFailed or Missing."""
         _, port = host_and_port(self, request.port)
         if port not in self._askers:
             self._askers[port] = self.asker(request.port)
@@ -221,11 +223,11 @@ class ClusterNode:
         return await self._askers[port].ask(question, timeout, repeatable=repeatable)
 
     def asker(self, port: str | None) -> Asker:
-        """Return a new connection for questions to one of its ports; raises Missing."""
+        """Return a new probe client for one of its ports. Raises Missing."""
         terms = self.papers() if speaks_tls(self, port) else None
         return Asker(*host_and_port(self, port), terms)
 
-    # --- what troubles do ---------------------------------------------------------------------
+    # --- faults
 
     @property
     def machine(self) -> str:
@@ -236,20 +238,20 @@ class ClusterNode:
         return {name.replace("-", "_"): hook for name, hook in self.service.hooks.items()}
 
     async def start(self) -> Evidence:
-        """Start it again as it was launched, with a new incarnation's status unknown."""
+        """Start a new incarnation, whose status is unknown until it responds."""
         if self.launch is None:
             raise CannotRun(f"node {self.name} was never prepared")
         if self.held_down:
             return skipped(f"the control no-recovery keeps {self.name} down")
         self.leaving(self)
         self.forget()
-        # What the service's files have become since is the node's own: an operator may change them.
+        # Files are written only at the first start, because the plan may have changed them since.
         launch = replace(self.launch, files={}) if self.starts else self.launch
         if self.starts and self.state not in (NodeState.RUNNING, NodeState.PAUSED):
             with contextlib.suppress(OSError):
                 self.logged_before = self.placement.log.stat().st_size
         evidence = await self.node.start(launch)
-        # Until now whoever looks sees the life that was ended, which did not end by itself.
+        # Until now, an observer must see the previous incarnation as killed rather than crashed.
         self.killed = False
         if evidence.hold is not InjectionStatus.SKIPPED:
             self.starts += 1
@@ -266,7 +268,7 @@ class ClusterNode:
         return self._tell(await self.node.kill())
 
     async def call_hook(self, name: str, on: bool) -> Evidence:
-        """Ask the service to misbehave; the same request with DELETE makes it honest again."""
+        """Call a Byzantine hook of the service. The same request with DELETE switches it off."""
         hook = self.hooks[name]
         if not isinstance(hook, Http):
             raise CannotRun(f"the hook {name!r} of {self.service.name} is not an HTTP request")

@@ -1,4 +1,4 @@
-"""Which cluster starts after which: one that is told where another is may need it at its start."""
+"""Start order of clusters: a cluster may need those that its settings refer to."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from planc_runtime.plan.nouns import Cluster
 
 
 def clusters_in(thing: Any) -> frozenset[str]:
-    """Return the names of all clusters that a value of the plan speaks of."""
+    """Return the names of all clusters that a value of the plan refers to."""
     return frozenset(_clusters_in(thing))
 
 
@@ -30,16 +30,15 @@ def _clusters_in(thing: Any) -> Iterator[str]:
 
 
 def first_ones(name: str, told: Mapping[str, Set[str]]) -> list[str]:
-    """Return the clusters that one waits for: those it is told of, and that don't wait for it.
+    """Return the clusters that must be ready before this one starts.
 
-    `told` says of which others each one is told. Some that are told of each other in a circle
-    start together.
+    The mapping gives the clusters that each cluster refers to. Clusters in a cycle start together.
     """
     return [other for other in sorted(told[name]) if name not in _reached(other, told)]
 
 
 def _reached(name: str, told: Mapping[str, Set[str]]) -> set[str]:
-    """Return a cluster with all that it is told of, also by way of others."""
+    """Return a cluster and all clusters that it refers to, directly or indirectly."""
     found, ahead = set[str](), [name]
     while ahead:
         if (next_one := ahead.pop()) not in found:

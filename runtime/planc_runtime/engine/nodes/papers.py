@@ -1,4 +1,4 @@
-"""Certificates of one scenario: who gets which, and where they lie until it is over."""
+"""The TLS certificates of one scenario, for its nodes, clients and probes."""
 
 from __future__ import annotations
 
@@ -20,14 +20,16 @@ if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
 
 FOLDER = "tls"
-"""Below the data of a node, and for clients below that of the scenario."""
+"""The subfolder for certificates: in a node's data directory, or the scenario's folder for
+clients.
+"""
 SECRET = 0o600
 OBSERVER = "planc"
-"""Who reads states and metrics, by the certificate that it shows."""
+"""The name in the client certificate of status and metrics probes."""
 
 
 class Papers:
-    """Makes keys and certificates when they are first needed."""
+    """Factory that creates keys and certificates on first use."""
 
     def __init__(self, stage: Stage) -> None:
         self._stage = stage
@@ -43,22 +45,22 @@ class Papers:
         return self._made
 
     def wanted(self) -> bool:
-        """Say whether a port of any node speaks TLS: then every node gets its certificate."""
+        """Return whether any port uses TLS, in which case every node gets a certificate."""
         return any(node.service.tls for nodes in self._stage.clusters.values() for node in nodes)
 
     def paths(self, node: ClusterNode) -> Any:
-        """Return what `tls.WORD` means in the texts of a node's service."""
+        """Return the value of `tls` in the templates of a node's service."""
         if not self.wanted():
             reason = CannotRun(
-                f"node {node.name} has no certificate: no port of this scenario speaks TLS",
-                help="write `tls` behind the port: ports http 8443 tls",
+                f"node {node.name} has no certificate: no port of this scenario uses TLS",
+                help="write `tls` after the port: ports http 8443 tls",
             )
             return Refusal("tls", reason)
         folder = node.placement.data / FOLDER
         return {word: str(folder / name) for word, name in FILES.items()}
 
     def files(self, node: ClusterNode) -> dict[str, str]:
-        """Make the files of a node, by their paths below its data."""
+        """Create a node's certificate files, keyed by their paths below its data directory."""
         if not self.wanted():
             return {}
         place = node.placement
@@ -68,15 +70,17 @@ class Papers:
         return {f"{FOLDER}/{FILES[word]}": text for word, text in texts.items()}
 
     def of_observer(self) -> Terms:
-        """Return how probes shake hands: a server may well want to know who asks."""
+        """Return the TLS settings of probes, with a client certificate in case the server needs
+        one.
+        """
         return self._shown(OBSERVER, "mutual", None)
 
     def of_anybody(self) -> Terms:
-        """Return how somebody shakes hands who shows no certificate."""
+        """Return TLS settings without a client certificate."""
         return self._shown(OBSERVER, None, None)
 
     def of_client(self, client: Client, name: str | None) -> Terms:
-        """Return how a client does it; `name` is the one that its plan gives it."""
+        """Return the TLS settings of a client. `name` overrides the name in its certificate."""
         said = client.tls
         if said is None:
             return self.of_anybody()
@@ -114,7 +118,7 @@ class Papers:
 
 
 def write(folder: Path, files: Mapping[str, str]) -> None:
-    """Write files that nobody else may read."""
+    """Write files that only their owner can read."""
     folder.mkdir(parents=True, exist_ok=True)
     for name, text in files.items():
         descriptor = os.open(folder / name, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, SECRET)
@@ -123,7 +127,7 @@ def write(folder: Path, files: Mapping[str, str]) -> None:
 
 
 def forget(folder: Path) -> None:
-    """Remove all keys of a scenario from its folder, which may be handed on as its report."""
+    """Remove all keys from a scenario's folder, which may be published as a report."""
     shutil.rmtree(folder / FOLDER, ignore_errors=True)
     for name in FILES.values():
         for path in (folder / "data").glob(f"*/{FOLDER}/{name}"):

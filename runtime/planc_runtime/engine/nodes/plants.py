@@ -1,4 +1,4 @@
-"""Combines the planted bugs that a run switches on for one service."""
+"""Merging of the planted bugs that a run enables for one service."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from planc_runtime.plan.nouns import Plant, Service
 
 
 def planted(service: Service, wanted: Sequence[str]) -> Plant | None:
-    """Return the wanted bugs of a service as one; raises CannotRun if they exclude each other."""
+    """Return the enabled bugs of a service as one. Raises CannotRun if they conflict."""
     plants = {name: service.plants[name] for name in wanted if name in service.plants}
     if len(plants) < 2:
         return next(iter(plants.values()), None)

@@ -1,4 +1,4 @@
-"""Requests of the plan, with their expressions evaluated, ready to be sent."""
+"""Construction and description of the HTTP requests that probes and steps send."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.show import show
 
 _SHOWN = 120
-"""Characters of an answer that are quoted."""
+"""The number of characters of a response that are quoted."""
 
 
 def question_of(request: Http, scope: Scope) -> HttpRequest:
@@ -28,12 +28,12 @@ def question_of(request: Http, scope: Scope) -> HttpRequest:
 
 
 def words_of(request: Http, scope: Scope) -> str:
-    """Return a request as a reader of the plan knows it: `GET /status on http`."""
+    """Describe a request in the plan's syntax: `GET /status on http`."""
     port = f" on {request.port}" if request.port else ""
     return f"{filled(request.method, scope)} {filled(request.path, scope)}{port}"
 
 
 def quoted(said: Any) -> str:
-    """Return the beginning of an answer, on one line."""
+    """Return the beginning of a response on one line."""
     text = " ".join((str(said) if isinstance(said, str | Undecodable) else show(said)).split())
     return text if len(text) <= _SHOWN else f"{text[:_SHOWN]}…"

@@ -1,4 +1,4 @@
-"""Wait until a node is ready, and say what became of one that never was."""
+"""Readiness probes, with a diagnosis for a node that never becomes ready."""
 
 from __future__ import annotations
 
@@ -30,25 +30,24 @@ if TYPE_CHECKING:
 PAUSE = 0.02
 """Seconds between two probes of one node."""
 _OF_A_STACK = 400
-"""Lines at a log's end that the stack of an exception may take."""
+"""The maximum number of log lines that a traceback may span."""
 
 
 class NotYet(Exception):
-    """A node is not ready; the text says what it was asked, and what came of it."""
+    """A node is not ready. The message gives the probe and its result."""
 
 
 @dataclass(slots=True)
 class Waiting:
-    """What is known of a node that is waited for."""
+    """The last result of a readiness probe."""
 
-    last: str = "it was never answered"
+    last: str = "no probe completed"
 
 
 async def wait_ready(node: ClusterNode, stage: Stage) -> None:
     """Probe a node until it is ready.
 
-    Raises CannotRun, with the last answer and the end of its log, when it ends before or takes too
-    long.
+    Raises CannotRun, with the last response and the end of the log, if the node exits or times out.
     """
     ready = node.service.ready or _default(node)
     if ready is None:
@@ -82,7 +81,7 @@ async def wait_ready(node: ClusterNode, stage: Stage) -> None:
 
 
 async def is_ready(node: ClusterNode, stage: Stage) -> bool:
-    """Say whether a node runs and passes its probe now."""
+    """Return whether a node is running and passes its probe now."""
     ready = node.service.ready or _default(node)
     if node.running and ready is not None:
         try:
@@ -94,12 +93,12 @@ async def is_ready(node: ClusterNode, stage: Stage) -> bool:
 
 
 def _line(node: ClusterNode, stage: Stage) -> str:
-    """Return where the plan says how the node is started."""
+    """Return the location of the node's service in the plan."""
     return str(stage.line(node.service.spot))
 
 
 def _default(node: ClusterNode) -> Ready | None:
-    """Without a word of the plan, a node is ready when its first port accepts connections."""
+    """Return the default probe, which waits until the first port accepts connections."""
     ports = list(node.placement.ports)
     return Ready(TcpOpen(ports[0])) if ports else None
 
@@ -109,14 +108,14 @@ def _ending(status: int) -> str:
 
 
 def _ended_by(node: ClusterNode, stage: Stage) -> Raised | None:
-    """Return the exception with which a node's log ends, and where the author's code raised it."""
+    """Return the exception at the end of a node's log, with its location in user code."""
     lines = [line for line in last_lines(node.placement.log, _OF_A_STACK) if line.strip()]
     found = list(raised_in(lines, stage.root))
     return found[-1] if found and found[-1].said == lines[-1] else None
 
 
 def _deaf(node: ClusterNode, request: object, stage: Stage) -> str:
-    """Tell where a node listens that is asked elsewhere: the commonest reason for silence."""
+    """Describe a mismatch between the probed address and the addresses that the node listens on."""
     world = stage.world
     if not isinstance(request, Http | TcpOpen) or not isinstance(world, ReportsListeners):
         return ""
@@ -129,19 +128,19 @@ def _deaf(node: ClusterNode, request: object, stage: Stage) -> str:
     asked = ""
     if isinstance(request, Http):
         asked = f" for {words_of(request, stage.scope().with_names(**node.names()))}"
-    return f"it listens {told}, and is asked at {wanted}{asked}"
+    return f"it listens {told}, but is probed at {wanted}{asked}"
 
 
 def log_tail(node: ClusterNode) -> str:
-    """Return where a node's log is, and its last lines."""
+    """Return the path of a node's log and its last lines."""
     log = node.placement.log
     lines = last_lines(log)
     shown = "".join(f"\n    {line}" for line in lines)
-    return f"its log is {log}" + (f"; the last lines:{shown}" if lines else ", and empty")
+    return f"its log is {log}" + (f"; the last lines:{shown}" if lines else ", which is empty")
 
 
 async def _probe_until(node: ClusterNode, ready: Ready, stage: Stage, waiting: Waiting) -> None:
-    # Nobody tells us: a node can only be asked.
+    # Readiness can only be polled.
     while True:
         try:
             return await probe(node, ready, stage)
@@ -152,7 +151,7 @@ async def _probe_until(node: ClusterNode, ready: Ready, stage: Stage, waiting: W
 
 
 async def probe(node: ClusterNode, ready: Ready, stage: Stage) -> None:
-    """Ask once whether a node is ready; raises NotYet."""
+    """Probe a node once. Raises NotReady."""
     scope = stage.scope().with_names(**node.names())
     match ready.probe:
         case Http():
@@ -166,7 +165,7 @@ async def probe(node: ClusterNode, ready: Ready, stage: Stage) -> None:
         case Python():
             await _agrees(node, ready.probe.reference, stage)
         case _:
-            raise CannotRun(f"{type(ready.probe).__name__} is no probe")
+            raise CannotRun(f"{type(ready.probe).__name__} is not a probe")
 
 
 async def _over_http(node: ClusterNode, ready: Ready, request: Http, scope: Scope) -> None:
@@ -204,12 +203,12 @@ async def _agrees(node: ClusterNode, reference: str, stage: Stage) -> None:
 
 
 async def _turned_to_ipv6(node: ClusterNode, request: object) -> bool:
-    """Ask a node by IPv6 from now on, if it listens by nothing else: its own code decides that."""
+    """Switch to a node's IPv6 address if it listens on no other."""
     six = node.placement.address6
     if six is None or node.host == six or not isinstance(request, Http | TcpOpen):
         return False
     host, port = host_and_port(node, request.port)
-    # In this order: whoever listens by both may have begun in between.
+    # The order matters: a dual-stack server may start listening between the two attempts.
     if not await _connects(six, port) or await _connects(host, port):
         return False
     node.turn_to(six)
@@ -243,6 +242,6 @@ async def _succeeds(node: ClusterNode, request: Command, stage: Stage) -> None:
     except StepFailed as trouble:
         raise CannotRun(trouble.message) from None
     if ended["exit"]:
-        said = quoted(ended["errors"] or ended["output"]) or "without a word"
+        said = quoted(ended["errors"] or ended["output"]) or "no output"
         asked = filled(request.text, stage.scope().with_names(**node.names()))
         raise NotYet(f'exec "{asked}" ended with {ended["exit"]}: {said}')

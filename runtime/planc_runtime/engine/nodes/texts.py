@@ -1,4 +1,4 @@
-"""Texts of a service with their values put in: commands, environments, files, paths."""
+"""Rendering of a plan's templates: commands, environment variables, files and paths."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.show import as_text
 
 _FIRST_MARK = 0xF0000
-"""Private-use characters stand for values while a command is split into words."""
+"""Private-use characters replace values while a command is split into arguments."""
 
 
 def filled(thing: Any, scope: Scope) -> str:
-    """Return a text of the plan with its values put in."""
+    """Return a template with its values substituted."""
     return as_text(value_of(thing, scope))
 
 
@@ -26,9 +26,9 @@ def filled_all(things: Mapping[str, Any], scope: Scope) -> dict[str, str]:
 
 
 def words(command: Any, scope: Scope) -> tuple[str, ...]:
-    """Split a command like a shell would, and put values in only then.
+    """Split a command as a shell would, and substitute its values afterwards.
 
-    A value with spaces or quotes in it stays one argument, whatever it holds.
+    A value that contains spaces or quotes therefore stays one argument.
     """
     values: list[tuple[Any, Scope]] = []
     marked = _marked(command, values, scope)
@@ -62,5 +62,5 @@ def plain(thing: Any, scope: Scope) -> Any:
 
 
 def number(thing: Any, scope: Scope | None = None) -> float:
-    """Return a number of the plan."""
+    """Evaluate a numeric expression."""
     return float(value_of(thing, scope or Scope()))

@@ -1,4 +1,4 @@
-"""As whom the programs of a node run: many databases refuse to be root."""
+"""Privilege dropping for a node's programs, because many databases refuse to run as root."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from pathlib import Path
 from planc_runtime.errors import CannotRun
 
 _ENTERS = "dac_read_search", 1 << 2
-"""What lets a program into folders that are closed to its user (capabilities(7)), and its bit."""
+"""The name and bit of the capability that bypasses directory permissions (capabilities(7))."""
 
 
 def as_user(user: str, argv: tuple[str, ...], data: Path) -> tuple[str, ...]:
-    """Return the command that runs a program as a user, who gets the data folder.
+    """Return a command that runs a program as a user, and make that user own the data directory.
 
-    Who is not root cannot become anybody else: then it runs as it is. Raises CannotRun.
+    The command is unchanged unless planc runs as root. Raises CannotRun.
     """
     if not user or os.geteuid() != 0:
         return argv
@@ -24,8 +24,9 @@ def as_user(user: str, argv: tuple[str, ...], data: Path) -> tuple[str, ...]:
         who = pwd.getpwnam(user)
     except KeyError:
         raise CannotRun(
-            f"there is no user {user!r} on this machine",
-            help="packages of databases bring theirs; `user` of the service says who it is",
+            f"there is no user {user!r} on this host",
+            help="install the database's package, which creates it, or change `user` in the "
+            "service",
         ) from None
     data.mkdir(parents=True, exist_ok=True)
     os.chown(data, who.pw_uid, who.pw_gid)
@@ -34,14 +35,16 @@ def as_user(user: str, argv: tuple[str, ...], data: Path) -> tuple[str, ...]:
 
 
 def _way_in(user: str, data: Path) -> tuple[str, ...]:
-    """Let a user in where a folder on the way is closed, as that of root is."""
+    """Return the setpriv options that let a user traverse a closed parent directory, such as
+    /root.
+    """
     closed = [each for each in data.resolve().parents if not each.stat().st_mode & 0o001]
     if not closed:
         return ()
     name, bit = _ENTERS
     if not _capabilities() & bit:
         raise CannotRun(
-            f"user {user!r} cannot enter {closed[-1]}, below which the data of the nodes are",
+            f"user {user!r} cannot enter {closed[-1]}, which contains the data of the nodes",
             help="write the reports elsewhere: --reports DIR",
         )
     return (f"--inh-caps=+{name}", f"--ambient-caps=+{name}")

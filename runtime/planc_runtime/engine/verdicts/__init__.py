@@ -1,1 +1,1 @@
-"""From what happened to what is said of it: judging, doubts, the outcome, a failure in words."""
+"""Evaluation of expectations, and the verdict of the scenario as a whole."""

@@ -1,9 +1,8 @@
-"""`not slower than baseline`: what is the baseline, and is what came after it slower?
+"""The `not slower than baseline` expectation.
 
-The baseline is the part of the same run in which nothing was wrong yet: before the first fault, or
-before the first mark where two marks were named and nothing went wrong at all. The same run is the
-best baseline there is: the same machine, the same minute, the same processes. Where the run has no
-such part, runs that this machine has kept stand in for it.
+The baseline is the part of the same run before the first fault, or before the first mark if the
+window is between two marks and there are no faults. It thus shares the host, the time and the
+processes with the measured part. If the run has no such part, stored runs from this host are used.
 """
 
 from __future__ import annotations
@@ -58,7 +57,7 @@ class Question:
     measure: Measure
     of: str | None
     by: float
-    """The share that it may be worse by."""
+    """The fraction by which the measure may be worse."""
 
     @property
     def higher_is_better(self) -> bool:
@@ -120,7 +119,7 @@ def _doubt(
     timeline: Timeline,
     window: Window,
 ) -> str:
-    """Say why two parts may look alike although the service did no work in them."""
+    """Return why two parts may look alike although the service did no work in them."""
     if any(not any(o.served for o in part.operations) for part in (before or after, after)):
         return "nothing was served in one of the two parts; check the client and the service"
     if timeline.lacks_responses(operations, window):
@@ -131,9 +130,9 @@ def _doubt(
 def parts(
     question: Question, operations: list[Operation], timeline: Timeline, window: Window
 ) -> tuple[Part | None, Part]:
-    """Return the baseline, None where the run has none, and what is to be compared with it.
+    """Return the baseline, or None if the run has none, and the part to compare with it.
 
-    The two never share an operation. Raises KeyError for a mark that was never set.
+    The two parts never share an operation. Raises KeyError for a mark that was never set.
     """
     chosen, _ = sampled(question.measure.name, operations, timeline, window)
     spans = timeline.intervals(window)
@@ -155,10 +154,10 @@ def _ended(operation: Operation, timeline: Timeline) -> float:
 def within_one_run(question: Question, before: Part, after: Part) -> Verdict:
     cut = block_length([before.size, after.size], question.least)
     if cut.reason:
-        return Verdict(Result.INCONCLUSIVE, f"can't tell: {cut.reason}", question.wanted)
+        return Verdict(Result.INCONCLUSIVE, f"inconclusive: {cut.reason}", question.wanted)
     then, now = question.blocks(before, cut.length), question.blocks(after, cut.length)
     if not then or not now:
-        reason = "can't tell: no block of one of the two parts could be measured"
+        reason = "inconclusive: no block of one of the two parts could be measured"
         return Verdict(Result.INCONCLUSIVE, reason, question.wanted)
     baseline = f"the {question.whole(before).text} before"
     bounds = (question.intervals(part, cut.length) for part in (before, after))
@@ -180,7 +179,7 @@ def _verdict(
     counts = f"{len(now)} and {len(then)} blocks of {length:.3g} s"
     text = f"{question.measure.describe()} was {whole.text}, {ratio.text} {baseline}, by {counts}"
     if answer is Answer.UNKNOWN:
-        text = "; ".join(filter(None, (f"can't tell: {text}", whole.reason)))
+        text = "; ".join(filter(None, (f"inconclusive: {text}", whole.reason)))
     unit = whole.unit
     evidence = [f"{name}: {' '.join(show(value, unit) for value in sorted(series))}"
                 for name, series in (("baseline", then), ("now", now))]  # fmt: skip
@@ -197,7 +196,7 @@ def _verdict(
     return Verdict(RESULT[answer], text, question.wanted, evidence if failed else (), data)
 
 
-# --- against runs that were kept ---------------------------------------------------------------
+# --- comparison with stored runs
 
 
 def _against_kept_runs(
@@ -209,7 +208,7 @@ def _against_kept_runs(
     length = runs.length if runs.values else cut.length
     if cut.reason or not fits(length, cut.length):
         reason = cut.reason or "the baseline's blocks hold too few operations for this measure"
-        return Verdict(Result.INCONCLUSIVE, f"can't tell: {reason}", question.wanted)
+        return Verdict(Result.INCONCLUSIVE, f"inconclusive: {reason}", question.wanted)
     now = question.blocks(after, length)
     bounds = question.intervals(after, length)
     if not now:
@@ -226,14 +225,14 @@ def _against_kept_runs(
     answers = {
         each.answer(question.by, higher_is_better=question.higher_is_better) for each in ratios
     }
-    # Runs differ among each other by more than the blocks of one: all of them must agree.
+    # Runs vary more than the blocks of one run do, so all stored runs must agree.
     if len(answers) == 1:
         nearest = min(ratios, key=lambda each: abs(each.value - 1))
     else:
         low, high = min(each.low for each in ratios), max(each.high for each in ratios)
         nearest = Ratio(sorted(each.value for each in ratios)[len(ratios) // 2], low, high)
     then = runs.values[ratios.index(nearest)] if nearest in ratios else runs.values[0]
-    baseline = f"that of each of {len(runs.values)} runs kept by this machine"
+    baseline = f"that of each of {len(runs.values)} runs stored on this host"
     return _verdict(question, after, nearest, baseline, (then, now), length)
 
 
@@ -241,8 +240,8 @@ def _collect(question: Question, after: Part, kept: KeptRuns, runs: Runs) -> Ver
     whole = question.whole(after)
     where = kept.keep(runs)
     reason = (
-        f"can't tell yet: {question.measure.describe()} was {whole.text};"
-        f" this run is {where} (run {len(runs.values)} of {runs.needed})"
+        f"the baseline is incomplete: {question.measure.describe()} was {whole.text}; this run is "
+        f"{where} (run {len(runs.values)} of {runs.needed})"
     )
     data = {"value": whole.value, "unit": whole.unit, "samples": whole.samples}
     return Verdict(Result.INCONCLUSIVE, reason, question.wanted, (), data)

@@ -1,4 +1,4 @@
-"""A property of the history, judged: and when it holds, what else would have been noticed."""
+"""Invocation of a history checker, followed by a power analysis if it passes."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 def checked(name: str, history: History, options: Mapping[str, Any], stage: Stage) -> Verdict:
-    """Return the verdict of a check, with its power where it passed."""
+    """Return the verdict of a checker, with its power if it passed."""
     if name not in HISTORY_CHECKS:
         return Verdict(Result.INCONCLUSIVE, f"planc has no checker for {name} yet", name)
     if not len(history):

@@ -1,8 +1,8 @@
-"""What an expectation is about: a guarantee, or how well the system serves.
+"""Classification of expectations as safety properties or service levels.
 
-A planted bug that breaks a guarantee should be caught by the guarantee. Where only availability
-fell, the bug was met by chance, and the next change of a timeout may hide it. The mutation matrix
-tells the two apart by what is decided here.
+A planted bug that violates an invariant should be caught by that invariant. If only availability
+dropped, the bug was detected by luck, and a changed timeout may hide it. The mutation matrix uses
+this classification to distinguish the two cases.
 """
 
 from __future__ import annotations
@@ -31,18 +31,18 @@ from planc_runtime.plan.expr import Binary, Expr, Var
 SERVED = frozenset(
     {"availability", "availability over time", "goodput", "throughput", "throughput in bytes"}
 )
-"""Measures that grow with what is served."""
+"""Measures that grow with the amount of service."""
 OF_NODES = frozenset({"metric", "memory growth", "open files", "open files growth"})
-"""What nodes hold and count themselves: a bound of it is broken by a leak, not by bad luck."""
+"""Measures of a node's own resources and counters. Exceeding their bound indicates a leak."""
 MIRRORED = {"<": ">", "<=": ">=", ">": "<", ">=": "<="}
 
 
 class NeverCame(StepFailed):
-    """What a step waited for did not come about in its time."""
+    """The condition that a step waited for did not become true in time."""
 
 
 def concern_of(expectation: Any) -> Concern:
-    """Return what a final expectation is about: SAFETY, or SERVICE as soon as a number is."""
+    """Return SERVICE for an expectation on a performance measure, and SAFETY otherwise."""
     match expectation:
         case Measure(name=name) if name in OF_NODES:
             return Concern.SAFETY
@@ -58,7 +58,7 @@ def concern_of(expectation: Any) -> Concern:
 
 
 def is_guarantee(expectation: Any) -> bool:
-    """Say whether a failure of an expectation is a safety violation at any load or size.
+    """Return whether a failure of an expectation is a safety violation at any load or size.
 
     Measures and plain conditions are thresholds instead: `find largest` looks for where they fail.
     """
@@ -75,9 +75,9 @@ def is_guarantee(expectation: Any) -> bool:
 
 
 def compares_data(expectation: Any, calls: Sequence[Operation]) -> bool:
-    """Say whether an expectation tests a value that a read found for equality.
+    """Return whether an expectation tests the value of a read for equality.
 
-    An overloaded service may fail a read or evict a key, but another value is a safety violation.
+    An overloaded service may fail a read or evict a key, but a wrong value is a safety violation.
     `calls` are the operations that the expectation itself has sent.
     """
     match expectation:
@@ -100,7 +100,7 @@ def _is_data(side: Expr) -> bool:
 
 
 def refuses_service(wanted: Binary) -> bool:
-    """Say whether service is bounded from above: "a minority acknowledges nothing" is safety."""
+    """Return whether an upper bound is set on service, as in "a minority acknowledges nothing"."""
     left, symbol, right = wanted.left, wanted.symbol, wanted.right
     if not isinstance(left, Measure):
         left, symbol, right = right, MIRRORED.get(symbol, symbol), left

@@ -1,4 +1,4 @@
-"""Gives a healthy system time to converge before what it holds in the end is held against it."""
+"""Retries of the final reads, which give a healthy system time to converge."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ async def converged(check: Callable[[], Verdict], stage: Stage) -> Verdict:
 
 
 def _doubted(verdict: Verdict, stage: Stage) -> set[Hashable]:
-    """Return the keys of a failure that rests on final reads."""
+    """Return the keys of a failure that depends on final reads."""
     if verdict.result is not Result.FAILED:
         return set()
     proof = [stage.history[index] for index in verdict.data.get("operations", ())]

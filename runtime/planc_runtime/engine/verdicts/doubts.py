@@ -1,4 +1,4 @@
-"""Reasons to say that a run proved nothing, although nothing in it failed."""
+"""Reasons why a run is inconclusive although no expectation failed."""
 
 from __future__ import annotations
 
@@ -22,15 +22,16 @@ if TYPE_CHECKING:
     from planc_runtime.engine.stage import DrivenBlock, Stage
 
 LATE = 0.1
-"""Seconds by which the generator itself may be late, 99th percentile."""
+"""The tolerated lag of the load generator, in seconds at the 99th percentile."""
 LATE_FOR_GUARANTEES = 1.0
-"""The same where nothing is said of how well the system serves: what is read and written is judged
-by when it was, not by when it was due, as long as the faults that it is to meet are still there."""
+"""The tolerated lag in a scenario without service-level expectations.
+
+Safety is checked by actual rather than scheduled times, so the load only has to overlap the faults.
+"""
 CLOCKS = frozenset({"skew", "jump"})
-"""Faults that a system may do without: one that never reads its wall clock cannot be misled by it.
-That it met nothing is the answer then, and no gap in the run."""
+"""Faults that need no effect: a system that never reads its wall clock is immune to them."""
 SILENCE = frozenset({"timeout", "connection lost", "connection refused", "no connection"})
-"""Errors that say that nobody answered."""
+"""The errors of an operation that got no response."""
 _EXPECTING = frozenset(
     {"expect", "eventually", "stays", "always", "never", "explore", "play"}
     | {"do_expect", "do_eventually", "do_stays"}
@@ -39,7 +40,7 @@ _EXPECTING = frozenset(
 
 
 def doubts(stage: Stage) -> Iterator[str]:
-    """Yield a sentence for everything that takes the worth from a green verdict."""
+    """Yield each reason why a pass would not be trustworthy."""
     yield from _omissions(stage)
     yield from _nothing_evaluated(stage)
     yield from _missed_faults(stage)
@@ -59,7 +60,7 @@ def _omissions(stage: Stage) -> Iterator[str]:
 
 
 def _nothing_evaluated(stage: Stage) -> Iterator[str]:
-    """A scenario that has expectations proves nothing if it branched around all of them."""
+    """Yield a reason if the scenario has expectations but branched around all of them."""
     explained = stage.summary.expectations or stage.agenda.omitted()
     if not explained and _EXPECTING & names_in(stage.declaration.body):
         yield (
@@ -69,7 +70,7 @@ def _nothing_evaluated(stage: Stage) -> Iterator[str]:
 
 
 def _missed_faults(stage: Stage) -> Iterator[str]:
-    """A statement counts as missed when none of its troubles is known to have taken hold."""
+    """Yield a reason for each statement none of whose faults is known to have been applied."""
     for troubles in _by_statement(stage):
         if all(trouble.record.hold is not InjectionStatus.INSTALLED for trouble in troubles):
             record = troubles[0].record
@@ -77,16 +78,16 @@ def _missed_faults(stage: Stage) -> Iterator[str]:
 
 
 def _unmet_faults(stage: Stage) -> Iterator[str]:
-    """A fault that was there, and that nothing of the system met, shows nothing either.
+    """Yield a reason for each statement whose faults were applied but had no effect.
 
-    One of the troubles of a statement that was met is enough, or one of which that is not known.
+    One fault of the statement that had an effect, or whose effect is unknown, is enough.
     """
     for troubles in _by_statement(stage):
         held = [each.record for each in troubles if each.record.hold is InjectionStatus.INSTALLED]
         if troubles[0].kind in CLOCKS:
             continue
         if held and all(record.met == 0 for record in held):
-            yield f"{held[0].line}: nothing met `{held[0].name}`: {held[0].effect}"
+            yield f"{held[0].line}: `{held[0].name}` had no effect: {held[0].effect}"
 
 
 def _by_statement(stage: Stage) -> Iterable[list[Trouble]]:
@@ -108,7 +109,7 @@ def _unreached(stage: Stage) -> Iterator[str]:
 
 
 def _misread(stage: Stage) -> Iterator[str]:
-    """Where the plan asks for a column that its query lacks, no answer with rows was understood."""
+    """Yield a reason if the plan reads a column that its query does not return."""
     loads = {each.name for each in stage.workloads if each.client.over == "sql"}
     for operation in stage.history if loads else ():
         if operation.workload in loads and NO_COLUMN in (operation.error or ""):
@@ -124,7 +125,7 @@ def _answered(operation: Operation) -> bool:
 
 
 def slow_generators(stage: Stage, blocks: Iterable[DrivenBlock]) -> Iterator[str]:
-    """Yield a sentence for each load that planc itself was too slow for."""
+    """Yield a reason for each load that planc was too slow to generate."""
     served = any(e.concern is Concern.SERVICE for e in stage.summary.expectations)
     for load in (load for block in blocks for load in block.loads):
         lag, short = lag_p99(load) or 0.0, behind(load)
@@ -134,20 +135,20 @@ def slow_generators(stage: Stage, blocks: Iterable[DrivenBlock]) -> Iterator[str
         if lag > LATE_FOR_GUARANTEES or (served and (lag > LATE or out_of_breath)):
             yield (
                 f"the load generator of {load.name} could not keep up: {', and '.join(told)}; "
-                "lower the workload's `rate` or `clients`, run fewer scenarios at once (`-n`), or "
-                "use a less busy machine"
+                "lower the workload's `rate` or `clients`, run fewer scenarios at once (`-n`), "
+                "or use a less busy host"
             )
 
 
 def lag_p99(load: Load) -> float | None:
-    """Return how late the generator was with its operations, 99th percentile."""
+    """Return the 99th percentile of the generator's lag."""
     if not load.lags:
         return None
     return sorted(load.lags)[min(len(load.lags) - 1, int(len(load.lags) * 0.99))]
 
 
 def _idle_faults(stage: Stage) -> Iterator[str]:
-    """A fault under load during which nothing was attempted shows nothing."""
+    """Yield a reason for each fault under load during which no operation was attempted."""
     for window in stage.fault_windows():
         block = _block_at(stage, window.start)
         if block is None:

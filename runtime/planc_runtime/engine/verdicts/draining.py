@@ -1,4 +1,4 @@
-"""Empties the queues after the load: a message inside is neither delivered nor lost."""
+"""Draining of queues after the load, because a queued message is neither delivered nor lost."""
 
 from __future__ import annotations
 
@@ -25,9 +25,9 @@ if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
 
 _LONGEST = 120.0
-"""Seconds after which a queue that still hands out messages is left as it is."""
+"""Seconds after which draining stops even if a queue still delivers messages."""
 _REPEATS = 100
-"""Redeliveries in a row after which a queue is taken never to run empty."""
+"""The number of consecutive redeliveries after which a queue is assumed never to become empty."""
 _CONSUMER = "planc-drain"
 
 
@@ -67,7 +67,7 @@ def _queues(stage: Stage) -> list[tuple[Channel, _Consumer]]:
 
 
 def _consumer(put: Recorded, stage: Stage) -> _Consumer | None:
-    """Return who can take a message out: the client that put it in, or a load's on its cluster."""
+    """Return a consumer for a message: its producer's client, or that of a load on its cluster."""
     names = stage.declaration.body.__globals__
     loads: list[Workload] = [*stage.workloads, *declared(names, Workload)]
     own = next((each for each in loads if each.name == put.workload), None)

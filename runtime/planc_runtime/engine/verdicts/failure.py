@@ -1,4 +1,6 @@
-"""A failure in words: the plan's line first, then what was measured, wanted and seen."""
+"""The failure message of a scenario: the plan's line, the measured and expected values, and
+evidence.
+"""
 
 from __future__ import annotations
 
@@ -12,12 +14,12 @@ from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
 from planc_vocabulary.quoting import quoted
 
 SHOWN = 30
-"""Lines of evidence."""
+"""The maximum number of lines of evidence."""
 _PLACE = re.compile(r"\S+\.plan:\d+: ")
 
 
 class ScenarioFailed(Exception):
-    """A scenario that is not green; its text is all that there is to say."""
+    """A scenario did not pass. The message is the complete failure report."""
 
     def __init__(self, summary: ScenarioSummary) -> None:
         super().__init__(render(summary))
@@ -25,14 +27,14 @@ class ScenarioFailed(Exception):
 
 
 def headline(summary: ScenarioSummary) -> str:
-    """Return one line: where in the plan, and what it says there."""
+    """Return a one-line summary with the location and text of the first failure."""
     for expectation in _not_passed(summary):
         return quoted(f"{expectation.line}: {expectation.text} ({expectation.measured})")
     return quoted(_reason(summary))
 
 
 def render(summary: ScenarioSummary) -> str:
-    """Return the whole text of a scenario that is not green."""
+    """Return the full message of a scenario that did not pass."""
     return quoted("\n".join(_lines(summary)))
 
 
@@ -54,19 +56,19 @@ def _lines(summary: ScenarioSummary) -> Iterator[str]:
     yield f"scenario: {summary.title} ({summary.line})"
     planted = f", with {summary.planted} planted" if summary.planted else ""
     control = f", under the control {summary.control}" if summary.control else ""
-    yield f"seed {summary.seed} on {summary.backend}{planted}{control}; again with:"
+    yield f"seed {summary.seed} on {summary.backend}{planted}{control}; replay with:"
     yield f"    {summary.replay}"
 
 
 def _reason(summary: ScenarioSummary) -> str:
-    """Return why a scenario is not green, behind a line of the plan whatever it is."""
+    """Return why a scenario did not pass, prefixed with a location in the plan."""
     if not summary.line or _PLACE.match(summary.because):
         return summary.because
     return f"{summary.line}: {summary.because}"
 
 
 def _not_passed(summary: ScenarioSummary) -> Iterator[ExpectationSummary]:
-    """Failures first, then what nothing is known of."""
+    """Yield the failed expectations, then the inconclusive ones."""
     for result in (Result.FAILED, Result.INCONCLUSIVE):
         yield from (e for e in summary.expectations if e.result is result)
 

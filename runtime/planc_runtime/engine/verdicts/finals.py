@@ -1,8 +1,8 @@
-"""The final reads: what is left of every key that was written, after all faults were healed.
+"""The final reads, which read every written key after all faults have been healed.
 
-Could not read is not lost. So before the reads a probe write must be acknowledged and read back: a
-cluster that does not serve at all is unavailable, and nothing is said about its data. One that goes
-on to acknowledge and to answer, but never with what it was told, does serve: it loses.
+An unreadable key is not a lost write. A probe write must therefore be acknowledged and read back
+first: a cluster that does not serve at all is unavailable, and its data is not checked. A cluster
+that acknowledges the probe but never returns it does serve, and is losing writes.
 """
 
 from __future__ import annotations
@@ -47,14 +47,14 @@ PAUSE = 0.1
 PROBE = "planc-probe"
 _STORES = frozenset({"write", "cas", "append"})
 _KEPT = _STORES | COUNTS | {"delete", "add", "remove"}
-"""Changes of which a final read tells whether they were kept."""
+"""The changes whose persistence a final read can verify."""
 _Arguments = tuple[Any, ...]
 
 
 async def read_finals(stage: Stage, *, each_node: bool = False) -> str | None:
-    """Read every key that was written, perhaps from each node; return why not all, or None.
+    """Read every written key, optionally from each node. Return why that was impossible, or None.
 
-    Keys that could not be read are recorded as unread: the checker leaves them open.
+    Keys that could not be read are recorded as unread, and the checker leaves them undecided.
     """
     reasons = [] if stage.workloads else ["no workload was run"]
     for workload in _driven(stage):
@@ -82,7 +82,9 @@ async def read_finals_of_calls(stage: Stage, *, each_node: bool) -> None:
 
 
 async def read_survivors(stage: Stage, patience: float) -> None:
-    """Read what has outlived the faults: the reserved keys of a load, or all keys without any."""
+    """Read the data that should have survived the faults: a load's reserved keys, or else all
+    keys.
+    """
     for workload in _driven(stage):
         if (reader := _reader(workload, stage)) is None:
             continue
@@ -115,24 +117,26 @@ async def read_again(stage: Stage, keys: Collection[Hashable] | None) -> None:
 class _Probe(NamedTuple):
     read_back: bool = True
     error: str = ""
-    """Why the cluster does not serve; empty if it does."""
+    """The reason why the cluster does not serve. Empty if it does."""
     node: str | None = None
     """The node that answered last."""
 
 
 @dataclass(frozen=True, slots=True)
 class _Reader:
-    """Makes final reads with one client on one cluster, and records them in a history."""
+    """Reader that makes final reads with one client on one cluster and records them in a
+    history.
+    """
 
     stage: Stage
     client: Client
     endpoints: Sequence[Endpoint]
     history: History
     stream: tuple[Any, ...]
-    """The name of its random numbers."""
+    """The name of its random stream."""
 
     def beginning_at(self, node: str | None) -> _Reader:
-        """Return a reader that asks a certain node first."""
+        """Return a reader that tries a given node first."""
         return replace(self, endpoints=sorted(self.endpoints, key=lambda each: each.node != node))
 
     def _connect(self, node: str | None = None) -> Connection:
@@ -151,7 +155,7 @@ class _Reader:
         try:
             while now() < deadline:
                 number += 1
-                # An interface may take texts only, or numbers only: the one, then the other.
+                # An interface may accept only strings or only numbers, so the probe alternates.
                 value = f"probe-{number}" if number % 2 else number
                 pair = (PROBE, value) if write.meaning.in_order else (value, PROBE)
                 asked, reply = write, await connection.invoke(write.name, pair)
@@ -171,9 +175,10 @@ class _Reader:
     async def read(
         self, keys: Sequence[_Arguments], node: str | None = None, patience: float = PATIENCE
     ) -> bool:
-        """Read keys at any node or at one, and say whether any held something.
+        """Read keys from one node or from any, and return whether any key had a value.
 
-        A node that kept silent once is asked for the rest, but not waited for, and not for ever.
+        After one failed key the remaining keys are tried without retries, and only for a limited
+        time.
         """
         if not keys:
             return False
@@ -196,7 +201,9 @@ class _Reader:
     async def _read(
         self, connection: Connection, args: _Arguments, process: int, wait: float, node: str | None
     ) -> Recorded:
-        """Read one key until it is answered; record each try, and return the last."""
+        """Read one key until it succeeds or time runs out. Record each attempt and return the
+        last.
+        """
         stage, read = self.stage, operation_of(self.client, "read")
         assert read is not None
         deadline = stage.world.now() + wait
@@ -234,7 +241,7 @@ def _of_calls_alone(stage: Stage) -> Iterator[tuple[_Reader, list[_Arguments]]]:
 
 
 def endpoints_of(client: Client, cluster: str, stage: Stage) -> list[Endpoint]:
-    """Return the nodes of a cluster that a client can ask."""
+    """Return the endpoints of a client in one cluster."""
     nodes = stage.nodes_of(cluster)
     return endpoints(client, served_by(client, nodes) or nodes, stage)
 
@@ -243,7 +250,7 @@ def _unreadable(client: Client) -> str:
     read = operation_of(client, "read")
     if read is None:
         return f"client {client.name} has no `read`, so nothing can be read back"
-    return f"`{read.name}` wants more than a key, so nothing can be read back"
+    return f"`{read.name}` takes more than a key, so nothing can be read back"
 
 
 def _excuse_reserved(workload: Workload, stage: Stage) -> None:
@@ -293,7 +300,7 @@ async def read_called(stage: Stage) -> list[History]:
         others = {
             canonical(key) for each in loads for args in _written(each, stage) for key in args
         }
-        # What a queue or a lock holds in the end is for other properties.
+        # Other properties check the final state of queues and locks.
         others |= {canonical(o.key) for o in calls if o.f not in _KEPT | {"watch", "read"}}
         readers = {
             canonical(o.key): client
@@ -333,7 +340,7 @@ async def read_called(stage: Stage) -> list[History]:
                     write.node
                 )
                 await reader.read([(write.key,)], patience=deadline - stage.world.now())
-                # A 404 shows a loss only if the read can find a key at all. The probe tells.
+                # A 404 shows a loss only if the read can find a key at all, which the probe tests.
                 unproven = history.operations[-1].error in NOT_THERE and reader.client not in probed
                 if unproven:
                     probed.add(reader.client)

@@ -1,4 +1,4 @@
-"""Evaluates the expectations on a history: gathers the missing evidence, then runs the checker."""
+"""Expectations on the history, which gather the missing evidence and then run a checker."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ LOST = "no-acknowledged-write-lost"
 _STRETCHED = "a change from outside the window is shown as a client of its own, and may end later"
 _NEED_EVIDENCE = OF_MESSAGES | {"linearizable", "set-total", "fenced"}
 _SURVIVOR_PATIENCE = 5.0
-"""Seconds to wait for a restarted cluster where the property itself does not ask for reads."""
+"""Seconds to wait for a restarted cluster if the property itself requires no final reads."""
 
 
 async def history_is(wanted: HistoryIs, window: Window | None, stage: Stage) -> Verdict:
@@ -142,7 +142,7 @@ def _has_own_model(wanted: HistoryIs) -> bool:
 
 
 async def _checked(wanted: HistoryIs, history: History, stage: Stage) -> Verdict:
-    """Run a checker; a model of the user's own, `module:function`, runs where their Python does."""
+    """Run a checker. A user-defined model (`module:function`) runs wherever user code runs."""
     prop, model = wanted.prop, wanted.model
     if model is None or not _has_own_model(wanted):
         return checked(prop, history, {} if model is None else {"model": model}, stage)
@@ -153,15 +153,20 @@ async def _checked(wanted: HistoryIs, history: History, stage: Stage) -> Verdict
 
 
 def _with_seed_hint(verdict: Verdict, stage: Stage) -> Verdict:
-    """Say that a pinned seed kept the load from gathering the evidence that a verdict lacks."""
+    """Add a hint if a pinned seed kept the load from gathering the evidence that a verdict
+    lacks.
+    """
     if verdict.result is not Result.INCONCLUSIVE or not stage.workloads or keeps_evidence(stage):
         return verdict
-    hint = f"with `simulator {CURRENT}` beside the seed, the load keeps evidence by itself"
+    hint = (
+        f"add `simulator {CURRENT}` next to the seed, and the load keeps this evidence "
+        "automatically"
+    )
     return replace(verdict, measured=f"{verdict.measured}; {hint}")
 
 
 def _weakness(verdict: Verdict, wanted: str) -> Verdict:
-    """Turn a verdict round: a known weakness must show, and its evidence is what was wanted."""
+    """Invert a verdict, for a known weakness that the run is expected to show."""
     return replace(verdict, result=OPPOSITE[verdict.result], wanted=wanted)
 
 
@@ -221,7 +226,9 @@ def _durable_in_each_cluster(verdict: Verdict, histories: list[History], stage: 
 
 
 def _of_calls(history: History, stage: Stage) -> Verdict:
-    """Judge what calls wrote. They have no places in the history that a report could point at."""
+    """Check the durability of calls. They are not in the main history, so their indices are
+    dropped.
+    """
     verdict = checked(LOST, history, {"faults": _faults(stage)}, stage)
     data = {k: v for k, v in verdict.data.items() if k not in ("operations", "evidence")}
     return replace(verdict, measured=f"of what calls wrote: {verdict.measured}", data=data)

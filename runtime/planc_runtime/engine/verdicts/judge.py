@@ -1,4 +1,4 @@
-"""Judge an expectation: by a checker, by a measure, or as a plain condition."""
+"""Expectation evaluator, which dispatches to a checker, a measure or a plain condition."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 
 
 async def judge(expectation: Any, window: Window | None, stage: Stage) -> Verdict:
-    """Return the verdict on an expectation, over a window of the run where one is named."""
+    """Return the verdict on an expectation, optionally restricted to a window of the run."""
     match expectation:
         case HistoryIs():
             return await history_is(expectation, window, stage)
@@ -65,7 +65,7 @@ async def judge(expectation: Any, window: Window | None, stage: Stage) -> Verdic
 
 
 def is_judged(thing: Any) -> bool:
-    """Say whether an expression speaks of the run as a whole."""
+    """Return whether an expression refers to the run as a whole."""
     return isinstance(thing, Judged) or (
         isinstance(thing, Expr) and any(is_judged(part) for part in thing.parts())
     )

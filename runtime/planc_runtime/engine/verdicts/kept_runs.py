@@ -1,9 +1,8 @@
-"""Runs that a machine keeps, for measures whose own run has no quiet part to be compared with.
+"""Store of baseline runs, for measures whose own run has no fault-free part to compare with.
 
-They lie in the project's `.planc/baselines`, a file for each expectation, and count only on the
-machine that made them: its processors, its memory, its kernel. The first runs are kept and stay the
-baseline until somebody asks for a new one (`planc run --new-baseline`). One that followed every run
-would let a system become slower for ever, by a little less each time than is looked for.
+Each expectation has a file in `.planc/baselines`, which is valid only for the CPUs, memory and
+kernel that produced it. The first runs stay the baseline until `planc run --new-baseline`. A moving
+baseline would let a system get slower without limit, in steps below the threshold.
 """
 
 from __future__ import annotations
@@ -26,15 +25,15 @@ if TYPE_CHECKING:
 
 FOLDER = Path(".planc", "baselines")
 NEEDED = 3
-"""Runs that make a baseline."""
+"""The number of runs in a baseline."""
 
 
 @dataclass(frozen=True, slots=True)
 class Runs:
     length: float = nan
-    """Seconds of a block."""
+    """The length of a block in seconds."""
     values: tuple[Sequence[float], ...] = ()
-    """A measure of each block, run by run."""
+    """The measure of each block, for each run."""
     needed: int = NEEDED
 
     @property
@@ -43,14 +42,14 @@ class Runs:
 
 
 class KeptRuns:
-    """The file of one expectation."""
+    """The baseline file of one expectation."""
 
     def __init__(self, path: Path, machine: str, *, renew: bool, may_keep: bool) -> None:
         self.path = path
         self._machine = machine
         self._renew = renew
-        self._not_kept = "" if may_keep else ", for a bug is planted or a control is applied"
-        """Why this run must not be written: empty when it may."""
+        self._not_kept = "" if may_keep else ", because a bug is planted or a control is applied"
+        """The reason why this run must not be stored. Empty if it may be."""
 
     @classmethod
     def of(cls, stage: Stage, text: str) -> KeptRuns:
@@ -63,14 +62,14 @@ class KeptRuns:
         return cls(
             stage.root / FOLDER / f"{file}.json",
             machine,
-            # Of several repetitions only the first one begins anew.
+            # Only the first of several repetitions resets the baseline.
             renew=options.new_baseline and summary.repeat == 0,
-            # A broken system is no measure for a sound one.
+            # A deliberately broken system must not become the baseline.
             may_keep=options.plant is None and options.control is None,
         )
 
     def read(self) -> Runs:
-        """Return what is kept; nothing where it is of another machine, or of another shape."""
+        """Return the stored runs, or none if the file is from another host or is invalid."""
         if self._renew:
             return Runs()
         try:
@@ -87,7 +86,7 @@ class KeptRuns:
             return Runs()
 
     def keep(self, runs: Runs) -> str:
-        """Write it aside and rename it; say what became of the run."""
+        """Write the runs atomically, and return a phrase that says whether this run was stored."""
         if self._not_kept:
             return f"not kept as a baseline{self._not_kept}"
         data = {
@@ -109,7 +108,7 @@ class KeptRuns:
 
 
 def fingerprint() -> str:
-    """Identify this machine by what makes it fast or slow."""
+    """Identify this host by the properties that determine its speed."""
     parts = (
         _read("/etc/machine-id"),
         _processor(),

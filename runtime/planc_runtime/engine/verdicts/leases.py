@@ -1,4 +1,6 @@
-"""Tells the checkers how long a lease lasts where the server decides that, and not the request."""
+"""Annotation of lock operations with the lease length, where the server rather than the request
+sets it.
+"""
 
 from __future__ import annotations
 
@@ -18,8 +20,8 @@ if TYPE_CHECKING:
 OF_LOCKS = frozenset({"mutually-exclusive", "linearizable", "sequential"})
 _VERBS = frozenset({"acquire", "renew", "release"})
 _HINT = (
-    "the lock counts as held until it is released; if the server ends it by itself, "
-    "state the length in the client, as in `lease for 10s`"
+    "the lock counts as held until it is released; if the server expires it, state the length in "
+    "the client, as in `lease for 10s`"
 )
 
 
@@ -50,7 +52,7 @@ def _with_lease(operation: Operation, client: Client) -> Operation:
 
 
 def with_lease_hint(verdict: Verdict, history: History) -> Verdict:
-    """Add to a failure how to state a lease, if it rests on a lock that was taken for good."""
+    """Add a hint about leases to a failure that depends on a lock that never expires."""
     if verdict.result is not Result.FAILED:
         return verdict
     proof = set(verdict.data.get("operations", ()))

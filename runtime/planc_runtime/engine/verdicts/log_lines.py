@@ -1,4 +1,4 @@
-"""What logs must say or must not: which logs, which parts of the run. `checkers` read them."""
+"""Expectations on logs, which select the logs and time spans for the checkers."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 def no_log_line(wanted: NoLogLine, window: Window | None, stage: Stage) -> Verdict:
-    """Judge that no node, or none of some, has written a line that matches."""
+    """Check that none of the selected nodes has logged a matching line."""
     try:
         pattern = str(value_of(wanted.pattern, stage.scope()))
         nodes = _nodes(wanted.target, stage)
@@ -42,7 +42,7 @@ def no_log_line(wanted: NoLogLine, window: Window | None, stage: Stage) -> Verdi
 
 
 def reached(wanted: Reached, window: Window | None, stage: Stage) -> Verdict:
-    """Judge that a node, or one of some, has told of a state."""
+    """Check that one of the selected nodes has logged a state."""
     try:
         name = str(value_of(wanted.name, stage.scope()))
         nodes = _nodes(wanted.target, stage)
@@ -60,12 +60,12 @@ def reached(wanted: Reached, window: Window | None, stage: Stage) -> Verdict:
 
 
 def _timeline(stage: Stage) -> Timeline:
-    """Return the run's parts: logs begin before the load does, and go on after it."""
+    """Return the timeline of the whole run, because logs begin before the load and outlast it."""
     return replace(stage.timeline(), start=0.0, end=stage.world.now())
 
 
 def _spans(chosen: Window | None, timeline: Timeline) -> Intervals | None:
-    """Return when a line counts, None for always; raises Missing where that is never."""
+    """Return the spans in which lines count, or None for all. Raises Missing if there are none."""
     if chosen is None:
         return None
     spans = timeline.intervals(chosen)
@@ -93,7 +93,7 @@ def _logs(nodes: Sequence[ClusterNode], stage: Stage) -> list[Log]:
 
 
 def _nodes(target: Any, stage: Stage) -> list[ClusterNode]:
-    """Return the nodes whose logs count; raises Missing where one is asked for that is not."""
+    """Return the nodes whose logs count. Raises Missing if the target does not exist."""
     if target is None:
         return list(stage.patients())
     named = {(node.cluster, node.name) for node in nodes_in(target, stage.scope())}

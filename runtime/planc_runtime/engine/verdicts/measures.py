@@ -1,4 +1,4 @@
-"""Evaluate an expectation that compares a measure with a limit or with another measure."""
+"""Expectations that compare a measure with a limit or with another measure."""
 
 from __future__ import annotations
 
@@ -39,12 +39,12 @@ _WORST_FIRST = (Result.FAILED, Result.INCONCLUSIVE, Result.PASSED)
 def measured(
     wanted: Measure, window: Window | None, stage: Stage, lens: Lens = AS_RECORDED
 ) -> Measurement:
-    """Read a measure off the history; the window said with the measure goes first."""
+    """Compute a measure from the history. The measure's own window takes precedence."""
     if wanted.metric is not None:
         return _of_metric(wanted, window, stage)
     scope = stage.scope()
     of = None if wanted.of is None else str(value_of(wanted.of, scope))
-    # What nodes hold is measured at all times, what a load got while it was at work.
+    # Node resources are measured over the whole run, and a load only while it was running.
     workload = None if wanted.on is None else wanted.on.name
     served = timeline_of(workload, stage, until_heal=wanted.name in _OF_OUTAGES)
     stale = wanted.name == "staleness"
@@ -68,7 +68,7 @@ def _readings(wanted: Measure, stage: Stage) -> Mapping[str, Sequence[tuple[floa
 
 
 def _of_metric(wanted: Measure, window: Window | None, stage: Stage) -> Measurement:
-    """Read a metric off what its nodes have shown; raises Missing, and KeyError for a mark."""
+    """Compute a metric from the scraped pages. Raises Missing, or KeyError for an unset mark."""
     scope = stage.scope()
     labels = value_of(wanted.labels, scope) if wanted.labels is not None else {}
     plain = {str(name): str(value) for name, value in dict(labels).items()}
@@ -85,7 +85,7 @@ def _of_metric(wanted: Measure, window: Window | None, stage: Stage) -> Measurem
 
 
 def _unread(node: ClusterNode, spans: Intervals, stage: Stage) -> str:
-    """Say why the end of a window is unknown, where a node without a fault stopped answering."""
+    """Return why the end of a window is unknown, if a node without a fault stopped responding."""
     timeline = stage.timeline()
     excused = replace(timeline, faults=[f for f in timeline.faults if node.name in f.targets])
     failed = [
@@ -113,7 +113,7 @@ async def _look_again(measure: Any, stage: Stage) -> None:
 
 
 async def compared(wanted: Binary, window: Window | None, stage: Stage) -> Verdict:
-    """Judge `MEASURE < value`, whichever side the measure stands on."""
+    """Check `MEASURE < value`, with the measure on either side."""
     left, right = wanted.left, wanted.right
     if not isinstance(left, Measure) and isinstance(right, Measure):
         left, right = right, left
@@ -122,7 +122,9 @@ async def compared(wanted: Binary, window: Window | None, stage: Stage) -> Verdi
             Binary(mirrored.get(wanted.symbol, wanted.symbol), left, right), window, stage
         )
     if not isinstance(left, Measure) or wanted.symbol not in ("<", "<=", ">", ">=", "==", "!="):
-        words = f"`{wanted.describe()}` cannot be judged: a measure stands deep inside it"
+        words = (
+            f"`{wanted.describe()}` cannot be checked: a measure must be one side of a comparison"
+        )
         return Verdict(Result.INCONCLUSIVE, words)
     try:
         await _look_again(left, stage)
@@ -189,7 +191,7 @@ def _verdict(
         return Verdict(Result.INCONCLUSIVE, found.reason, words, (), data)
     where = ""
     if found.each:
-        # Every node has to hold. The worst result is reported, and of those the greatest value.
+        # Every node must satisfy the limit. The worst result is reported, with the greatest value.
         nodes = {node: found.of_node(node) for node in found.each}
         rank = {node: _WORST_FIRST.index(compare(each.interval)) for node, each in nodes.items()}
         node = min(nodes, key=lambda name: (rank[name], -(nodes[name].value or 0.0)))

@@ -1,4 +1,4 @@
-"""From what happened to a verdict: how a scenario ended, and what is written of it."""
+"""The verdict of a scenario, and the summary that records it."""
 
 from __future__ import annotations
 
@@ -46,15 +46,15 @@ if TYPE_CHECKING:
 
 
 NOBODY_ENDS = "no node ends by itself"
-"""What every scenario expects without saying it."""
+"""The implicit expectation of every scenario. Stored results identify it by this text."""
 
 
 class OutOfTime(StepFailed):
-    """The scenario's own time was over."""
+    """The scenario's timeout has expired."""
 
 
 class Excluded(NotSupported):
-    """The plan itself says that it does not run on this backend."""
+    """The plan excludes this backend."""
 
     def __init__(self, reason: str) -> None:
         super().__init__("", "")
@@ -64,7 +64,9 @@ class Excluded(NotSupported):
 def opened(
     declaration: ScenarioDeclaration, parameters: Mapping[str, Any], options: Options, test: Test
 ) -> ScenarioSummary:
-    """Return the summary of a scenario that is about to begin: interrupted until proven else."""
+    """Return the summary of a scenario that is about to start. Its initial verdict is
+    interrupted.
+    """
     plan = declaration.plan
     seeds = (options.seed, declaration.seed, plan.seed, 0)
     seed = next(seed for seed in seeds if seed is not None) + test.repeat
@@ -102,21 +104,21 @@ def opened(
 
 
 def is_the_scenarios(trouble: BaseException) -> bool:
-    """Say whether a trouble is one that a verdict can be made of."""
+    """Return whether an exception maps to a verdict, rather than being a bug or an interrupt."""
     return isinstance(trouble, PlancError)
 
 
 def ended_by(
     summary: ScenarioSummary, trouble: BaseException, declaration: ScenarioDeclaration
 ) -> None:
-    """Note what ended a scenario before its end; the first to be noted counts.
+    """Record the error that ended a scenario early. Only the first error counts.
 
-    A verdict that could not be written down is not green.
+    It also overrides a pass, because a run whose results could not be written has not passed.
     """
     if summary.verdict not in (ScenarioVerdict.INTERRUPTED, ScenarioVerdict.PASSED):
         return
     spot = _body_spot(trouble, declaration)
-    # A block goes on until its end: what failed in it stands further down.
+    # A block executes when the body leaves it, so the error's own location is more precise.
     own = trouble.spot if isinstance(trouble, PlancError) else None
     own = own if isinstance(own, Spot) else spot
     where = None if own is None else locate(own, declaration.plan.source)
@@ -155,7 +157,7 @@ def locate_scenario(declaration: ScenarioDeclaration) -> PlanLine:
 
 
 def _ended_step(summary: ScenarioSummary, trouble: PlancError, line: PlanLine) -> None:
-    """A step that ended the scenario is shown like an expectation: its line, and what happened."""
+    """Record the step that ended the scenario like an expectation, with its line and its error."""
     unproven = isinstance(trouble, Inconclusive)
     summary.verdict = ScenarioVerdict.INCONCLUSIVE if unproven else ScenarioVerdict.FAILED
     summary.because = f"{line}: {trouble.message}"
@@ -172,33 +174,33 @@ def _ended_step(summary: ScenarioSummary, trouble: PlancError, line: PlanLine) -
 
 
 def _body_spot(trouble: BaseException, declaration: ScenarioDeclaration) -> Spot | None:
-    """Return the line of the scenario's body that a trouble came through."""
+    """Return the line of the scenario body that an exception passed through."""
     code = declaration.body.__code__
     for frame, line in traceback.walk_tb(trouble.__traceback__):
         if frame.f_code is code:
             return Spot(code.co_filename, line)
-    # Before Python 3.11.4 a time-out names the cancellation behind it as context, not as cause.
+    # Before Python 3.11.4, a timeout has the cancellation as its context rather than its cause.
     behind = trouble.__cause__ or trouble.__context__
     return None if behind is None else _body_spot(behind, declaration)
 
 
 def conclude(stage: Stage) -> None:
-    """Give the verdict: failed before inconclusive, and green only when nothing is in doubt."""
+    """Determine the verdict. Failed takes precedence over inconclusive, and that over passed."""
     summary = stage.summary
     interrupted = summary.verdict is ScenarioVerdict.INTERRUPTED and summary.because
     world = stage.world
     if isinstance(world, ReportsBreakage) and (lost := world.broken) and not interrupted:
-        # Nodes that went with it have not failed, whatever was expected of them.
+        # Nodes that were lost with the backend have not failed.
         summary.verdict, summary.because = ScenarioVerdict.ERROR, lost
         return
     if isinstance(world, ReportsUnsupported) and world.refused and not interrupted:
-        # What nodes make of a refusal says nothing about them: elsewhere there is none.
+        # The backend refused a feature, so the nodes' behaviour afterwards is not representative.
         _skip(summary, world.refused[0], _refusal(world.refused[0]))
         return
     stage.observer.notice_deaths()
     broken = any(each.result is Result.FAILED for each in summary.expectations)
     if summary.verdict is ScenarioVerdict.SKIPPED and broken:
-        # A later step that cannot be taken here does not undo a failure.
+        # A later step that this backend cannot execute does not undo a failure.
         summary.remarks.append(f"the rest was skipped: {summary.because}")
         summary.verdict, summary.skip = ScenarioVerdict.INTERRUPTED, None
     judged = summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE)
@@ -212,7 +214,7 @@ def conclude(stage: Stage) -> None:
         summary.verdict = ScenarioVerdict.FAILED
         summary.because = _because(failed)
     elif judged:
-        pass  # A step has ended it, and says why.
+        pass  # A step has ended the scenario and set the reason.
     elif unknown or found:
         summary.verdict = ScenarioVerdict.INCONCLUSIVE
         summary.because = "; ".join(found) or _because(unknown)
@@ -236,7 +238,7 @@ def _because(expectations: list[ExpectationSummary]) -> str:
 
 
 def _blame_deaths(stage: Stage) -> None:
-    """A node that ended although nothing in the plan ended it has failed, whatever else holds."""
+    """Add a failed expectation for each node that exited without a cause in the plan."""
     line = str(locate_scenario(stage.declaration))
     blamed = [
         ExpectationSummary(
@@ -244,7 +246,7 @@ def _blame_deaths(stage: Stage) -> None:
             text=NOBODY_ENDS,
             result=Result.FAILED,
             measured=f"{death.node} {death.said}",
-            wanted="none does, or the scenario or the service says `mortal`",
+            wanted="no node exits, unless the scenario or the service is `mortal`",
             evidence=[f"the last lines of {death.log}:", *death.last]
             if death.last
             else [f"{death.log} is empty"],
@@ -256,7 +258,7 @@ def _blame_deaths(stage: Stage) -> None:
 
 
 def _mention_deaths(stage: Stage) -> None:
-    """Where a scenario is not green, say also who ended of what the plan did."""
+    """List the exits that the plan caused or allowed, if the scenario did not pass."""
     if stage.summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
         for death in stage.observer.deaths.all:
             if death.meant:
@@ -264,7 +266,7 @@ def _mention_deaths(stage: Stage) -> None:
 
 
 def fill_in(stage: Stage) -> None:
-    """Put into the summary what the stage knows: faults, workloads, nodes, durations."""
+    """Complete the summary with the run's duration, faults, workloads and nodes."""
     summary = stage.summary
     summary.duration = stage.world.now()
     summary.faults = [trouble.record for trouble in stage.ledger.troubles]

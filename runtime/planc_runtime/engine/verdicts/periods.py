@@ -1,4 +1,4 @@
-"""When load ran: what is measured of a workload is measured while that workload was at work."""
+"""Timelines of workloads, which restrict a measure to the time in which its workload ran."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ if TYPE_CHECKING:
 
 
 def timeline_of(workload: str | None, stage: Stage, *, until_heal: bool = False) -> Timeline:
-    """Return the timeline of one workload, or of all load; of the whole run where there is none.
+    """Return the timeline of one workload or of all, or of the whole run if there was no load.
 
-    Two loads one after the other each have their own time, and a pause between them is nobody's.
-    A load outlasts its block by the time that its clients took to start. With `until_heal` it ends
-    where the block ended and healed its faults.
+    Consecutive loads have separate spans, and the pause between them is not measured. A load
+    outlasts its block by the time that its clients took to start. With `until_heal` it ends when
+    the block ended and healed its faults.
     """
     names = [w.name for w in stage.workloads] if workload is None else [workload]
     spans = {name: list(_spans(name, stage, until_heal)) for name in dict.fromkeys(names)}
@@ -40,9 +40,9 @@ def timeline_of(workload: str | None, stage: Stage, *, until_heal: bool = False)
 
 
 def _spans(name: str, stage: Stage, until_heal: bool) -> Iterator[tuple[float, float]]:
-    """Yield when a workload ran, the run that is under way included.
+    """Yield the spans in which a workload ran, including a run in progress.
 
-    A load begins with the first operation that is due: until then its clients are got ready.
+    A span begins when the first operation is due, which excludes the setup of the clients.
     """
     due = sorted(o.intended for o in stage.measured_history if o.workload == name)
     last = 0.0
@@ -57,7 +57,7 @@ def _spans(name: str, stage: Stage, until_heal: bool) -> Iterator[tuple[float, f
 
 
 def shared_history(workload: Any, stage: Stage) -> History:
-    """Return the history of a workload's keys: others may have written to them as well."""
+    """Return the history of a workload's keys, including other workloads that share them."""
     if workload is None:
         return stage.history
     keys = workload.key_name

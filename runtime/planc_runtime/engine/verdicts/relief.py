@@ -1,12 +1,12 @@
-"""The run as it would have been seen by somebody who is never out of breath.
+"""Correction of measures for the time in which planc was overloaded or the nodes lacked CPU time.
 
-What a load got is measured twice: as it was recorded, and on a clock that almost stood still while
-planc itself had no time to spare (`engine.watching.strain`). On that clock answers are not late
-because nobody read them, and operations did not time out because nobody sent them. Where the two
-come to different verdicts, nobody can tell what the system would have done.
+A measure is computed twice: as recorded, and on a clock that almost stops while planc is overloaded
+(`engine.overload.detector`). On that clock, responses are not late because planc was slow to read
+them, and operations do not time out because it was slow to send them. If the two verdicts differ,
+the result is inconclusive.
 
-A failure is measured once more without the time in which the nodes waited for a CPU
-(`engine.watching.cpu_waits`). It stands only if it is a failure then as well.
+A failure is computed a third time, without the time in which the nodes waited for a CPU
+(`engine.overload.cpu_waits`). It stands only if it is still a failure.
 """
 
 from __future__ import annotations
@@ -30,19 +30,19 @@ if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
 
 STILL = 0.999
-"""How much of the time without breath does not count: never all, lest a rate have no time."""
+"""The fraction of overloaded time that is discounted. It is below 1 so that rates stay finite."""
 OF_TIME = ("timeout", "never sent", "no connection")
-"""How errors begin that say no more than that time was over."""
+"""The prefixes of errors that only mean that time ran out."""
 REACHED = 0.95
-"""The share of a rate from which on it counts as reached."""
+"""The fraction of the requested rate that counts as reaching it."""
 
 
 WORKED_OFF = 0.01
-"""Seconds after such a time in which what has piled up is still being worked off."""
+"""Seconds after an overload in which planc is still catching up."""
 
 
 class Lens:
-    """How a run is looked at: as it was recorded, unless there are spans that do not count."""
+    """A view of a run with some time spans discounted. Without spans it is the run as recorded."""
 
     def __init__(self, breathless: Iterable[tuple[float, float]] = ()) -> None:
         self.breathless = Intervals.union(breathless)
@@ -74,7 +74,7 @@ class Lens:
         return Intervals(tuple((self._moment(a), self._moment(b)) for a, b in intervals.spans))
 
     def _moment(self, at: float) -> float:
-        """Return what such a clock showed at a moment."""
+        """Convert a recorded time to the corrected clock."""
         place = bisect_right(self._starts, at) - 1
         if place < 0:
             return at
@@ -93,14 +93,14 @@ class Lens:
         )
 
     def is_ours(self, operation: Operation) -> bool:
-        """Say whether an operation ran out of time while nobody here could look after it."""
+        """Return whether an operation timed out while planc was overloaded."""
         if operation.completed is None or not (operation.error or "").startswith(OF_TIME):
             return False
         return self.breathless.touches(operation.completed - WORKED_OFF, operation.completed)
 
 
 class _UncontendedLens(Lens):
-    """The run as it might have been, at best, if the nodes had never waited for a CPU."""
+    """The best case of a run if the nodes had never waited for a CPU."""
 
     def __init__(self, discounted: Iterable[tuple[float, float]], waits: CpuWaits) -> None:
         self._overloaded = Lens(discounted)
@@ -114,7 +114,8 @@ class _UncontendedLens(Lens):
     def _seen(self, operation: Operation) -> Operation:
         seen = super()._seen(operation)
         if operation.completed is not None and seen.completed is not None:
-            # When the nodes waited within a period is unknown. It may all have hit this request.
+            # The timing of waits within a period is unknown, so all of them may have delayed this
+            # request.
             waited = self._waits.around(operation.intended, operation.completed)
             best = seen.intended + operation.completed - operation.intended - STILL * waited
             seen.completed = min(seen.completed, best)
@@ -126,7 +127,9 @@ AS_RECORDED = Lens()
 
 
 def judged_twice(judge: Callable[[Lens], Verdict], stage: Stage) -> Verdict:
-    """Return a verdict on what a load got, or that the test's conditions may be to blame."""
+    """Return the verdict on a measure, or inconclusive if overload or CPU contention may explain
+    it.
+    """
     verdict, waits = _unless_overloaded(judge, stage), stage.strain.nodes
     if verdict.result is not Result.FAILED or not waits.periods:
         return verdict
@@ -151,12 +154,12 @@ def _unless_overloaded(judge: Callable[[Lens], Verdict], stage: Stage) -> Verdic
     second = judge(lens).result
     if second is first.result or (first.result, second) == (Result.PASSED, Result.INCONCLUSIVE):
         return first
-    told = f"can't tell: {first.measured}, but {_strained(stage)}"
+    told = f"inconclusive: {first.measured}, but {_strained(stage)}"
     return replace(first, result=Result.INCONCLUSIVE, measured=told)
 
 
 def _kept_their_schedule(lens: Lens, stage: Stage) -> bool:
-    """Say whether all loads sent what was due, in time: with more breath they had sent no more."""
+    """Return whether all loads sent every operation on time, so that overload cost no requests."""
     loads = [load for block in stage.measured_blocks for load in block.loads]
     return (
         all(load.open_loop and not load.given_up and not behind(load) for load in loads)
@@ -166,23 +169,23 @@ def _kept_their_schedule(lens: Lens, stage: Stage) -> bool:
 
 
 def _strained(stage: Stage) -> str:
-    """Say how much of the load planc was not up to, and what it reached."""
-    told = (
-        f"{stage.strain.whose} had no time to spare in {breathless(None, stage):.0%} of that time"
-    )
+    """Describe for how much of the load planc was overloaded, and the rates that it reached."""
+    told = f"{stage.strain.whose} was overloaded for {breathless(None, stage):.0%} of that time"
     loads = [load for block in stage.measured_blocks for load in block.loads]
     return "; ".join((told, *(f"{each.name} {rate}" for each in loads if (rate := behind(each)))))
 
 
 def breathless(workload: str | None, stage: Stage) -> float:
-    """Return for which share of a load, or of all, planc had no time to spare."""
+    """Return the fraction of a load's time, or of all loads', in which planc was overloaded."""
     loads = timeline_of(workload, stage).intervals(Window())
     return loads.shared(Intervals.union(stage.strain.spans)).duration / (loads.duration or 1.0)
 
 
 def behind(load: Load) -> str:
-    """Say which rate a load was asked for and did not reach; empty where it did."""
+    """Describe the requested and the achieved rate of a load that fell short. Otherwise return
+    "".
+    """
     if not load.open_loop or load.sent >= REACHED * load.offered or not load.seconds:
         return ""
     asked, reached = load.offered / load.seconds, load.sent / load.seconds
-    return f"reached {reached:,.0f}/s of the {asked:,.0f}/s that were asked for"
+    return f"reached {reached:,.0f}/s of the requested {asked:,.0f}/s"

@@ -1,4 +1,4 @@
-"""Explains HTTP responses in a load that limit what the checkers can conclude."""
+"""Warnings about HTTP responses in a load that limit what the checkers can conclude."""
 
 from __future__ import annotations
 
@@ -18,9 +18,9 @@ if TYPE_CHECKING:
 
 
 def undecodable_bodies(stage: Stage) -> Iterator[str]:
-    """Yield a doubt where a load got bodies that it could not decode: they may hide corrupt data.
+    """Yield a reason if a load received bodies that it could not decode, which may hide corruption.
 
-    A truncated body is no reason for doubt, because any crash can cause one.
+    A truncated body is ignored, because any crash can cause one.
     """
     loads = {each.name for each in stage.workloads if each.client.over == "http"}
     if not loads or all(each.concern is Concern.SERVICE for each in stage.summary.expectations):

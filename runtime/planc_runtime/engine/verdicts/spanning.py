@@ -1,4 +1,4 @@
-"""Turns a pass into inconclusive where its evidence does not span the faults of the run."""
+"""Checks that the evidence of a pass spans the run's faults. Otherwise the pass is inconclusive."""
 
 from __future__ import annotations
 
@@ -18,11 +18,11 @@ OF_MESSAGES = frozenset({"at-least-once", "exactly-once", "queue-total"})
 _OF_DATA = OF_MESSAGES | {"linearizable", "set-total", "counter-total"}
 """Properties that a system breaks if it forgets its data."""
 _OF_SEQUENCES = {"unique-ids": "id", "fenced": "token"}
-"""Properties that a system breaks if it begins to count again."""
+"""Properties that a system breaks if it resets a counter."""
 
 
 def faults_of(records: Sequence[FaultSummary], nodes: int) -> list[Fault]:
-    """Return the faults that were injected into a scenario with so many nodes."""
+    """Return the injected faults of a scenario that has this number of nodes."""
     return [
         Fault(
             each.name,
@@ -58,15 +58,15 @@ def durable_across(
 
 
 def lacks_survivors(history: History, faults: Sequence[Fault]) -> bool:
-    """Say whether some restart is not followed by a read of data from before it."""
+    """Return whether some restart is not followed by a read of data from before it."""
     restarts = _restarts(faults)
     return bool(restarts) and bool(Evidence([judged_form(history)]).unspanned(restarts))
 
 
 def kept_across(prop: str, verdict: Verdict, history: History, faults: Sequence[Fault]) -> Verdict:
-    """Return a verdict on a property if the run could show that a restart makes the system forget.
+    """Return the verdict on a property if the run could have shown data loss in a restart.
 
-    Of the restarts that one statement injects, one is enough.
+    One restart per statement is enough.
     """
     restarts = _restarts(faults)
     if verdict.result is not Result.PASSED or not restarts:
@@ -107,5 +107,5 @@ def _not_read_back(fault: Fault, evidence: Evidence) -> str:
 
 
 def _doubted(verdict: Verdict, reason: str) -> Verdict:
-    """Return an inconclusive verdict, without the power of a pass that proved nothing."""
+    """Return an inconclusive verdict, without the power analysis of the pass that it replaces."""
     return Verdict(Result.INCONCLUSIVE, reason, verdict.wanted)

@@ -71,7 +71,7 @@ def _timeline(stage: Stage) -> Timeline:
 
 
 def _reads_nodes(condition: Any) -> bool:
-    """Say whether a condition depends on the running system, and not only on recorded values."""
+    """Return whether a condition depends on the running system, and not only on recorded values."""
     return any(
         isinstance(part, Cluster | Mock | OneNode | InRole | CountBy)
         or (isinstance(part, Known) and isinstance(part.known, NodeSet))

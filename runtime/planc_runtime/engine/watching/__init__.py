@@ -1,1 +1,1 @@
-"""What is seen of a running system: roles, states, resources, metrics, when logs were written."""
+"""Monitoring of a running system: statuses, conditions, exits, resources, metrics and logs."""

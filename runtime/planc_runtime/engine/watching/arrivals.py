@@ -1,10 +1,9 @@
-"""When the nodes wrote their logs: what lets a report open a log at a moment of the run.
+"""Timestamps for node logs, which let a report open a log at a given time of the run.
 
-A node writes into its log by itself, and whatever stood between would change how fast it may. So
-nothing is stamped: the observer looks at the length of each log as often as at the node, and notes
-every new length with the time. A line is then known to have arrived between two looks, which is as
-exact as a node's role is known. The lengths are kept out of the event log: a log may hold paths
-and so have another length on another machine.
+A node writes its log directly, because a pipe through planc would change its speed. The observer
+therefore records the size of each log whenever it polls the node, which dates a line as precisely
+as a role. The sizes are not in the event log, because a log may contain paths and so differ between
+hosts.
 """
 
 from __future__ import annotations
@@ -20,10 +19,9 @@ from planc_runtime.engine.nodes.node import ClusterNode
 
 
 class Arrivals:
-    """Appends a line `{"log", "size", "t"}` whenever a log has become longer.
+    """Writer that appends a line `{"log", "size", "t"}` whenever a log has grown.
 
-    No file is made where nothing is written. What cannot be noted is left out: a report then shows
-    the log without times.
+    The file is created on first use. Write errors are ignored, and the report then shows no times.
     """
 
     def __init__(self, path: Path, clock: Callable[[], float]) -> None:
@@ -34,7 +32,7 @@ class Arrivals:
         self._closed = False
 
     def look(self, node: ClusterNode) -> None:
-        """Note the length of a node's log if it is another than at the last look."""
+        """Record the size of a node's log if it has changed."""
         with contextlib.suppress(OSError):
             size = os.stat(node.placement.log).st_size
             name = node.placement.log.name
@@ -42,12 +40,12 @@ class Arrivals:
                 self.grew(name, size, self._clock())
 
     def grew(self, name: str, size: int, now: float) -> None:
-        """Note how long a log has become, and when."""
+        """Record the new size of a log and the time."""
         self._sizes[name] = size
         self._note({"log": name, "size": size, "t": round(now, 6)})
 
     def close(self) -> None:
-        """End it; what nodes write while they are ended is not of the run."""
+        """Close the file. Output during tear-down is not part of the run."""
         self._closed = True
         if self._file is not None:
             with contextlib.suppress(OSError):

@@ -1,4 +1,4 @@
-"""When the nodes waited for a CPU, which may explain a time bound that they missed."""
+"""Measurement of the nodes' waits for a CPU, which may explain a missed time bound."""
 
 from __future__ import annotations
 
@@ -11,16 +11,18 @@ from typing import NamedTuple
 from planc_runtime.errors import PlancError
 
 PERIOD = 0.1
-"""The least number of seconds between two readings."""
+"""The minimum number of seconds between two readings."""
 _COST = 0.01
-"""The share of one CPU that the readings may take; they get rarer with the number of threads."""
+"""The fraction of one CPU that the readings may use. With many threads they become less
+frequent.
+"""
 _STARVED = 0.5
 """The share of a period in which nodes must have waited for the whole period to be discounted."""
 _SLOWED = 0.25
 """The same for a whole load or a whole deadline."""
 _NEGLIGIBLE = 0.01
-"""The share that nodes wait on an idle machine as well."""
-ADVICE = "run it on a less busy machine, or with fewer scenarios in parallel"
+"""The fraction of time that nodes wait even on an idle host."""
+ADVICE = "run it on a less busy host, or with fewer scenarios in parallel"
 
 
 class Period(NamedTuple):
@@ -59,16 +61,16 @@ class CpuWaits:
         return [*spans, (start, end)] if self.slowed(start, end) else spans
 
     def slowed(self, start: float, end: float) -> bool:
-        """Say whether nodes waited for a large share of the time between two moments."""
+        """Return whether the nodes waited for a large part of an interval."""
         return self.around(start, end) > _SLOWED * max(end - start, PERIOD)
 
     def around(self, start: float, end: float) -> float:
-        """Return the most that nodes can have waited between two moments."""
+        """Return an upper bound on the nodes' wait in an interval."""
         first = bisect_right(self.periods, start, key=lambda period: period.end)
         last = bisect_left(self.periods, end, key=lambda period: period.start)
         return min(end - start, sum(period.waited for period in self.periods[first:last]))
 
     def report(self, start: float, end: float) -> str:
-        """Describe the wait between two moments, and what to change."""
+        """Describe the wait in an interval, with a remedy."""
         share = self.around(start, end) / max(end - start, PERIOD)
         return f"the nodes waited for a CPU in {share:.0%} of that time; {ADVICE}"

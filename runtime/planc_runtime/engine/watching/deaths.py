@@ -1,4 +1,4 @@
-"""Nodes that end by themselves, and whether the plan has a part in it."""
+"""Detection of nodes that exit unexpectedly, and of the faults that may explain an exit."""
 
 from __future__ import annotations
 
@@ -17,30 +17,30 @@ if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
 
 AFTERMATH = 2.0
-"""Seconds after a trouble's end in which a node may still end of it."""
+"""Seconds after a fault is healed in which it may still explain an exit."""
 
 
 @dataclass(frozen=True, slots=True)
 class Death:
     node: str
     said: str
-    """How it ended, and when that was seen."""
+    """The exit status, and the time at which the exit was detected."""
     meant: str
-    """What of the plan it ended of; empty where nothing in the plan ended it."""
+    """The part of the plan that caused or allows the exit. Empty if there is none."""
     log: str
-    """Where the node's log is."""
+    """The path of the node's log."""
     last: tuple[str, ...]
     """The last lines of its log."""
 
     def __str__(self) -> str:
         shown = "".join(f"\n    {line}" for line in self.last)
-        lines = f"; the last lines:{shown}" if shown else ", and empty"
+        lines = f"; the last lines:{shown}" if shown else ", which is empty"
         meant = f" ({self.meant})" if self.meant else ""
         return f"node {self.node} {self.said}{meant}; its log is {self.log}{lines}"
 
 
 class Deaths:
-    """Takes note of every node that ended though nobody ended it, once for each of its lives."""
+    """Recorder of the exits that planc did not request, at most one per incarnation."""
 
     def __init__(self, stage: Stage) -> None:
         self._stage = stage
@@ -53,7 +53,7 @@ class Deaths:
             return
         self._seen.add(key)
         node.forget()
-        how = f"ended by itself, with {ending(node.node.exit_status)}"
+        how = f"exited unexpectedly, with {ending(node.node.exit_status)}"
         meant = self._meant(node)
         proof = f"{how}: {meant}" if meant else how
         self._stage.tell("node", node=node.name, state=node.state.value, proof=proof)
@@ -62,7 +62,7 @@ class Deaths:
         self.all.append(Death(node.machine, said, meant, str(log), tuple(last_lines(log))))
 
     def _meant(self, node: ClusterNode) -> str:
-        """Say by what the plan brought an end about, or that it allows it."""
+        """Return the fault that explains an exit, or the setting that allows it."""
         if node.service.mortal:
             return f"the service {node.service.name} is `mortal`"
         if self._stage.declaration.mortal:
@@ -79,12 +79,13 @@ def _can_end(trouble: Trouble, now: float) -> bool:
     word = FAULTS[trouble.kind]
     if not word.deadly or record.hold is InjectionStatus.SKIPPED:
         return False
-    # What is over at once is still there when the node reads its files again.
+    # An instantaneous fault, such as file damage, can kill the node whenever it next reads the
+    # file.
     return not word.lasts or record.end is None or now <= record.end + AFTERMATH
 
 
 def ending(status: int | None) -> str:
-    """Return an exit status in words: with its name where it is a signal's."""
+    """Describe an exit status, with the name of the signal if there was one."""
     if status is None:
         return "an unknown status"
     if status >= 0:

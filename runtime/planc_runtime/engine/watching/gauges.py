@@ -1,4 +1,4 @@
-"""What probes read off the nodes over time: memory, open files."""
+"""Periodic readings of the nodes' memory and open files."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ ASKED_BY = frozenset({"memory_growth", "open_files_of", "open_files_growth"})
 
 
 class Gauges:
-    """Probes every running node while the scenario lasts, if the scenario asks for it at all."""
+    """Sampler of every running node, active only if the scenario uses these measures."""
 
     def __init__(self, stage: Stage) -> None:
         self._stage = stage
@@ -39,9 +39,9 @@ class Gauges:
             await asyncio.gather(self._task, return_exceptions=True)
 
     def readings(self, target: Expr, what: str) -> Mapping[str, Sequence[tuple[float, float]]]:
-        """Return what was read of some nodes ("memory", "files"), node by node, with the times.
+        """Return the (time, value) readings of "memory" or "files" for each node of a target.
 
-        A backend that cannot tell it leaves nothing.
+        The lists are empty if the backend cannot measure the resource.
         """
         nodes = patients_in(target, self._stage, self._stage.rng("gauges"))
         return {

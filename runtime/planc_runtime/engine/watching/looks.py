@@ -1,4 +1,4 @@
-"""One look at a condition: whether it holds, whatever those are that do not say what they are."""
+"""Evaluation of a condition at one instant, allowing for nodes whose state is unknown."""
 
 from __future__ import annotations
 
@@ -22,23 +22,26 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class Look:
-    """One evaluation: whether it holds (None: that cannot be said), and what was seen."""
+    """The result of one evaluation, with the observed values. `holds` is None if it is
+    undecided.
+    """
 
     holds: bool | None
     seen: Sequence[str] = ()
     doubts: Sequence[str] = ()
-    """What nodes did not show of themselves, where that is why it cannot be said."""
+    """The missing node states that left the condition undecided."""
     accused: bool = False
-    """Whether that is theirs to answer for: they did answer before, and what is seen since does
-    not do."""
+    """True if the nodes are at fault: they responded earlier, and the known state fails the
+    condition.
+    """
     mistake: str = ""
-    """What is wrong with the condition itself."""
+    """An error in the condition itself."""
     roles: Sequence[tuple[str, str]] = ()
-    """The roles that it asks for, each with its cluster."""
+    """The (cluster, role) pairs that the condition refers to."""
 
     @property
     def unseen(self) -> bool:
-        """Whether nothing can be said because nodes did not show themselves."""
+        """True if the condition is undecided because nodes never reported their state."""
         return self.holds is None and bool(self.doubts) and not self.accused
 
 
@@ -49,7 +52,9 @@ _PLAIN = (
 
 
 def is_plain(condition: Any) -> bool:
-    """Say whether a condition only compares what is known: it asks, draws and replaces nothing."""
+    """Return whether a condition only compares known values, without requests, draws or
+    defaults.
+    """
     if not isinstance(condition, Expr):
         return True
     usual = type(condition) in _PLAIN and not getattr(condition, "wants_scope", False)
@@ -57,10 +62,10 @@ def is_plain(condition: Any) -> bool:
 
 
 async def look(condition: Any, stage: Stage, since: float, quiet: bool | None = None) -> Look:
-    """Evaluate a condition against what is known now.
+    """Evaluate a condition against the current observations.
 
-    Where a plain one comes to `quiet`, nobody wants to know what was seen: conditions are looked at
-    a hundred times a second.
+    If a plain condition evaluates to `quiet`, the observed values are not collected. This saves
+    time, because conditions are evaluated a hundred times a second.
     """
     if quiet is not None:
         view = Supposing(stage.view)
@@ -93,7 +98,7 @@ async def look(condition: Any, stage: Stage, since: float, quiet: bool | None = 
 
 
 def _is_certain(condition: Any, scope: Scope, view: Supposing, found: bool | None) -> bool:
-    """Say whether it comes to the same, however many of the doubtful are in the role as well."""
+    """Return whether the result is the same however many unresponsive nodes also have the role."""
     try:
         for others in range(1, view.most + 1):
             view.others = others

@@ -1,4 +1,4 @@
-"""What nodes said to each other, as a file of the scenario."""
+"""The log of messages between nodes, `messages.jsonl`."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ NAME = "messages.jsonl"
 
 
 def write_messages(folder: Path, messages: Iterable[Mapping[str, Any]]) -> None:
-    """Write them into a scenario's folder; without any there is no file."""
+    """Write the messages to a scenario's folder. No file is created if there are none."""
     encode = json.JSONEncoder(ensure_ascii=False).encode
     rows = [encode(row) + "\n" for row in messages]
     if rows:

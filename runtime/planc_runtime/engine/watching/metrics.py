@@ -1,8 +1,8 @@
-"""Prometheus metrics of the nodes, read again and again while a scenario runs.
+"""Scraper for the nodes' Prometheus metrics.
 
-A page is kept as it came, compressed, and looked into when an expectation asks: what a plan wants
-of it is known by then, and reading whole pages would cost more than the load. All pages of a node
-are left in the scenario's folder, `metrics/<node>.txt.gz`.
+Pages are stored compressed and parsed only when an expectation needs a metric, because parsing
+whole pages would cost more than the load. All pages of a node are saved as `metrics/<node>.txt.gz`
+in the scenario's folder.
 """
 
 from __future__ import annotations
@@ -44,21 +44,21 @@ if TYPE_CHECKING:
 
 ASKED_BY = "of_metric"
 EVERY = 1.0
-"""Seconds between two readings of a service that does not say."""
+"""The default number of seconds between two scrapes."""
 PATIENCE = 2.0
-"""Seconds that a page may take; a longer one is a gap."""
+"""The timeout of a scrape in seconds. A slower scrape is a gap in the series."""
 _MOST = 32 * 1024 * 1024
-"""Bytes of compressed pages of one node that are kept; then it is read no more."""
+"""The maximum size of a node's compressed pages, after which scraping stops."""
 
 
 @dataclass(slots=True)
 class Reading:
     moment: float
     page: bytes | None
-    """Compressed; None where there was no answer."""
+    """The compressed page, or None if the scrape failed."""
     reason: str = ""
     incarnation: int = 0
-    """How often the node had been started."""
+    """The number of times that the node had been started."""
 
     @property
     def text(self) -> str:
@@ -67,7 +67,7 @@ class Reading:
 
 @dataclass(slots=True)
 class Readings:
-    """What was read of one node, and what could not be."""
+    """The successful and failed scrapes of one node."""
 
     all: list[Reading] = field(default_factory=list)
     size: int = 0
@@ -81,9 +81,8 @@ class Readings:
 
 
 class Scraper:
-    """Reads the metrics of all nodes that show any, if the scenario asks for a metric at all.
-
-    A service that says where its metrics are is read in any case.
+    """Scraper of all nodes if the scenario uses a metric, or else of services that declare
+    `metrics`.
     """
 
     def __init__(self, stage: Stage) -> None:
@@ -94,7 +93,7 @@ class Scraper:
         self._bell = Bell()
 
     def watch(self, nodes: Iterable[ClusterNode]) -> None:
-        """Begin to read nodes; a second time does nothing."""
+        """Start scraping the nodes that are not being scraped yet."""
         asked = ASKED_BY in needs_of(self._stage.declaration.body).words
         for node in nodes:
             if node not in self._tasks and (asked or node.service.metrics is not None):
@@ -107,7 +106,7 @@ class Scraper:
         self._bell.ring()
 
     async def look(self, nodes: Iterable[ClusterNode]) -> None:
-        """Read some nodes now: what is expected of this moment is judged by this moment."""
+        """Scrape some nodes now, so that an expectation sees current values."""
         await asyncio.gather(*(self._look(node) for node in nodes if node in self._readings))
 
     async def close(self) -> None:
@@ -118,7 +117,7 @@ class Scraper:
             asker.drop()
 
     def store(self) -> None:
-        """Write all pages, each below a comment that says when it was read."""
+        """Write all pages, each preceded by a comment with the time of its scrape."""
         folder = self._stage.folder / "metrics"
         for node, readings in self._readings.items():
             with writing(folder):
@@ -133,7 +132,7 @@ class Scraper:
     def scraped(
         self, nodes: Iterable[ClusterNode], name: str, labels: Mapping[str, str]
     ) -> dict[str, Scraped]:
-        """Return what nodes showed of a metric over time; raises Missing where none did.
+        """Return the series of a metric for each node. Raises Missing if no node exposed it.
 
         A metric that has a label with other values only has counted nothing for this value yet.
         A label that no series has at all is probably misspelt, so that raises Missing as well.
@@ -166,11 +165,11 @@ class Scraper:
         return found
 
     def last_failures(self, node: ClusterNode) -> list[Reading]:
-        """Return the failed readings of a node that no answered one has followed."""
+        """Return the failed scrapes of a node since its last successful one."""
         readings = reversed(self._readings.get(node, Readings()).all)
         return list(takewhile(lambda reading: reading.page is None, readings))[::-1]
 
-    # --- reading --------------------------------------------------------------------------------
+    # --- scraping
 
     async def _watch(self, node: ClusterNode) -> None:
         declared = node.service.metrics
@@ -195,12 +194,12 @@ class Scraper:
         except (NoAnswer, Missing, OSError) as silent:
             readings.add(Reading(moment, None, str(silent)))
             return
-        # A look of its own may have overtaken one on schedule.
+        # An extra scrape may have overtaken a scheduled one.
         if not readings.all or readings.all[-1].moment < moment:
             readings.add(Reading(moment, page, incarnation=node.starts))
 
     async def page(self, node: ClusterNode) -> str:
-        """Ask a node for its metrics now; raises NoAnswer, Missing, OSError."""
+        """Fetch a node's metrics page. Raises ProbeFailed, Missing or OSError."""
         scope = self._stage.scope().with_names(**node.names())
         request = node.service.metrics.request if node.service.metrics else default_request(node)
         match request:
@@ -218,10 +217,10 @@ class Scraper:
                     )
                 except StepFailed as silent:
                     raise NoAnswer(silent.message) from silent
-        raise NoAnswer(f"{type(request).__name__} is no way to read metrics")
+        raise NoAnswer(f"{type(request).__name__} cannot read metrics")
 
     async def _over_http(self, node: ClusterNode, request: Http, scope: Scope) -> str:
-        # Not the observer's connection: a slow page would make it wait for the node's status.
+        # A separate connection keeps a slow page from delaying the status probes.
         if node not in self._askers:
             self._askers[node] = node.asker(request.port)
         answer = await self._askers[node].ask(question_of(request, scope), PATIENCE)
@@ -234,7 +233,7 @@ class Scraper:
 
 
 def default_request(node: ClusterNode) -> Http:
-    """Return where the metrics of a service are that does not say: on its first port."""
+    """Return the default request for metrics: `GET /metrics` on the first port."""
     ports = list(node.placement.ports)
     return Http("GET", "/metrics", port=ports[0] if ports else None)
 
@@ -253,7 +252,7 @@ def _check_labels(pages: list[str], name: str, labels: Mapping[str, str]) -> Non
 
 
 def _scraped(readings: list[Reading], values: list[dict[Labels, float]]) -> Scraped:
-    """Lay the samples of each set of labels beside the moments of the readings."""
+    """Align the samples of each label set with the times of the scrapes."""
     moments: list[float] = []
     behind_gap: set[int] = set()
     gap = False

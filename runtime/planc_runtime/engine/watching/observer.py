@@ -1,9 +1,7 @@
-"""Look at every node again and again, and remember who was seen as what.
+"""The observer, which polls the status of every running node at a fixed period.
 
-Roles and states of a distributed system are known only by asking. The observer asks each running
-node for its status at a fixed period, keeps the latest answer, and wakes whoever waits for a
-condition whenever something is different. What it remembers over time is only what
-`count(... by FIELD)` needs: which nodes were seen in a role for each value of a field.
+It stores the latest status on the node, updates the `Observations`, and wakes the tasks that are
+waiting for a condition.
 """
 
 from __future__ import annotations
@@ -27,14 +25,14 @@ if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
 
 PERIOD = {"sim": 0.05}
-"""Seconds between two looks at a node: of virtual time on sim, of real time elsewhere."""
+"""Seconds between two polls of a node, in virtual time on `sim` and in real time elsewhere."""
 REAL_PERIOD = 0.1
 FIRST_SIGHT = 5.0
-"""Seconds in which a node that has just been started should show a status."""
+"""Seconds to wait for the first status of a node that has just started."""
 
 
 class Bell:
-    """Wakes everybody who waits, at once."""
+    """A notification that wakes all waiting tasks at once."""
 
     def __init__(self) -> None:
         self._waiting: list[asyncio.Future[None]] = []
@@ -53,13 +51,15 @@ class Bell:
 
 @dataclass(slots=True)
 class Sightings:
-    """Who was seen in one role, by the values of one status field; with the last time."""
+    """The nodes that were seen in one role, with the last time, by the value of one status
+    field.
+    """
 
     values: dict[str, Any] = field(default_factory=dict)
     seen: dict[str, dict[ClusterNode, float]] = field(default_factory=dict)
 
     def add(self, value: Any, node: ClusterNode, now: float) -> None:
-        # Most are numbers, of terms or versions.
+        # Most values are integers, such as terms or versions.
         key = str(value) if type(value) is int else _encode(value)
         self.values[key] = value
         self.seen.setdefault(key, {})[node] = now
@@ -88,13 +88,13 @@ class Observer:
         self.deaths = Deaths(stage)
 
     def watch(self, node: ClusterNode) -> None:
-        """Begin to look at a node; a second time does nothing."""
+        """Start polling a node, unless it is already being polled."""
         if node not in self._tasks:
             name = f"observe {node.name}"
             self._tasks[node] = asyncio.create_task(self._watch(node), name=name)
 
     async def close(self) -> None:
-        # An author's status function may swallow the cancellation: the loop must end all the same.
+        # A user's status function may swallow the cancellation, and the loop must still end.
         self._closed = True
         for task in self._tasks.values():
             task.cancel()
@@ -104,12 +104,12 @@ class Observer:
             node.forget()
 
     def notice_deaths(self) -> None:
-        """Look once more who is not there any more."""
+        """Check all nodes for unexpected exits once more."""
         for node in self._tasks:
             self.deaths.look(node)
 
     def most_seen(self, cluster: str, role: str, by: str, since: float) -> tuple[Any, NodeSet]:
-        """Answer `count(ROLE(cluster) by FIELD)`; what is asked for is remembered from then on."""
+        """Evaluate `count(ROLE(cluster) by FIELD)`. The field is tracked from the first call on."""
         key = (cluster, role, by)
         if key not in self._sightings:
             self._sightings[key] = Sightings()
@@ -119,7 +119,7 @@ class Observer:
         return value, NodeSet(nodes)
 
     async def first_sight(self, nodes: Sequence[ClusterNode]) -> None:
-        """Wait a while until every running node has been seen: `leader(C)` then has a meaning."""
+        """Wait briefly until every running node has reported a status, so that roles are known."""
         asked = [node for node in nodes if node.service.status is not None]
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(FIRST_SIGHT):
@@ -127,12 +127,12 @@ class Observer:
                     await self.bell.wait()
 
     async def look_at_all(self) -> None:
-        """Ask every running node now: what is expected of this moment is judged by this moment."""
+        """Poll every running node now, so that an expectation sees the current state."""
         running = [node for node in self._tasks if node.running]
         await asyncio.gather(*(self.look(node) for node in running))
 
     async def look(self, node: ClusterNode) -> None:
-        """Ask a node for its status now; forgets it when there is no answer."""
+        """Poll a node now, and discard its status if it does not respond."""
         if node.service.status is None:
             return
         life = node.starts
@@ -157,7 +157,8 @@ class Observer:
             self._stage.arrivals.look(node)
             self.deaths.look(node)
             self.sights.note(node)
-            # Files, logs and time itself may matter to a condition: it is looked at in any case.
+            # A condition may also depend on files, logs or time, so it is evaluated after every
+            # poll.
             self.bell.ring()
             late = clock() - began
             await asyncio.sleep(max(self._period - late % self._period, 0.001))
@@ -165,7 +166,7 @@ class Observer:
     def _learn(self, node: ClusterNode, status: Any) -> None:
         role, unclear = role_of(node, status)
         if unclear and role == "follower" and not self.sights.held(node.cluster, "leader"):
-            # Nobody has shown yet what a leader shows: this one may be one.
+            # No leader has been recognized yet, so this node could be one.
             role = None
         changed = node.learn(status, role)
         self.sights.answered(node, unclear)

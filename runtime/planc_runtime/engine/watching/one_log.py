@@ -1,7 +1,7 @@
-"""One log of all nodes, where it is known when each line was written: on a simulator.
+"""The merged log of all nodes, written on backends that know the time of each line.
 
-Lines stand in the order of time, and at one instant in the order in which they were written. As an
-effect is never written before its cause, and never earlier, that is the order of causes too.
+Lines are ordered by time, and lines with equal times in the order of writing. This is also a causal
+order.
 """
 
 from __future__ import annotations
@@ -12,11 +12,11 @@ from pathlib import Path
 
 NAME = "log.txt"
 NOTES = "lines.jsonl"
-"""When each line was written: there until the log is made of it."""
+"""The temporary file with the time of each line, which is deleted after merging."""
 
 
 def write_one_log(folder: Path) -> None:
-    """Write it into a scenario's folder, from its logs and the notes of when they grew."""
+    """Merge the logs in a scenario's folder, using the recorded times at which they grew."""
     found = sorted(_pieces(folder), key=lambda each: each[0])
     (folder / NOTES).unlink(missing_ok=True)
     if not found:
@@ -29,7 +29,7 @@ def write_one_log(folder: Path) -> None:
 
 
 def _pieces(folder: Path) -> Iterator[tuple[float, str, str]]:
-    """Yield what was written at a time: second, node, text."""
+    """Yield each piece of output as (time, node, text)."""
     contents: dict[str, bytes] = {}
     begins: dict[str, int] = {}
     try:
@@ -39,7 +39,7 @@ def _pieces(folder: Path) -> Iterator[tuple[float, str, str]]:
             if name not in contents:
                 contents[name] = (folder / "logs" / name).read_bytes()
             begin = begins.get(name, 0)
-            # A look may come in the middle of a line.
+            # A recorded size may be in the middle of a line.
             end = begins[name] = max(begin, contents[name].rfind(b"\n", begin, size) + 1)
             if end > begin:
                 text = contents[name][begin:end].decode("utf-8", "replace")

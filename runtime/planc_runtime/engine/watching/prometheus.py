@@ -1,7 +1,7 @@
-"""Figures from a page in the Prometheus text format, read by the parser of its own project.
+"""Extraction of samples from a page in the Prometheus text format.
 
-That parser reads a page sign by sign, and a page may have thousands of samples of which a plan
-wants one: only the lines of that one are given to it.
+The official parser is slow and a page may have thousands of samples, so it receives only the lines
+of the requested metric.
 """
 
 from __future__ import annotations
@@ -18,13 +18,13 @@ Labels = tuple[tuple[str, str], ...]
 
 
 class Unreadable(Exception):
-    """The lines of a metric, or a selector, do not keep to the format; the text says which."""
+    """The lines of a metric, or a selector, are malformed."""
 
 
 def series(page: str, name: str, labels: Mapping[str, str] | None = None) -> dict[Labels, float]:
-    """Return the samples of a metric by their labels, of those with all `labels`.
+    """Return the samples of a metric that have all `labels`, keyed by their label sets.
 
-    `name` is that of the samples: `x_total`, `x_bucket`, `x_count`. Raises Unreadable.
+    `name` is the sample name, such as `x_total`, `x_bucket` or `x_count`. Raises InvalidMetrics.
     """
     lines = [line for line in page.split("\n") if name in line and _name(line) == name]
     found: dict[Labels, float] = {}
@@ -46,33 +46,33 @@ def _matches(labels: Mapping[str, str], name: str, wanted: str) -> bool:
 
 
 def label_names(page: str, name: str) -> set[str]:
-    """Return the names of all labels that a metric has on a page; raises Unreadable."""
+    """Return the names of all labels that a metric has on a page. Raises InvalidMetrics."""
     return {label for labels in series(page, name) for label, _ in labels}
 
 
 def is_shown(page: str, name: str) -> bool:
-    """Say whether a page has a metric at all, with whatever labels."""
+    """Return whether a page contains a metric, with any labels."""
     return any(_name(line) == name for line in page.split("\n"))
 
 
 def selector(wanted: str) -> tuple[str, dict[str, str]]:
-    """Take `name{label="value"}` apart, as in PromQL; raises Unreadable."""
+    """Parse a PromQL selector such as `name{label="value"}`. Raises InvalidMetrics."""
     name = _name(wanted)
     if not name:
-        raise Unreadable(f"{wanted!r} is no name of a metric")
+        raise Unreadable(f"{wanted!r} is not a metric name")
     if name == wanted.strip():
         return name, {}
     found = _parsed([f"{wanted.strip()} 0"])
     told = wanted.partition("{")[2].strip(" }")
     if len(found) != 1 or not wanted.strip().endswith("}") or (told and not found[0][0]):
-        raise Unreadable(f"{wanted!r} is no name of a metric")
+        raise Unreadable(f"{wanted!r} is not a metric name")
     return name, found[0][0]
 
 
 def figure(page: str, wanted: str) -> float | None:
-    """Return the sum of the samples that a selector chooses; None where there are none.
+    """Return the sum of the samples that match a selector, or None if there are none.
 
-    NaN is no observation and is left out. Raises Unreadable where nothing else is there.
+    NaN samples are ignored. Raises InvalidMetrics if all samples are NaN.
     """
     found = series(page, *selector(wanted)).values()
     numbers = [value for value in found if not math.isnan(value)]
@@ -82,13 +82,13 @@ def figure(page: str, wanted: str) -> float | None:
 
 
 def _name(line: str) -> str:
-    """Return the name that a line begins with; "" for a comment and for what is no sample."""
+    """Return the metric name of a sample line, or an empty string for any other line."""
     found = _NAME.match(line)
     return (found[1] or found[2]) if found else ""
 
 
 def _parsed(lines: list[str]) -> list[tuple[dict[str, str], float]]:
-    # Imported when there is something to read: it takes longer than a small scenario.
+    # The import is deferred because it takes longer than a small scenario.
     from prometheus_client.parser import text_string_to_metric_families
 
     text = "".join(f"{line}\n" for line in lines)

@@ -1,8 +1,7 @@
-"""What was known of the state of each node, and when: the worth of whatever is said of states.
+"""The record of which nodes' states were known at which times, and of the roles that they had.
 
-A node that does not run because the plan ended or froze it, or that has only just been started,
-leads nobody and has nothing to say: that time counts neither as known nor as unknown. Any other
-silence is time of which nobody can say anything.
+Time in which a node is stopped, paused or starting counts as neither known nor unknown, because
+such a node has no role. Any other time without a status is unknown.
 """
 
 from __future__ import annotations
@@ -14,19 +13,19 @@ from enum import StrEnum
 from planc_runtime.engine.nodes.node import ClusterNode
 
 STARTING = 5.0
-"""Seconds in which a node that was started need not yet show a status."""
+"""Seconds after its start in which a node need not report a status."""
 
 
 class Standing(StrEnum):
     KNOWN = "known"
     AWAY = "away"
-    """It did not run, or had only just been started."""
+    """The node was not running, or had only just started."""
     SILENT = "silent"
 
 
 @dataclass(frozen=True, slots=True)
 class Share:
-    """How long a node was known, silent and away, in seconds."""
+    """The seconds for which a node was known, silent and away."""
 
     known: float = 0.0
     silent: float = 0.0
@@ -34,7 +33,9 @@ class Share:
 
     @property
     def of_time(self) -> float:
-        """The known share of the time in which the node had something to say."""
+        """The fraction of time in which the node was known, excluding the time in which it was
+        away.
+        """
         whole = self.known + self.silent
         return self.known / whole if whole else 1.0
 
@@ -44,11 +45,11 @@ class _Record:
     changes: list[tuple[float, Standing]] = field(default_factory=list)
     life: int = -1
     began: float = 0.0
-    """When the life that is numbered `life` was first looked at."""
+    """The time at which the incarnation `life` was first polled."""
     answered: int = -1
-    """The last life in which it answered."""
+    """The last incarnation that responded."""
     unclear: str = ""
-    """Why its last status does not tell its role."""
+    """The reason why the last status does not determine a role."""
 
 
 class Sights:
@@ -57,10 +58,10 @@ class Sights:
         self._records: dict[ClusterNode, _Record] = {}
         self._held: set[tuple[str, str]] = set()
 
-    # --- what the observer notes --------------------------------------------------------------
+    # --- updates from the observer
 
     def answered(self, node: ClusterNode, unclear: str = "") -> None:
-        """Note a status, and why no role can be told from it, where that is so."""
+        """Record that a node reported a status, with the reason if its role is unclear."""
         record = self._of(node)
         record.answered, record.unclear = node.starts, unclear
         if node.role is not None:
@@ -68,12 +69,12 @@ class Sights:
         self.note(node)
 
     def note(self, node: ClusterNode) -> None:
-        """Note how a node stands now."""
+        """Record a node's current visibility."""
         record, standing = self._of(node), self.standing(node)
         if not record.changes or record.changes[-1][1] is not standing:
             record.changes.append((self._clock(), standing))
 
-    # --- what is asked ------------------------------------------------------------------------
+    # --- queries
 
     def standing(self, node: ClusterNode) -> Standing:
         if node.known:
@@ -81,38 +82,37 @@ class Sights:
         return Standing.AWAY if not node.running or self._is_fresh(node) else Standing.SILENT
 
     def _is_fresh(self, node: ClusterNode) -> bool:
-        """Say whether a node has only just been started, and may still have nothing to say."""
+        """Return whether a node has only just started and need not have a status yet."""
         record = self._of(node)
         young = record.answered != node.starts and self._clock() - record.began < STARTING
         return young and node.service.status is not None
 
     def held(self, cluster: str, role: str) -> bool:
-        """Say whether any node of a cluster was ever seen in a role."""
+        """Return whether any node of a cluster was ever seen in a role."""
         return (cluster, role) in self._held
 
     def doubt(self, node: ClusterNode, role: str | None = None) -> str | None:
-        """Say why a node may be in a role, or in any, without being seen in it.
-
-        None where it cannot be.
+        """Return why a node may have a role, or any role, that was not observed. Otherwise return
+        None.
         """
         unclear = self._of(node).unclear or None
         if unclear is None and node.known:
             return None
         match self.standing(node):
             case Standing.SILENT if node.service.status is None:
-                return f"{node.service.name} does not say where its status is read"
+                return f"{node.service.name} declares no `status`"
             case Standing.SILENT:
-                return node.silence or "it has not been asked since"
+                return node.silence or "it has not been polled since"
             case Standing.KNOWN if role is None or not self.held(node.cluster, role):
                 return unclear
         return None
 
     def fell_silent(self, node: ClusterNode) -> bool:
-        """Say whether a node showed its status before, and does so no more."""
+        """Return whether a node reported a status earlier and has stopped responding."""
         return node.spoke and self.standing(node) is Standing.SILENT
 
     def share(self, node: ClusterNode, since: float) -> Share:
-        """Return for how long a node was known from a moment until now."""
+        """Return how long a node was known, silent and away since a given time."""
         self.note(node)
         seconds = dict.fromkeys(Standing, 0.0)
         changes = self._of(node).changes

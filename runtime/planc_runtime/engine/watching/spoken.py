@@ -1,4 +1,4 @@
-"""Which nodes a condition is about, and for which share of the time they were known."""
+"""Analysis of the nodes and roles that a condition refers to."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 def shares(condition: Any, stage: Stage, since: float) -> dict[str, Share]:
-    """Return how long each node was known whose state a condition depends on, by its name."""
+    """Return the visibility of each node whose state a condition depends on, by name."""
     if not any(map(_asks_for_state, _inside(condition))):
         return {}
     named = {(node.cluster, node.name) for node in _named(condition, stage.scope())}
@@ -29,7 +29,7 @@ def shares(condition: Any, stage: Stage, since: float) -> dict[str, Share]:
 
 
 def told(found: Mapping[str, Share]) -> str:
-    """Say how much of the time was seen, with the node that was seen least."""
+    """Describe for how much of the time the nodes were known, naming the least known one."""
     if not found:
         return ""
     name, least = min(found.items(), key=lambda pair: pair[1].of_time)
@@ -41,9 +41,9 @@ def told(found: Mapping[str, Share]) -> str:
 
 
 def unheld(condition: Any, asked: Iterable[tuple[str, str]], stage: Stage) -> str | None:
-    """Say which role a condition speaks of that no node was ever seen in; None where none is.
+    """Describe a role in the condition that no node was ever seen in, or return None.
 
-    Where nobody ever was a leader, nothing shows that a leader would have been recognised.
+    If no node was ever a leader, the run does not show that a leader would have been recognized.
     """
     sights = stage.observer.sights
     for cluster, role in dict.fromkeys([*asked, *_compared(condition, stage.scope())]):
@@ -69,7 +69,7 @@ def _asks_for_state(expr: Expr) -> bool:
 
 
 def _named(thing: Any, scope: Scope) -> Iterator[Any]:
-    """Yield the nodes that stand in a condition, by themselves or as a cluster."""
+    """Yield the nodes that a condition names, individually or as a cluster."""
     match thing:
         case OneNode() | Cluster():
             try:
@@ -93,7 +93,7 @@ def _compared(condition: Any, scope: Scope) -> Iterator[tuple[str, str]]:
 
 
 def _is_role(thing: Any) -> bool:
-    """Say whether that is a role that a service declares, and no field of what a node shows."""
+    """Return whether an expression is a declared role, rather than a status field named `role`."""
     match thing:
         case Call(name="role"):
             return True

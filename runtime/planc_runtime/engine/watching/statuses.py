@@ -1,4 +1,4 @@
-"""What a node says of itself, and which role that makes; or which question it left unanswered."""
+"""Status probes, and the derivation of a node's role from its status."""
 
 from __future__ import annotations
 
@@ -22,14 +22,11 @@ if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
 
 PATIENCE = 1.0
-"""Seconds that a status may take; then the node counts as unknown until it answers again."""
+"""The timeout of a status probe in seconds. The node is then unknown until it responds again."""
 
 
 async def read_status(node: ClusterNode, stage: Stage) -> Any:
-    """Ask a node for its status.
-
-    Raises NoAnswer, which names the question and what came of it.
-    """
+    """Request a node's status. Raises ProbeFailed with the request and its result."""
     declared = node.service.status
     assert declared is not None
     scope = stage.scope(names=node.names())
@@ -49,7 +46,7 @@ async def read_status(node: ClusterNode, stage: Stage) -> Any:
                 return await stage.escape(reference, (node,), node.service.folder, OBSERVER)
             except (StepFailed, CannotRun) as silent:
                 raise NoAnswer(silent.message) from silent
-    raise NoAnswer(f"{type(declared.request).__name__} is no way to read a status")
+    raise NoAnswer(f"{type(declared.request).__name__} cannot read a status")
 
 
 async def _over_http(node: ClusterNode, request: Http, returns: Any, scope: Scope) -> Any:
@@ -69,12 +66,12 @@ async def _over_http(node: ClusterNode, request: Http, returns: Any, scope: Scop
     if isinstance(found, Undecodable):
         raise NoAnswer(told())
     if found is None and _is_no_json(names):
-        raise NoAnswer(f"{told()}: that is no JSON")
+        raise NoAnswer(f"{told()}: that is not JSON")
     return found
 
 
 def _read(returns: Any, scope: Scope, names: dict[str, Any], told: Callable[[], str]) -> Any:
-    """Take the status out of an answer; `told` says which, where that fails."""
+    """Extract the status from a response. `describe_response` supplies the text of an error."""
     if returns is None:
         return names.get("json", names)
     if type(returns) is Var and returns.name in names:
@@ -90,9 +87,9 @@ def _is_no_json(names: dict[str, Any]) -> bool:
 
 
 def role_of(node: ClusterNode, status: Any) -> tuple[str | None, str]:
-    """Return the first role whose condition holds, and why others could not be looked at.
+    """Return the first role whose condition holds, and why other roles could not be evaluated.
 
-    A service that tells leaders apart has followers even if it does not say so.
+    A service that declares a leader has an implicit follower role.
     """
     scope = Scope({**node.names(), "status": status})
     unclear: list[str] = []
@@ -101,6 +98,6 @@ def role_of(node: ClusterNode, status: Any) -> tuple[str | None, str]:
             if value_of(condition, scope):
                 return role, "; ".join(unclear)
         except Missing as missing:
-            unclear.append(f"whether it is {role} cannot be told: {missing.message}")
+            unclear.append(f"the role {role} could not be evaluated: {missing.message}")
     implied = "leader" in node.service.roles and "follower" not in node.service.roles
     return ("follower" if implied else None), "; ".join(unclear)

@@ -1,9 +1,9 @@
-"""The system as it may be: with those in a role that could be in it without being seen.
+"""A view of the cluster in which unresponsive nodes are assumed to have a role.
 
-A condition over roles holds for certain if it holds whoever of the nodes that do not say what they
-are leads as well. So it is evaluated once for what was seen, and once more for each number of
-others. `count(leaders(C)) <= 1` is then never true because nobody answered, and three leaders are
-too many whatever a fourth node is.
+A condition on roles is certain only if it holds whichever roles the unresponsive nodes have. It is
+therefore evaluated once as observed, and once for each number of additional nodes. Thus
+`count(leaders(C)) <= 1` never passes merely because no node responded, and three leaders are too
+many whatever a fourth node is.
 """
 
 from __future__ import annotations
@@ -16,17 +16,17 @@ from planc_runtime.plan.nodeset import NodeSet
 
 
 class Supposing:
-    """Plays `View`: what a stage shows, and as many of the doubtful as `others` says."""
+    """A `View` that adds `others` unresponsive nodes to each requested role."""
 
     def __init__(self, view: StageView) -> None:
         self._view = view
         self.others = 0
         self.most = 0
-        """How many there could be in any role that was asked for."""
+        """The largest number of unresponsive nodes that could have a requested role."""
         self.doubts: dict[ClusterNode, str] = {}
-        """Who they are, and why that cannot be told."""
+        """These nodes, each with the reason why its role is unknown."""
         self.asked: dict[tuple[str, str], None] = {}
-        """The roles that were asked for, each with its cluster."""
+        """The requested (cluster, role) pairs."""
 
     def cluster(self, name: str) -> NodeSet:
         return self._view.cluster(name)

@@ -1,4 +1,4 @@
-"""The system as expressions see it: the observer's knowledge, and questions on demand."""
+"""The `View` of the running system that expressions are evaluated against."""
 
 from __future__ import annotations
 
@@ -33,9 +33,9 @@ class StageView:
         return NodeSet(tuple(n for n in self._stage.nodes_of(cluster) if n.role == role))
 
     def doubtful(self, cluster: str, role: str, by: str | None = None) -> dict[ClusterNode, str]:
-        """Return who may be in a role without being seen in it, and why that cannot be told.
+        """Return the nodes that may have a role without being seen in it, each with the reason.
 
-        With `by`, also who is in it and does not show that field.
+        With `by`, also return the nodes that have the role but do not report that field.
         """
         sights, found = self._stage.observer.sights, {}
         for node in self._stage.nodes_of(cluster):
@@ -62,7 +62,7 @@ class StageView:
             return await self._stage.ending(*arguments)
         target, *rest = arguments
         if not isinstance(target, NodeSet):
-            raise Missing(f"{what} is asked of nodes")
+            raise Missing(f"{what} can only be read from nodes")
         if what == "ready":
             return await self._ready(target)
         found = [await self._of_node(what, node, rest) for node in target]
@@ -71,7 +71,7 @@ class StageView:
         return Each(found)
 
     async def _ready(self, target: NodeSet) -> bool:
-        """Of several nodes, spare ones count once they have been started."""
+        """Return whether all nodes are ready. Spare nodes count once they have been started."""
         nodes = [self._stage.machine(node.placement.name) for node in target]
         nodes = [node for node in nodes if node.starts]
         for node in nodes:
@@ -91,7 +91,7 @@ class StageView:
 
 
 def _lack(node: ClusterNode, name: str) -> str | None:
-    """Say that a status lacks a field; None where it has it."""
+    """Describe a field that is missing from a node's status, or return None."""
     try:
         field_of(node.status, name)
     except Missing as missing:
@@ -100,7 +100,7 @@ def _lack(node: ClusterNode, name: str) -> str | None:
 
 
 async def probe(stage: Stage, node: ClusterNode) -> dict[str, Any]:
-    """Return what the backend can measure of a node; raises NotSupported where it cannot."""
+    """Return a node's resource usage. Raises NotSupported if the backend cannot measure it."""
     world = stage.world
     if not isinstance(world, HasProbes):
         raise NotSupported(world.name, "measure memory and open files of nodes")
@@ -108,7 +108,7 @@ async def probe(stage: Stage, node: ClusterNode) -> dict[str, Any]:
 
 
 async def metric(stage: Stage, node: ClusterNode, name: str) -> float:
-    """Return a figure, all its samples together, from a node's metrics as they are now."""
+    """Return the current sum of a metric's samples on a node."""
     try:
         found = figure(await stage.scraper.page(node), name)
     except NoAnswer as silent:

@@ -1,7 +1,6 @@
-"""Where Python of the plan's author runs: clients, steps, checks, status functions.
+"""Execution of the user's Python: clients, steps, models and probe functions.
 
-On `sim` that is planc's own process. On real processes it is one of its own, on a host of the lab:
-whatever it connects to, and however, it finds nothing but the nodes; it can block, crash and be
-killed, and costs one scenario at most. `escapes` finds and calls what a plan names, in either;
-`main` is the process, `door` the engine's end of the line to it.
+On `sim` it runs in planc's own process. On real backends it runs in worker processes inside the
+test network, where it can reach only the nodes. It may block, crash or be killed there, which costs
+at most one scenario.
 """

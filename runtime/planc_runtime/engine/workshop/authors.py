@@ -1,4 +1,6 @@
-"""Python of the plan's author, in this process or in workshops of the world."""
+"""Dispatcher that runs user code in this process or in a worker process, depending on the
+backend.
+"""
 
 from __future__ import annotations
 
@@ -29,10 +31,12 @@ if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
 
 OBSERVER, TESTER = "planc", "tester"
-"""The hosts of the two workshops: one for what is asked of nodes all the time, whose links are
-never troubled, and one for all that a scenario does, where modules keep what they know."""
+"""The hosts of the observer and of steps. Link faults never affect the observer's host.
+
+Each has one worker process, so user modules keep their state between steps.
+"""
 _TALKATIVE = {"PYTHONUNBUFFERED": "1", "PYTHONFAULTHANDLER": "1"}
-"""So that all it says is there when it crashes, and where it did."""
+"""These settings preserve the worker's output and stack trace if it crashes."""
 _START = (
     "import json, sys; sys.path[:] = json.loads(sys.argv.pop(1));"
     "from planc_runtime.engine.workshop.main import main; main()"
@@ -43,20 +47,20 @@ class Authors:
     def __init__(self, stage: Stage) -> None:
         self._stage = stage
         self._away = isinstance(stage.world, CanExec)
-        """Whether the author's Python runs in processes of its own."""
+        """True if user code runs in worker processes."""
         self._expected = False
-        """Whether the world knows that it runs in this process."""
+        """True once the world has been prepared for user code in this process."""
         self._doors: dict[tuple[str, int], asyncio.Task[Door]] = {}
         self._drivers: set[tuple[Door, str]] = set()
 
     def _here(self) -> None:
-        """Tell the world that the author's Python runs in this process."""
+        """Prepare the world for user code that runs in this process."""
         if not self._expected and isinstance(self._stage.world, RunsUserCodeInProcess):
             self._stage.world.prepare_user_code()
         self._expected = True
 
     async def look_over(self, services: Iterable[Service]) -> None:
-        """Import all that a scenario and its services name; raises CannotRun with the place."""
+        """Import all user code that a scenario and its services name. Raises CannotRun."""
         stage = self._stage
         named = named_by(stage.declaration)
         for client in named.clients:
@@ -80,7 +84,7 @@ class Authors:
     async def _find(
         self, reference: str, folders: Sequence[Path], host: str, operations: Any = None
     ) -> None:
-        """Import one thing, where it is to run."""
+        """Import one reference in the process that will run it."""
         if isinstance(self._stage.world, CanExec):
             door = await self._door(host)
             await door.ask("find", reference, _texts(folders), operations, doing=reference)
@@ -94,7 +98,9 @@ class Authors:
     async def call(
         self, reference: str, arguments: Sequence[Any], folders: Sequence[Path], host: str = TESTER
     ) -> Any:
-        """Call a function, from the host that we act from; raises StepFailed and CannotRun."""
+        """Call a user function from the host of the current context. Raises StepFailed or
+        CannotRun.
+        """
         if not self._away:
             self._here()
             return await call_escape(reference, arguments, folders)
@@ -108,7 +114,9 @@ class Authors:
     async def judge(
         self, prop: str, history: History, reference: str, folders: Sequence[Path]
     ) -> Verdict | None:
-        """Judge a history by a model of the author's own; None where that is to be done here."""
+        """Check a history with a user-defined model in a worker. Return None if there are no
+        workers.
+        """
         if not isinstance(self._stage.world, CanExec):
             self._here()
             return None
@@ -126,13 +134,13 @@ class Authors:
         part: int = 0,
         host: str = TESTER,
     ) -> ClientSpec:
-        """Return a specification with the class behind it, or the way to where that is.
+        """Return a client specification with its Python class, or with a transport to its worker.
 
-        Each `part` of a load has another process, and so has each `host` that calls come from.
+        Each `part` of a load has its own worker process, and so has each calling `host`.
         """
         if not isinstance(self._stage.world, CanExec):
             if spec.over == "sql":
-                lacking = "its clients are simulated, and a driver of SQL connects by itself"
+                lacking = "its network is simulated, and a SQL driver opens real connections"
                 raise NotSupported(self._stage.world.name, "run SQL", help=lacking)
             self._here()
             return replace(spec, python=find_client(reference, folders, spec.operations))
@@ -147,7 +155,7 @@ class Authors:
         )
 
     async def close(self) -> None:
-        """End the processes, and with them whatever still goes on there."""
+        """Stop the worker processes, including any calls in progress."""
         doors, self._doors = self._doors, {}
         for opening in doors.values():
             if opening.done() and opening.exception() is None:
@@ -156,14 +164,14 @@ class Authors:
                 opening.cancel()
 
     async def _door(self, host: str, part: int = 0) -> Door:
-        """Return the way to a workshop, which begins when it is first needed."""
+        """Return the client of a worker process, starting the process on first use."""
         opening = self._doors.get((host, part))
         if opening is None or (opening.done() and _is_lost(opening)):
             opening = self._doors[host, part] = asyncio.create_task(self._open(host, part))
         return await asyncio.shield(opening)
 
     async def _door_with(self, driver: str, folders: Sequence[Path], host: str, part: int) -> Door:
-        """Return the way to a workshop that has imported a driver, perhaps the project's own."""
+        """Return the client of a worker process that has imported a SQL driver."""
         door = await self._door(host, part)
         if (door, driver) not in self._drivers:
             await door.ask("find", driver, _texts(folders), None, doing=driver)

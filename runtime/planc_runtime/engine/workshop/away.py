@@ -1,4 +1,4 @@
-"""A client whose class is at work in a workshop: the part of a protocol that is left here."""
+"""Transport that forwards the operations of a Python client to a worker process."""
 
 from __future__ import annotations
 
@@ -17,7 +17,9 @@ _OUTCOMES = {outcome.value: outcome for outcome in Outcome}
 
 
 class AwayWire:
-    """Plays `Wire`; the rules of `clients.python` hold where the objects are."""
+    """A `Transport` whose client objects live in a worker, where `clients.python` applies its
+    rules.
+    """
 
     def __init__(
         self,
@@ -50,7 +52,7 @@ class AwayWire:
         return Reply(_OUTCOMES[outcome], value, error)
 
     async def prepare(self, endpoint: Endpoint) -> None:
-        """Have the object for a node made before it is needed."""
+        """Create the client object for a node ahead of its first operation."""
         door = self._door or await self._begin()
         await door.ask("prepare", self._number, _plain(endpoint), doing=self._spec.name)
 
@@ -64,7 +66,7 @@ class AwayWire:
             await door.ask("close", self._number, doing=f"the close of {self._spec.name}")
 
     async def _begin(self) -> Door:
-        """Let the workshop get ready to be this client, on the host that we act from."""
+        """Register this client with the worker, on the host of the current context."""
         door = await self._enter()
         shapes = {name: shape.parameters for name, shape in self._spec.operations.items()}
         where = (HOST.get(), self._reference, self._folders)

@@ -1,4 +1,4 @@
-"""The engine's end of the line to a workshop: begins it, asks it, ends it."""
+"""RPC client for the worker process that runs user code."""
 
 from __future__ import annotations
 
@@ -26,21 +26,21 @@ from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 
 _BEGINNING = 60.0
-"""Seconds until the process must have connected; it takes a fraction of one on an idle machine."""
+"""Seconds that the worker has to connect. It needs a fraction of a second on an idle host."""
 
 _SOON = {"find": 60.0, "drop": 5.0, "close": 5.0}
-"""Seconds after which it is looked whether a process still answers; that itself waits less."""
+"""The timeouts of some requests in seconds, after which the worker's liveness is checked."""
 _STUCK = (
-    "Python of the plan lets nothing else run: a call that keeps the interpreter to itself, or an"
-    " async one that blocks"
+    "the plan's Python blocks its worker process: a call holds the interpreter lock, or an async "
+    "function blocks"
 )
 _SHOWN = 10
 _CRASH = "Current thread 0x"
-"""How faulthandler begins to tell where the thread was that crashed."""
+"""The line with which faulthandler begins the stack of the crashed thread."""
 
 
 class Running(Protocol):
-    """The process of a workshop."""
+    """A running worker process."""
 
     async def wait(self) -> int: ...
 
@@ -49,7 +49,7 @@ class Running(Protocol):
 
 @runtime_checkable
 class Seen(Protocol):
-    """What is not sent itself, but as it is at the moment."""
+    """An object that is sent as a snapshot of its current state."""
 
     def seen(self) -> Any: ...
 
@@ -58,7 +58,7 @@ Begin = Callable[[str], Awaitable[Running]]
 
 
 class Told:
-    """How much of the history a workshop knows."""
+    """Tracker of the part of the history that a worker has received."""
 
     def __init__(self, history: History) -> None:
         self.history = history
@@ -67,10 +67,12 @@ class Told:
         self._last: Operation | None = None
 
     def news(self) -> list[tuple[Any, ...]]:
-        """Return the operations that have begun or ended since, as fields."""
+        """Return the fields of the operations that have started or completed since the last
+        call.
+        """
         operations = self.history.operations
         if self._last is not None and self._last.index != self._known - 1:
-            # Those of other processes have come in between.
+            # Operations of other processes have been merged in, so send everything again.
             self._known, self._open = 0, []
         self._last = operations[-1] if operations else None
         found = [i for i in self._open if operations[i].ended >= 0]
@@ -81,7 +83,9 @@ class Told:
 
 
 class Door(asyncio.Protocol):
-    """Use `open()`. Answers come in any order; what is cancelled here is there as well."""
+    """Connection to one worker. Responses may arrive in any order, and cancellation is
+    forwarded.
+    """
 
     def __init__(self, host: str, log: Path, history: History, node: Callable[[str], Any]) -> None:
         self._host = host
@@ -101,17 +105,17 @@ class Door(asyncio.Protocol):
         self._process: Running | None = None
         self._ended: asyncio.Task[None] | None = None
         self.lost: str | None = None
-        """Why there is nobody behind it any more."""
+        """The reason why the worker is gone."""
         self.troubles: Callable[[str], None] = lambda said: None
         """Told what went wrong in the author's code where nobody waited for it."""
         self.strained: Callable[[float, float], None] = lambda start, end: None
         """Told when clients there had no time to spare, on the clock of the event loop."""
 
     async def open(self, folder: Path, begin: Begin, seats: int | None) -> None:
-        """Begin the process, which connects to a socket in `folder`; raises CannotRun.
+        """Start the worker, which connects to a socket in `folder`. Raises CannotRun.
 
-        `begin` starts it with the socket's path as an argument; `seats` is a descriptor that it
-        gets, where clients have hosts of their own.
+        `begin` starts the process with the socket's path as an argument. The optional descriptor is
+        passed to the worker, and lets it open sockets on the clients' hosts.
         """
         with _listening(folder, self._host) as (listener, path):
             self._process = await begin(path)
@@ -123,7 +127,7 @@ class Door(asyncio.Protocol):
                 )
                 if not accepted.done():
                     raise CannotRun(
-                        "the process for the plan's own Python did not begin", help=self._words()
+                        "the worker process for the plan's Python did not start", help=self._words()
                     )
                 line, _ = accepted.result()
             finally:
@@ -134,9 +138,10 @@ class Door(asyncio.Protocol):
         self._ended = asyncio.create_task(self._watch(self._process))
 
     async def ask(self, what: str, *arguments: Any, doing: str = "") -> Any:
-        """Ask for something and wait for the answer; `doing` names it, should it end the process.
+        """Send a request and wait for its response. `doing` names the request in a crash report.
 
-        Raises CannotRun, StepFailed, NotSent, TimeoutError as the author's code would have here.
+        Raises CannotRun, StepFailed, NotSent or TimeoutError, as the user code would in this
+        process.
         """
         try:
             async with asyncio.timeout(_SOON.get(what)) as limit:
@@ -146,7 +151,7 @@ class Door(asyncio.Protocol):
                 raise
         if what == "find":
             await self._give_up(f"the import of {doing} did not end within {_SOON[what]:g} s")
-        # An object may wait for its network while it is closed; others need not wait for it.
+        # A client object may block on the network while closing, which need not delay others.
         return None if await self._answers_still() else await self._give_up(_STUCK)
 
     async def _ask(self, what: str, arguments: Sequence[Any], doing: str) -> Any:
@@ -167,7 +172,7 @@ class Door(asyncio.Protocol):
         return value if kind == "done" else _raise(kind, value)
 
     async def _answers_still(self) -> bool:
-        """Tell whether it answers at all: what every Python has is found without a wait."""
+        """Return whether the worker still responds, by looking up a standard library function."""
         try:
             async with asyncio.timeout(_SOON["drop"]):
                 await self._ask("find", ("json:loads", [], None), "")
@@ -176,14 +181,14 @@ class Door(asyncio.Protocol):
         return True
 
     async def _give_up(self, why: str) -> NoReturn:
-        """End the process; whoever needs one next gets a new one."""
+        """Kill the worker. The next request starts a new one."""
         assert self._process is not None
         self.lost = why
         await self._process.kill()
         raise CannotRun(why, help=self._words())
 
     async def close(self) -> None:
-        """End the process, whatever it does."""
+        """Kill the worker, whatever it is doing."""
         if self._transport is not None:
             self._transport.close()
         if self._process is not None:
@@ -191,7 +196,7 @@ class Door(asyncio.Protocol):
         if self._ended is not None:
             await self._ended
 
-    # --- the line --------------------------------------------------------------------------------
+    # --- the connection
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         assert isinstance(transport, asyncio.Transport)
@@ -215,11 +220,11 @@ class Door(asyncio.Protocol):
             if self._spoken_of_history:
                 self._transport.write(wire.pack((0, "history", self._told.news()), self._reduce))
         except (pickle.PicklingError, TypeError, AttributeError) as trouble:
-            raise StepFailed(f"this cannot be passed to Python of the plan: {trouble}") from None
+            raise StepFailed(f"this cannot be passed to the plan's Python: {trouble}") from None
         self._transport.write(data)
 
     def _reduce(self, thing: Any) -> Any:
-        """Say how an object goes to the workshop; see `Pickler.reducer_override`."""
+        """Return how an object is pickled for the worker. See `Pickler.reducer_override`."""
         history = self._told.history
         if thing is history:
             self._spoken_of_history = True
@@ -235,14 +240,16 @@ class Door(asyncio.Protocol):
             return wire.copied(thing)
         if (same := wire.plain(thing)) is not None:
             return same
-        raise pickle.PicklingError(f"a {type(thing).__name__} is no data")
+        raise pickle.PicklingError(f"a {type(thing).__name__} is not plain data")
 
     async def _watch(self, process: Running) -> None:
-        """Tell all who wait when the process has ended, and what it was busy with."""
+        """Fail all pending requests when the worker exits, naming the calls that were in
+        progress.
+        """
         status = await process.wait()
         busy = ", ".join(dict.fromkeys(filter(None, self._doing.values())))
         how = f"signal {-status}" if status < 0 else f"status {status}"
-        self.lost = self.lost or f"Python of the plan ended its process with {how}" + (
+        self.lost = self.lost or f"the plan's Python ended its process with {how}" + (
             f" during {busy}" if busy else ""
         )
         for answer in self._answers.values():
@@ -250,7 +257,7 @@ class Door(asyncio.Protocol):
                 answer.set_result(("cannot", (self.lost, self._words())))
 
     def _words(self) -> str:
-        """Return where the process has written, and its last lines, or those of its crash."""
+        """Return the path of the worker's log, with its crash trace or its last lines."""
         try:
             lines = self._log.read_text(encoding="utf-8", errors="replace").splitlines()
         except OSError:
@@ -259,11 +266,11 @@ class Door(asyncio.Protocol):
         crash = next((n for n, line in enumerate(lines) if line.startswith(_CRASH)), None)
         told = lines[-_SHOWN:] if crash is None else lines[crash:][:_SHOWN]
         shown = "".join(f"\n    {line}" for line in told)
-        return f"what it wrote is in {self._log}{':' if shown else ''}{shown}" if lines else ""
+        return f"its output is in {self._log}{':' if shown else ''}{shown}" if lines else ""
 
 
 def _raise(kind: str, value: Any) -> NoReturn:
-    """Raise here what was raised there."""
+    """Raise the exception that the worker reported."""
     match kind:
         case "not sent":
             reason, word = value
@@ -295,7 +302,7 @@ def _is_in(history: History, operation: Operation) -> bool:
 
 @contextlib.contextmanager
 def _listening(folder: Path, name: str) -> Iterator[tuple[socket.socket, str]]:
-    """Listen at a socket in a folder, however long its path: the address may have 107 bytes."""
+    """Listen on a Unix socket in a folder whose path may exceed the address limit of 107 bytes."""
     descriptor = os.open(folder, os.O_PATH | os.O_DIRECTORY)
     listener = socket.socket(socket.AF_UNIX)
     path = folder / f"{name}.sock"

@@ -1,8 +1,8 @@
-"""The process in which Python of the plan's author runs: `python -m ... main SOCKET`.
+"""The worker process that runs user code.
 
-It is on a host of the lab before the first line of the author's is imported. Many things go on at
-once: what is async in one event loop, what may block in threads. It ends with its line, whatever
-it is busy with, and is killed by its keeper.
+It is placed on a host of the test network before any user module is imported. Async calls share one
+event loop, and blocking calls run in threads. The process exits as soon as its connection closes,
+and its supervisor kills it otherwise.
 """
 
 from __future__ import annotations
@@ -32,11 +32,11 @@ from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Verdict
 
 _MOST_THREADS = 256
-"""Blocking functions that can be under way at once, those that never end included."""
+"""The maximum number of concurrent blocking calls, including those that never return."""
 
 
 class Hand(NamedTuple):
-    """One client: its objects, and the host that it acts from."""
+    """A client that runs in this worker, with the context of its host."""
 
     operations: Mapping[str, OperationSpec]
     wire: PythonWire
@@ -44,7 +44,7 @@ class Hand(NamedTuple):
 
 
 class Room(NamedTuple):
-    """Where functions run that act from one host."""
+    """The context and thread pool for the functions that run on one host."""
 
     context: Context
     threads: Executor
@@ -108,7 +108,7 @@ class Workshop(asyncio.Protocol):
         self._say(number, *answer)
 
     def tell_strain(self, start: float, end: float) -> None:
-        """Say that there was no time to spare here; it counts where clients are at work."""
+        """Report an overload of this process, which matters only if it runs clients."""
         if self._hands:
             self._say(0, "strain", (start, end))
 
@@ -117,16 +117,16 @@ class Workshop(asyncio.Protocol):
         try:
             data = wire.pack((number, kind, value), self._shelf.reduce)
         except Exception as trouble:
-            said = f"what it returned cannot be passed on: {type(trouble).__name__}: {trouble}"
+            said = f"its result cannot be sent to planc: {type(trouble).__name__}: {trouble}"
             data = wire.pack((number, "failed", (said, "")), self._shelf.reduce)
         self._transport.write(data)
 
-    # --- what can be asked ---------------------------------------------------------------------
+    # --- request handlers
 
     async def _find(
         self, reference: str, folders: Sequence[str], operations: Sequence[str] | None
     ) -> None:
-        """Import what is named, and see that it is there."""
+        """Import a reference, to verify that it exists."""
         places = list(map(Path, folders))
         if operations is None:
             find_escape(reference, places)
@@ -156,7 +156,7 @@ class Workshop(asyncio.Protocol):
     async def _judge(
         self, prop: str, history: History, reference: str, folders: Sequence[str], chance: int
     ) -> Verdict:
-        """Judge a history by a model of the author's own, and say what else it would notice."""
+        """Check a history with a user-defined model, and analyze the power of the check."""
         from planc_runtime.checkers import HISTORY_CHECKS
         from planc_runtime.checkers.budget import Budget
         from planc_runtime.power import with_power
@@ -178,7 +178,7 @@ class Workshop(asyncio.Protocol):
         folders: Sequence[str],
         operations: dict[str, tuple[str, ...]],
     ) -> None:
-        """Get ready to be a client; nothing is opened before its first operation."""
+        """Register a client. It opens no connection before its first operation."""
         shapes = {op: OperationSpec(op, parameters) for op, parameters in operations.items()}
         made = find_client(reference, list(map(Path, folders)), shapes)
         spec = ClientSpec(name, "python", shapes, python=made)
@@ -221,7 +221,7 @@ async def _serve(line: socket.socket, places: Places) -> None:
 def main() -> None:
     folder, _, name = sys.argv[1].rpartition("/")
     here = os.getcwd()
-    # The address of a socket may have 107 bytes only; a name has few.
+    # A socket address is limited to 107 bytes, so connect by a relative name.
     os.chdir(folder)
     line = socket.socket(socket.AF_UNIX)
     line.connect(name)

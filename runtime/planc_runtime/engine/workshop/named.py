@@ -1,4 +1,4 @@
-"""Which Python a scenario and its services name, so that it is imported before anything starts."""
+"""The user functions that a service's probes call, which are imported before any node starts."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ def named_by(declaration: ScenarioDeclaration) -> Needs:
 
 
 def asked_of(service: Service) -> list[str]:
-    """Return the functions by which a service is watched."""
+    """Return the references of a service's readiness, status and metrics functions."""
     questions = (
         service.ready and service.ready.probe,
         service.status and service.status.request,

@@ -1,4 +1,4 @@
-"""The hosts that code acts from, all in one process: each client has an address of its own."""
+"""Execution contexts that give each client in a worker process its own host and address."""
 
 from __future__ import annotations
 
@@ -12,10 +12,10 @@ from planc_runtime.linux.netns.rpc_client import NetnsClient
 
 
 class Place:
-    """One host: `context` is for what is async, threads are for what blocks.
+    """One host, with a `context` for async code and threads for blocking code.
 
-    Sockets that Python makes in the context are the host's; in a thread, those of code in C are,
-    too. Code in C that is called from the event loop acts from where the process itself is.
+    Sockets that Python creates in the context belong to the host. In the threads, so do sockets
+    that C code creates. C code that is called from the event loop uses the worker's own host.
     """
 
     def __init__(self, name: str, lead: Callable[[], None] | None = None) -> None:
@@ -31,7 +31,7 @@ class Place:
 
 
 class Places:
-    """`line` leads to the lab, which makes the sockets; without one, all act from this host."""
+    """Factory of host contexts. Without a descriptor for the test network, all share one host."""
 
     def __init__(self, own: str, line: int | None) -> None:
         self._own = own

@@ -1,6 +1,6 @@
-"""What is not copied when it is sent, but named: the other end finds its own by the same name.
+"""Placeholders for objects that are pickled by reference between the engine and a worker.
 
-These functions are never called: an end that knows a name puts its own function in its place.
+These functions are never called: the receiving side substitutes its own function of the same name.
 """
 
 from __future__ import annotations
@@ -9,24 +9,24 @@ from typing import Any, NoReturn
 
 
 def _strange(name: str) -> NoReturn:
-    raise LookupError(f"this end knows no {name}")
+    raise LookupError(f"this process cannot resolve references to {name}")
 
 
 def the_history() -> Any:
-    """Stand for the history of the scenario, as it is at the moment."""
+    """Refer to the scenario's history."""
     _strange("history")
 
 
 def operation_at(index: int) -> Any:
-    """Stand for an operation of that history."""
+    """Refer to an operation of that history."""
     _strange("operations")
 
 
 def node_again(machine: str) -> Any:
-    """Stand for a node of the scenario."""
+    """Refer to a node of the scenario."""
     _strange("nodes")
 
 
 def kept_again(number: int) -> Any:
-    """Stand for an object that the workshop has kept."""
+    """Refer to an object that stayed in the worker."""
     _strange("objects")

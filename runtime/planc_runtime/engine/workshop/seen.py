@@ -1,4 +1,4 @@
-"""What functions of the plan's author see of nodes and mocks: as they were when they were asked."""
+"""Snapshots of nodes and mocks, which are passed to user code in worker processes."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from planc_runtime.plan.scope import Missing
 
 
 def field_of_node(node: Any, name: str) -> Any:
-    """Return what a plan may ask of a node by name, of a running one as of what was seen of it."""
+    """Return a field of a node or of its snapshot by name."""
     match name:
         case "name" | "zone" | "index" | "running" | "role" | "status" | "cluster" | "spare":
             return getattr(node, name)
@@ -36,7 +36,7 @@ class ServiceSeen:
 
 @dataclass(frozen=True, slots=True)
 class NodeSeen:
-    """A node at one moment, for code that runs elsewhere; what it answers is found again."""
+    """A node at one instant. If user code returns it, the engine resolves it to the node again."""
 
     name: str
     cluster: str
@@ -47,13 +47,13 @@ class NodeSeen:
     state: NodeState
     role: str | None
     host: str
-    """The address at which it is asked."""
+    """The address that planc connects to."""
     starts: int
     service: ServiceSeen
     launch: Launch | None
     known: bool
     last: Any = None
-    """Its last status, where that is known."""
+    """Its last status, if that is known."""
 
     def __repr__(self) -> str:
         return self.name
@@ -76,7 +76,7 @@ class NodeSeen:
         return field_of_node(self, name)
 
     def address6(self) -> str:
-        """Return its IPv6 address; raises Missing where it has none."""
+        """Return its IPv6 address. Raises Missing if it has none."""
         if self.placement.address6 is None:
             raise Missing(f"{self.name} has no IPv6 address here")
         return self.placement.address6
@@ -84,7 +84,7 @@ class NodeSeen:
 
 @dataclass(frozen=True, slots=True)
 class MockSeen:
-    """A stand-in with what it had been asked until now."""
+    """A mock with the requests that it has received so far."""
 
     name: str
     url: str
@@ -98,12 +98,12 @@ class MockSeen:
 
 @dataclass(frozen=True, slots=True)
 class Kept:
-    """Stands for an object that stayed where it was made, and can be passed back to there."""
+    """A reference to an object that stayed in a worker process, and can be passed back to it."""
 
     number: int = field(compare=False)
     kind: str
     text: str
-    """What it says of itself."""
+    """The object's repr."""
 
     def __repr__(self) -> str:
         return self.text

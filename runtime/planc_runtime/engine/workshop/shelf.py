@@ -1,4 +1,6 @@
-"""What a workshop keeps: the history as far as it was told, and objects that only it can hold."""
+"""A worker's object store: its copy of the history, and objects that cannot be sent to the
+engine.
+"""
 
 from __future__ import annotations
 
@@ -31,20 +33,20 @@ class Shelf:
         }
 
     def learn(self, operations: Sequence[tuple[Any, ...]]) -> None:
-        """Take operations that are new, or that have ended since."""
+        """Add new operations to the history, and update those that have completed."""
         for fields in operations:
             operation = Operation(*fields)
             operation.outcome = Outcome(operation.outcome)
             if operation.index == len(self._history):
                 self._history.operations.append(operation)
                 continue
-            # Whoever holds the operation of before sees how it ended.
+            # Update in place, so that existing references see the outcome.
             known = self._history[operation.index]
             for name in Operation.__slots__:
                 setattr(known, name, getattr(operation, name))
 
     def reduce(self, thing: Any) -> Any:
-        """Say how an object goes to the engine; see `Pickler.reducer_override`."""
+        """Return how an object is pickled for the engine. See `Pickler.reducer_override`."""
         if thing is self._history:
             return the_history, ()
         match thing:

@@ -1,8 +1,7 @@
-"""What the engine and a workshop say to each other: pickled messages, each behind its length.
+"""Serialization between the engine and a worker: pickled messages with a length prefix.
 
-A workshop may be sent anything that planc itself is made of. What it sends back is data, and
-nothing of the author's own is imported where the engine runs: objects that are no data stay where
-they were made, and a `Kept` stands for them.
+A worker accepts any class of planc. It returns only plain data, so that the engine never imports
+user code. Other objects stay in the worker and are represented by a `RemoteObject`.
 """
 
 from __future__ import annotations
@@ -39,12 +38,12 @@ _DATA = frozenset(
         ("uuid", "SafeUUID"),
     }
 )  # fmt: skip
-"""Classes of the standard library whose objects are values."""
+"""The standard library classes that count as plain data."""
 _OURS = ("planc_runtime.", "planc_vocabulary.")
 
 
 Reduce = Callable[[Any], Any]
-"""How an object is sent that is not to be copied: as for `Pickler.reducer_override`."""
+"""A function with the contract of `Pickler.reducer_override`."""
 
 
 class _Pickler(pickle.Pickler):
@@ -66,11 +65,11 @@ class _Unpickler(pickle.Unpickler):
             return self._names[name]
         if _is_known(module, name):
             return super().find_class(module, name)
-        raise pickle.UnpicklingError(f"{module}.{name} is no data")
+        raise pickle.UnpicklingError(f"{module}.{name} is not plain data")
 
 
 def pack(message: Any, reduce: Reduce) -> bytes:
-    """Return a message as bytes; raises what pickle raises for what cannot be sent."""
+    """Return a framed message. Raises pickle's errors for objects that cannot be sent."""
     file = io.BytesIO()
     file.write(bytes(_LENGTH.size))
     _Pickler(file, reduce).dump(message)
@@ -80,12 +79,12 @@ def pack(message: Any, reduce: Reduce) -> bytes:
 
 
 def unpack(data: bytes, names: Mapping[str, Any]) -> Any:
-    """Return the message again; `names` are the functions that `reduce` of the other end named."""
+    """Decode a message. `names` resolves the placeholders that the sender's `reduce` used."""
     return _Unpickler(data, names).load()
 
 
 class Frames:
-    """Cut a stream into messages, however it comes."""
+    """Splitter of a byte stream into messages."""
 
     def __init__(self) -> None:
         self._rest = bytearray()
@@ -109,28 +108,28 @@ def _is_known(module: str, name: str) -> bool:
 
 
 def is_data(thing: Any) -> bool:
-    """Tell whether the other end can make an object, or find a class, as it is here."""
+    """Return whether the other process can reconstruct this object or import this class."""
     made = thing if isinstance(thing, type | FunctionType) else type(thing)
     return _is_known(made.__module__, made.__qualname__)
 
 
 def copied(thing: Any) -> Any:
-    """Return how data is sent: as pickle does it, but for members of enumerations.
+    """Return pickle's default reduction, except for enum members.
 
-    In Python 3.11.2, which is Debian 12's, those go by way of `getattr`, and that is no data.
+    Python 3.11.2, which Debian 12 ships, pickles them through `getattr`, which is not allowed here.
     """
     return (type(thing), (thing.value,)) if isinstance(thing, Enum) else NotImplemented
 
 
 def same(thing: Any) -> Any:
-    """Return what was sent in place of an object that behaves like it."""
+    """Return the substitute that was sent in place of an object."""
     return thing
 
 
 def plain(thing: Any) -> Any:
-    """Return how an object is sent that merely behaves like data; None for all others.
+    """Return a reduction to a built-in type for an object that behaves like one, or None.
 
-    Rows, records and enumerations of libraries become the dict, list, text or number they are.
+    The rows, records and enums of libraries become dicts, lists, strings or numbers.
     """
     match thing:
         case str():
