@@ -171,4 +171,4 @@ scenario "endings" {
 def test_neither_a_typo_nor_half_a_transaction_is_a_refusal(project: Path) -> None:
     typo, *others = ran(project, ENDINGS, "local")[0].expectations
     assert [each.result.value for each in (typo, *others)] == ["failed", *["passed"] * 3]
-    assert "mend the query" in typo.measured
+    assert "fix the query" in typo.measured

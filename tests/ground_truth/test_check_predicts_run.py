@@ -91,7 +91,7 @@ WORDS = (
 )  # fmt: skip
 """Names that are also words of the language, of its runtime, of Python or of the library."""
 UNFINDABLE = re.compile(
-    r"has no |there is no |is nobody|no node|not a node|no cluster|never set|no mark|nobody to ask"
+    r"has no |there is no |is empty|no node|not a node|no cluster|never set|no mark|has no target"
     r"|is not defined|has no value|defect",
     re.IGNORECASE,
 )

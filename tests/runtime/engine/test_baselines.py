@@ -39,7 +39,7 @@ def test_what_comes_after_the_first_fault_is_compared_with_what_was_before(
     found = judged(play, TROUBLED.format(delay, measure, by))
     assert found.result.value == result, found.measured
     if result == "inconclusive":
-        assert "can't tell" in found.measured or "block by block" in found.measured
+        assert "inconclusive" in found.measured or "block by block" in found.measured
     else:
         assert found.wanted.endswith(" times the baseline")
         assert len(found.data["blocks"]["baseline"]) >= 4

@@ -67,7 +67,7 @@ def test_stays_ends_with_the_first_violation(play: Any) -> None:
 def test_what_can_never_be_looked_at_proves_nothing(play: Any) -> None:
     summary = play("await s.stays(planc.node(store, 'n1')['status']['nothing'] == 1, seconds=1.0)")
     assert summary.verdict is ScenarioVerdict.INCONCLUSIVE
-    assert "it could never be looked at" in summary.because
+    assert "the condition could never be evaluated" in summary.because
 
 
 def test_wait_until_goes_on_as_soon_as_it_holds(play: Any) -> None:

@@ -53,7 +53,7 @@ def test_a_node_that_ends_by_itself_fails_the_scenario_whatever_else_holds(play:
     assert summary.verdict is ScenarioVerdict.FAILED
     death, other = summary.expectations
     assert (death.line, death.text) == ("tiny.plan:10", "no node ends by itself")
-    assert death.measured.startswith("n2 ended by itself, with exit status 3 (seen at ")
+    assert death.measured.startswith("n2 exited unexpectedly, with exit status 3 (seen at ")
     assert death.evidence[-1] == "n2 serves"
     assert other.result.value == "passed"
 
@@ -118,4 +118,4 @@ def test_a_status_is_told_in_words() -> None:
 def test_a_node_that_does_not_know_a_signal_has_failed(play: Play) -> None:
     summary = play('await s.do(planc.inject("signal", planc.node(store, "n2"), "HUP"))')
     assert summary.verdict is ScenarioVerdict.FAILED
-    assert "n2 ended by itself, with signal 1 (SIGHUP)" in summary.because
+    assert "n2 exited unexpectedly, with signal 1 (SIGHUP)" in summary.because

@@ -72,7 +72,7 @@ def test_a_failed_expectation_with_all_that_belongs_to_it() -> None:
         "fault skipped: tiny.plan:13: f: ",
         "",
         "scenario: it (tiny.plan:10)",
-        "seed 7 on sim; again with:",
+        "seed 7 on sim; replay with:",
         "    planc run plans/demo/tiny.plan::test_it --on sim --seed 7",
     ]
 

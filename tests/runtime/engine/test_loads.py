@@ -47,7 +47,7 @@ lost = planc.workload("lost", on=store, client=kv, operations=1, nodes=planc.nod
         pass
     """
     summary = run(project, loads, body)
-    assert "there is nobody to ask" in summary.because
+    assert "the step has no target" in summary.because
 
 
 def test_loads_that_share_their_keys_are_judged_together(project: Any) -> None:
@@ -113,7 +113,7 @@ def test_a_load_whose_end_never_comes_fails_with_what_was_seen(project: Any) -> 
         pass
     """
     summary = run(project, READS, body)
-    assert "it did not come true within 2 s" in summary.because
+    assert "the condition did not become true within 2 s" in summary.because
     assert "n1" in summary.because
 
 

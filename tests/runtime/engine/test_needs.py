@@ -52,7 +52,7 @@ def test_a_program_on_the_path_does_not_stand_in_for_that_of_a_wheel(root: Path)
 def test_nor_for_that_of_a_path(root: Path) -> None:
     assert program_of(service(path="versions/server-1"), "server", root) == "server"
     place = f"{SYSTEMS}/versions/server-1"
-    assert missing(root, path="versions/server-1").endswith(f"server is looked for at {place}")
+    assert missing(root, path="versions/server-1").endswith(f"server is expected at {place}")
 
 
 def test_a_wheel_that_is_installed_wins(root: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -82,7 +82,7 @@ def test_of_package_and_path_one_is_enough(root: Path) -> None:
 def test_the_command_that_brings_a_path_is_named(root: Path, folder: str) -> None:
     program(root / folder / "install")
     name = f"{folder}/install".removeprefix("./")
-    assert f"where `{name}` brings it" in missing(root, path="versions/server-1")
+    assert f"where `{name}` installs it" in missing(root, path="versions/server-1")
 
 
 def test_all_that_is_missing_is_named_at_once_with_one_command(root: Path) -> None:
@@ -93,11 +93,11 @@ def test_all_that_is_missing_is_named_at_once_with_one_command(root: Path) -> No
     with pytest.raises(NotInstalled) as caught:
         check_needs([site, mail], stage)
     assert caught.value.message == (
-        "services 'site' and 'mail' need 'no_such_web' and 'no_such_mail', which are not here: "
+        "services 'site' and 'mail' need 'no_such_web' and 'no_such_mail', which are not installed: "
         "`pip install no-such-web no_such_mail`"
     )
 
 
 def test_a_file_that_cannot_be_run_is_no_command(root: Path) -> None:
     (root / SYSTEMS / "install").write_text("how to install it")
-    assert "brings it" not in missing(root, path="versions/server-1")
+    assert "installs it" not in missing(root, path="versions/server-1")

@@ -59,8 +59,8 @@ def test_only_what_planc_may_have_caused_is_left_open(
     found = play(ASKED.format(expected)).expectations[-1]
     assert found.result.value == out_of_breath, found.measured
     if out_of_breath == "inconclusive":
-        assert found.measured.startswith("can't tell: ")
-        assert "planc itself had no time to spare in 100% of that time" in found.measured
+        assert found.measured.startswith("inconclusive: ")
+        assert "planc itself was overloaded for 100% of that time" in found.measured
 
 
 @pytest.mark.parametrize(
@@ -90,7 +90,7 @@ def test_the_rate_that_was_reached_is_told_beside_the_one_asked_for(
         await s.expect(planc.throughput() >= 10.0)
         """
     )
-    assert "of the 2,000/s that were asked for" in summary.expectations[0].measured
+    assert "of the requested 2,000/s" in summary.expectations[0].measured
     assert summary.expectations[1].result.value == "passed"
     assert "the load generator of one could not keep up: it reached " in summary.because
     assert "lower the workload's `rate`" in summary.because
@@ -122,7 +122,7 @@ def test_what_does_not_come_about_may_not_have_been_seen(
     request.getfixturevalue("breathless")
     summary = play(step, timeout=20.0)
     assert summary.verdict is ScenarioVerdict.INCONCLUSIVE
-    assert "but planc itself had no time to spare in 100% of that time" in summary.because
+    assert "but planc itself was overloaded for 100% of that time" in summary.because
 
 
 def test_time_without_breath_does_not_count() -> None:

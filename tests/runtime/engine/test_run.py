@@ -112,7 +112,7 @@ def test_a_failed_step_ends_the_scenario_and_names_what_was_not_reached(play: An
         """
     )
     assert summary.verdict is ScenarioVerdict.FAILED
-    assert summary.because.startswith("tiny.plan:11: it did not come true within 1 s")
+    assert summary.because.startswith("tiny.plan:11: the condition did not become true within 1 s")
     assert [s.line for s in summary.not_reached] == ["tiny.plan:12", "tiny.plan:13"]
     assert "count(leaders(store)) was 1: n1" in summary.because
 
@@ -187,7 +187,7 @@ def test_a_node_that_ends_by_itself_stands_before_what_follows_from_it(play: Any
         """
     )
     assert summary.verdict is ScenarioVerdict.FAILED
-    assert "n2 ended by itself, with exit status 3" in summary.because
+    assert "n2 exited unexpectedly, with exit status 3" in summary.because
     assert "count(running(store)) was 2: n1, n3" in summary.expectations[1].measured
 
 

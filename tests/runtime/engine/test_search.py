@@ -47,7 +47,7 @@ def test_what_cannot_be_told_of_a_value_is_no_answer(play: Any) -> None:
     """A measure without any operation says nothing, and is not taken for a limit."""
     summary = play(search("planc.throughput() > 1", "[1, 2]"))
     assert summary.verdict == "inconclusive"
-    assert summary.expectations[0].measured.startswith("can't tell: at 1 ")
+    assert summary.expectations[0].measured.startswith("inconclusive: at 1 ")
 
 
 def test_each_value_is_measured_by_itself(play: Any, project: Any) -> None:

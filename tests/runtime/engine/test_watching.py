@@ -70,7 +70,7 @@ async def test_it_works(s: planc.Scenario) -> None:
     ("declared", "told"),
     [
         (greeting("busy"), 'GET /status on http answered 429, {"error": "ask again later"}'),
-        (greeting("prose"), "answered 200, all is well: that is no JSON"),
+        (greeting("prose"), "answered 200, all is well: that is not JSON"),
         ({'"/status"': '"/statsu"'}, "GET /statsu on http answered 404"),
         ({'["role"]': '["rolle"]'}, "there is no 'rolle'"),
         (
@@ -78,7 +78,7 @@ async def test_it_works(s: planc.Scenario) -> None:
             "GET /status on http answered 200",
         ),
         ({STATUS: 'planc.status(planc.python("asking:status"))'}, "ZeroDivisionError"),
-        ({f"status={STATUS},": ""}, "tiny does not say where its status is read"),
+        ({f"status={STATUS},": ""}, "tiny declares no `status`"),
     ],
     ids=["refused", "no JSON", "not found", "no such field", "no such part", "raises", "not asked"],
 )

@@ -159,7 +159,7 @@ def test_a_trouble_that_cannot_be_mended_fails_the_run(
     body = 'await s.do(planc.isolate(planc.node(store, "n1")))'
     summary = project.run(project.scenario(body))
     assert summary.verdict is ScenarioVerdict.ERROR
-    assert "could not mend" in summary.because
+    assert "could not heal" in summary.because
 
 
 def test_a_program_that_is_missing_is_named_with_what_brings_it(
@@ -182,7 +182,7 @@ store = planc.cluster("store", planc.nodes(1, tool))  # tiny.plan:3
     path = project.module(text, head)
     summary = project.run(path, backend="local")
     assert summary.verdict is ScenarioVerdict.SKIPPED
-    assert "service 'tool' needs 'no-such-server', which is not here" in summary.because
+    assert "service 'tool' needs 'no-such-server', which is not installed" in summary.because
     assert "pip install no-such-wheel" in summary.because
     assert "apt install no-such-package" in summary.because
     assert project.run(path).verdict is ScenarioVerdict.SKIPPED
@@ -295,7 +295,7 @@ def test_a_step_that_fails_inside_a_block_ends_it_and_mends_its_faults(play: Any
         """
     )
     assert summary.verdict is ScenarioVerdict.FAILED
-    assert "did not come true within 1 s" in summary.because
+    assert "did not become true within 1 s" in summary.because
     assert summary.faults[0].healed
     assert summary.duration < 4.0
 
@@ -312,7 +312,7 @@ def test_a_step_that_fails_inside_a_block_is_blamed_on_its_own_line(play: Any, a
         await s.expect(True)
         """
     )
-    assert summary.because.startswith("tiny.plan:13: it did not come true within 1 s")
+    assert summary.because.startswith("tiny.plan:13: the condition did not become true within 1 s")
     assert summary.expectations[0].line == "tiny.plan:13"
     assert [line.line for line in summary.not_reached] == ["tiny.plan:14"]
 
@@ -345,7 +345,7 @@ def test_a_scenario_that_waits_for_ever_is_given_up(
     )
     summary = play('await s.python("stuck:forever")')
     assert summary.verdict is ScenarioVerdict.FAILED
-    assert summary.because == "tiny.plan:11: it did not end within 5 s"
+    assert summary.because == "tiny.plan:11: the scenario did not end within 5 s"
 
 
 @pytest.mark.parametrize("rung", ["the best there is", "redirect"])

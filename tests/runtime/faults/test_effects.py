@@ -35,7 +35,7 @@ def test_what_meets_nobody_proves_nothing(project: Any, action: str) -> None:
     assert (fault.hold.value, fault.met) == ("installed", 0)
     assert fault.effect.startswith(UNMET[action])
     assert "would meet it" in fault.effect
-    assert f"nothing met `{fault.name}`: {fault.effect}" in summary.because
+    assert f"`{fault.name}` had no effect: {fault.effect}" in summary.because
     assert ScenarioSummary.read(project.folder).faults == [fault]
 
 

@@ -92,7 +92,7 @@ def test_bad_manners_are_no_reason_to_fail(reports: Reports, how: str) -> None:
         ("broken", "ended before it was ready, with exit status 1", "cannot find my config"),
         ("silent", "was not ready within 3 s: it listens nowhere", "begins"),
         ("elsewhere", "was not ready within 3 s: it listens at 127.0.0.1:7000", "listens at 127"),
-        ("greedy", "ended by itself, with exit status 1", "MemoryError"),
+        ("greedy", "exited unexpectedly, with exit status 1", "MemoryError"),
     ],
 )
 def test_node_log_and_last_lines_are_named(

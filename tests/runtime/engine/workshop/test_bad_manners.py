@@ -39,7 +39,7 @@ async def blocks_its_loop():
 def test_a_step_that_never_returns_fails_at_the_timeout(author: Any, step: str) -> None:
     summary = author(HANGING, f'await s.python("own:{step}")', timeout=1.0)
     assert summary.verdict is ScenarioVerdict.FAILED
-    assert "it did not end within" in summary.because
+    assert "the scenario did not end within" in summary.because
 
 
 def test_a_client_that_keeps_the_interpreter_to_itself_costs_one_scenario(
@@ -56,7 +56,7 @@ def test_a_client_that_keeps_the_interpreter_to_itself_costs_one_scenario(
     """
     summary = author(module, "async with s.run(load, seconds=1.0): pass", patience=0.2)
     assert summary.verdict is ScenarioVerdict.ERROR
-    assert "lets nothing else run" in summary.because
+    assert "blocks its worker process" in summary.because
 
 
 def test_an_object_that_waits_while_it_is_closed_stops_nobody(
@@ -272,4 +272,4 @@ def test_a_client_that_keeps_its_own_process_busy_accuses_nobody(author: Any) ->
         """,
     )
     assert summary.verdict is ScenarioVerdict.INCONCLUSIVE
-    assert "planc itself, with the plan's own Python, had no time to spare" in summary.because
+    assert "planc itself, with the plan's own Python, was overloaded" in summary.because
