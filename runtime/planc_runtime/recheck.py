@@ -22,7 +22,7 @@ from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.linearizable import MODELS
 from planc_runtime.checkers.spans import Fault
 from planc_runtime.checkers.transactions.levels import LEVELS
-from planc_runtime.engine.verdicts.spanning import durable_across, faults_of
+from planc_runtime.engine.verdicts.fault_coverage import durable_across, faults_of
 from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.history import History, Result, Verdict
 from planc_runtime.history.foreign import Import, Undecided

@@ -37,7 +37,7 @@ from tables import put
 
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, connect
-from planc_runtime.engine.load import _operation as bound
+from planc_runtime.engine.clients.factory import _operation as bound
 from planc_runtime.history.history import History
 from planc_runtime.plan.nouns import Operation
 from planc_runtime.plan.scope import Scope

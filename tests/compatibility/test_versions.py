@@ -8,8 +8,8 @@ from contextlib import closing
 
 import pytest
 
-from planc_runtime.engine.events import EventLog
-from planc_runtime.engine.verdicts.kept_runs import KeptRuns, Runs
+from planc_runtime.engine.state.event_log import EventLog
+from planc_runtime.engine.verdicts.baseline_store import BaselineStore, Runs
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.results.summary import ScenarioSummary
@@ -46,7 +46,7 @@ def test_a_baseline_of_a_later_release_is_not_written_over(tmp_path):
     path = tmp_path / "x.json"
     text = json.dumps({"version": formats.BASELINE + 1, "runs": "in another form"})
     path.write_text(text)
-    kept = KeptRuns(path, "here", renew=False, may_keep=True)
+    kept = BaselineStore(path, "here", renew=False, may_keep=True)
 
     assert kept.read() == Runs()
     assert "newer planc" in kept.keep(Runs(0.5, ((1.0,),)))

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 import pytest
 
-from planc_runtime.engine.nodes.backends import BUILT_IN, find_backend
+from planc_runtime.engine.startup.backend_registry import BUILT_IN, find_backend
 from planc_runtime.interfaces.backend import Backend
 from planc_runtime.linux.detection import network_mode
 from planc_runtime.linux.netns.rpc_server import LOOPBACK

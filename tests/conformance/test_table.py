@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from planc.vocabulary.backends import BACKENDS, CAPABILITIES, Mode
-from planc_runtime.engine.nodes.backends import BUILT_IN, find_backend
+from planc_runtime.engine.startup.backend_registry import BUILT_IN, find_backend
 from planc_runtime.interfaces.backend import ReportsMissing, Settings, World
 from planc_runtime.linux.detection import network_mode
 from planc_runtime.linux.netns.rpc_server import LOOPBACK

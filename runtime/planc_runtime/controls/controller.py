@@ -22,7 +22,7 @@ from planc_runtime.controls.declared import Derivation, property_of
 from planc_runtime.controls.defects import DEFECTS
 from planc_runtime.controls.records import Check, control_record, survey_record
 from planc_runtime.controls.run import ControlledNode, Run
-from planc_runtime.faults.ledger import Trouble
+from planc_runtime.faults.active import ActiveFault
 from planc_runtime.files import write_whole
 from planc_runtime.history.windows import Window
 from planc_runtime.interfaces.client import Reply
@@ -69,7 +69,7 @@ class Controller:
         if self._defect is not None:
             await self._defect.nodes_ready(nodes)
 
-    async def fault_injected(self, fault: Trouble) -> None:
+    async def fault_injected(self, fault: ActiveFault) -> None:
         is_fault = fault.kind != "start" and fault.record.hold is not InjectionStatus.SKIPPED
         if self._defect is not None and is_fault and not self._setting_up:
             await self._defect.fault_injected(fault)

@@ -7,8 +7,8 @@ from pathlib import Path
 from random import Random
 from typing import Any, Protocol
 
-from planc_runtime.faults.ledger import Ledger, Trouble
-from planc_runtime.faults.site import Patient
+from planc_runtime.faults.active import ActiveFault, ActiveFaults
+from planc_runtime.faults.interfaces import FaultTarget
 from planc_runtime.history.history import History
 from planc_runtime.history.windows import Timeline
 from planc_runtime.interfaces.backend import World
@@ -26,7 +26,7 @@ STOPPING_FAULTS = frozenset({"crash", "stop", "restart", "lose_unsynced"})
 """The faults after which a node has to recover its state."""
 
 
-class ControlledNode(Patient, Protocol):
+class ControlledNode(FaultTarget, Protocol):
     launch: Launch | None
     starts: int
     held_down: bool
@@ -47,7 +47,7 @@ class Run(Protocol):
     @property
     def history(self) -> History: ...
     @property
-    def ledger(self) -> Ledger: ...
+    def ledger(self) -> ActiveFaults: ...
     @property
     def marks(self) -> Mapping[str, float]: ...
     @property
@@ -66,7 +66,7 @@ class Run(Protocol):
     def note(self, said: str) -> None: ...
 
 
-def injected_faults(run: Run) -> list[Trouble]:
+def injected_faults(run: Run) -> list[ActiveFault]:
     """Return the faults that have been applied so far, in order."""
     return [
         fault

@@ -14,11 +14,11 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.engine.fanout import on_each_node
-from planc_runtime.engine.watching import spoken
-from planc_runtime.engine.watching.looks import Look, is_plain, look
+from planc_runtime.engine.calls.fanout import on_each_node
+from planc_runtime.engine.monitor import condition_nodes
+from planc_runtime.engine.monitor.condition_sample import Sample, is_plain, sample_condition
 from planc_runtime.errors import Inconclusive, StepFailed
-from planc_runtime.faults.agenda import lasted_enough
+from planc_runtime.faults.pending_statements import lasted_enough
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.endings import Ends
 from planc_runtime.plan.expr import describe
@@ -31,57 +31,59 @@ if TYPE_CHECKING:
 
 async def becomes_true(
     condition: Any, within: float, stage: Stage, since: float
-) -> tuple[float | None, Look]:
+) -> tuple[float | None, Sample]:
     """Wait until a condition holds. Return the elapsed seconds, or None, and the last sample."""
     if isinstance(condition, Ends):
-        return await _ends_so(condition, within, stage, since)
+        return await _retry_call(condition, within, stage, since)
     clock = stage.world.now
     began = clock()
     quiet = False if is_plain(condition) else None
-    last = await look(condition, stage, since, quiet)
+    last = await sample_condition(condition, stage, since, quiet)
     while not last.holds:
         left = began + within - clock()
         if left <= 0:
-            return None, await look(condition, stage, since) if quiet is False else last
+            return None, await sample_condition(condition, stage, since) if quiet is False else last
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(left):
                 await stage.observed()
-        last = await look(condition, stage, since, quiet)
+        last = await sample_condition(condition, stage, since, quiet)
     return clock() - began, last
 
 
-async def _ends_so(
+async def _retry_call(
     condition: Ends, within: float, stage: Stage, since: float
-) -> tuple[float | None, Look]:
+) -> tuple[float | None, Sample]:
     """Repeat a call until it has the expected outcome. A call in flight at the deadline is
     dropped.
     """
     began = stage.world.now()
-    last = Look(None, [f"{condition.step.describe()} had not completed"])
+    last = Sample(None, [f"{condition.step.describe()} had not completed"])
     with contextlib.suppress(TimeoutError):
         async with asyncio.timeout(within):
             while True:
-                last = await _look_at_call(condition, stage, since)
+                last = await _sample_call(condition, stage, since)
                 if last.holds:
                     return stage.world.now() - began, last
                 await asyncio.sleep(_BETWEEN_CALLS)
     return None, last
 
 
-async def _look_at_call(condition: Ends, stage: Stage, since: float) -> Look:
+async def _sample_call(condition: Ends, stage: Stage, since: float) -> Sample:
     """Make a call on every node that it names. The condition has to hold on each of them."""
     try:
         looks = await on_each_node(
-            condition.step, stage, lambda step: look(replace(condition, step=step), stage, since)
+            condition.step,
+            stage,
+            lambda step: sample_condition(replace(condition, step=step), stage, since),
         )
     except Inconclusive as nobody:
-        return Look(None, doubts=[nobody.message])
+        return Sample(None, doubts=[nobody.message])
     except StepFailed as nobody:
         if condition.wanted in ("fails", "late"):
-            return Look(None, doubts=[f"the call was never sent: {nobody.message}"])
-        return Look(False, [nobody.message])
+            return Sample(None, doubts=[f"the call was never sent: {nobody.message}"])
+        return Sample(False, [nobody.message])
     except Missing as missing:
-        return Look(None, [missing.message])
+        return Sample(None, [missing.message])
     if len(looks) == 1:
         return next(iter(looks.values()))
     refuted = {node: each for node, each in looks.items() if not each.holds and not each.unseen}
@@ -93,21 +95,21 @@ async def _look_at_call(condition: Ends, stage: Stage, since: float) -> Look:
     )
 
 
-async def now(condition: Any, stage: Stage) -> Look:
+async def sample_now(condition: Any, stage: Stage) -> Sample:
     """Poll every node and evaluate a condition, waiting briefly for nodes that do not respond."""
     await stage.observer.look_at_all()
     clock = stage.world.now
     began = clock()
     if isinstance(condition, Ends):
-        return await _look_at_call(condition, stage, began)
-    found = await look(condition, stage, began)
-    while found.holds is None and found.doubts and clock() - began < _MOMENT:
+        return await _sample_call(condition, stage, began)
+    found = await sample_condition(condition, stage, began)
+    while found.holds is None and found.doubts and clock() - began < _SILENCE_GRACE:
         await stage.observed()
-        found = await look(condition, stage, began)
+        found = await sample_condition(condition, stage, began)
     return found
 
 
-_MOMENT = 2.0
+_SILENCE_GRACE = 2.0
 """Seconds to wait for a node that did not respond to a poll."""
 _BETWEEN_CALLS = 0.1
 """Seconds between two attempts of a call."""
@@ -123,7 +125,7 @@ async def eventually(condition: Any, within: float, stage: Stage) -> Verdict:
     if after is not None:
         told = f"true after {after:.3f} s" if after >= _AT_ONCE else "true at once"
         passed = Verdict(Result.PASSED, told, wanted, (), {"value": after, "unit": "s"})
-        return unless_idle(passed, condition, last.roles, stage)
+        return require_seen_roles(passed, condition, last.roles, stage)
     if last.unseen:
         return unseen(last, wanted)
     told = f"not true after {within:g} s" + (f": {last.mistake}" if last.mistake else "")
@@ -133,21 +135,21 @@ async def eventually(condition: Any, within: float, stage: Stage) -> Verdict:
     return Verdict(Result.FAILED, told, wanted, evidence(last))
 
 
-def unseen(last: Look, wanted: str) -> Verdict:
+def unseen(last: Sample, wanted: str) -> Verdict:
     """Return the verdict on a condition that depends on the state of unresponsive nodes."""
     return Verdict(Result.INCONCLUSIVE, f"inconclusive: {last.doubts[0]}", wanted, evidence(last))
 
 
-def unless_idle(
+def require_seen_roles(
     verdict: Verdict, condition: Any, roles: Iterable[tuple[str, str]], stage: Stage
 ) -> Verdict:
     """Return the verdict, or inconclusive if the condition refers to a role that no node had."""
-    if (idle := spoken.unheld(condition, roles, stage)) is None:
+    if (idle := condition_nodes.unseen_role(condition, roles, stage)) is None:
         return verdict
     return Verdict(Result.INCONCLUSIVE, f"inconclusive: {idle}", verdict.wanted, verdict.evidence)
 
 
-def evidence(last: Look) -> list[str]:
+def evidence(last: Sample) -> list[str]:
     """Return the observed values of a sample, and the reasons why others are unknown."""
     mistake = [last.mistake] if last.mistake else []
     return list(dict.fromkeys([*mistake, *last.seen, *last.doubts]))
@@ -160,7 +162,7 @@ async def stays(
 
     `cut` receives the verdict if the enclosing block ends just before that time is over.
     """
-    monitor = Monitor(condition, True, stage, None)
+    monitor = InvariantMonitor(condition, True, stage, None)
     wanted = f"true for {seconds:g} s: {describe(condition)}"
     try:
         async with asyncio.timeout(seconds):
@@ -177,7 +179,7 @@ async def stays(
 
 
 @dataclass(slots=True)
-class Monitor:
+class InvariantMonitor:
     """Monitor that evaluates an `always` or `never` condition after every observation."""
 
     condition: Any
@@ -189,7 +191,7 @@ class Monitor:
     looks: int = 0
     blind: int = 0
     """The number of observations that were undecided because nodes did not respond."""
-    broken: Look | None = None
+    broken: Sample | None = None
     broken_at: float = 0.0
     unknown: Sequence[str] = ()
     roles: dict[tuple[str, str], None] = field(default_factory=dict)
@@ -208,7 +210,7 @@ class Monitor:
             await self.stage.observed()
 
     async def once(self) -> None:
-        found = await look(self.condition, self.stage, self.since, self.quiet)
+        found = await sample_condition(self.condition, self.stage, self.since, self.quiet)
         self.roles.update(dict.fromkeys(found.roles))
         if found.holds is None:
             self.unknown = evidence(found)
@@ -228,7 +230,7 @@ class Monitor:
             return Verdict(
                 Result.INCONCLUSIVE, "the condition could never be evaluated", wanted, self.unknown
             )
-        found = spoken.shares(self.condition, self.stage, self.since)
+        found = condition_nodes.visible_times(self.condition, self.stage, self.since)
         data = {"known": {name: round(share.of_time, 4) for name, share in found.items()}}
         count = f"{self.looks:,} observation{'s' if self.looks > 1 else ''}"
         if self.looks < self.blind:
@@ -237,9 +239,9 @@ class Monitor:
             )
             return Verdict(Result.INCONCLUSIVE, told, wanted, self.unknown, data)
         told = f"true in all of {count}" if self.wanted else f"true in none of {count}"
-        told = "; ".join(filter(None, (told, spoken.told(found))))
+        told = "; ".join(filter(None, (told, condition_nodes.describe_visibility(found))))
         passed = Verdict(Result.PASSED, told, wanted, (), data if found else {})
-        return unless_idle(passed, self.condition, self.roles, self.stage)
+        return require_seen_roles(passed, self.condition, self.roles, self.stage)
 
     def judge(self) -> None:
         """Record the verdict among the scenario's expectations."""

@@ -9,30 +9,30 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.engine.events import EventLog
-from planc_runtime.engine.folder import (
+from planc_runtime.engine.monitor.merged_log import write_merged_log
+from planc_runtime.engine.monitor.message_log import write_messages
+from planc_runtime.engine.nodes import certificates
+from planc_runtime.engine.nodes.templates import number
+from planc_runtime.engine.options import Options, Test
+from planc_runtime.engine.scenario_folder import (
     alias_of,
-    keep_plan,
-    make_fresh,
-    offering_files,
+    copy_plan,
+    exposing_files_folder,
     remove_data,
+    reset_folder,
     scenario_folder,
     writing,
 )
-from planc_runtime.engine.nodes import papers
-from planc_runtime.engine.nodes.backends import find_backend
-from planc_runtime.engine.nodes.coverage import measured
-from planc_runtime.engine.nodes.mocks import RunningMock
-from planc_runtime.engine.nodes.texts import number
-from planc_runtime.engine.options import Options, Test
-from planc_runtime.engine.script import Script
+from planc_runtime.engine.sim_coverage import measure_coverage
 from planc_runtime.engine.stage import Stage
+from planc_runtime.engine.startup.backend_registry import find_backend
+from planc_runtime.engine.startup.mock_server import MockServer
+from planc_runtime.engine.state.event_log import EventLog
+from planc_runtime.engine.statements.interpreter import Interpreter
 from planc_runtime.engine.verdicts import outcome
-from planc_runtime.engine.verdicts.failure import ScenarioFailed
-from planc_runtime.engine.watching.messages import write_messages
-from planc_runtime.engine.watching.one_log import write_one_log
+from planc_runtime.engine.verdicts.failure_message import ScenarioFailed
 from planc_runtime.errors import CannotRun, Inconclusive, NotSupported
-from planc_runtime.faults.abilities import require, troubles_spoken_of
+from planc_runtime.faults.capabilities import fault_kinds_in, require
 from planc_runtime.interfaces.backend import (
     CanExec,
     MeasuresCpuWait,
@@ -58,38 +58,38 @@ def run_scenario(
 
     Raises only errors that are not a verdict: KeyboardInterrupt and bugs in planc.
     """
-    summary = outcome.opened(declaration, parameters, options, test)
+    summary = outcome.initial_summary(declaration, parameters, options, test)
     folder = scenario_folder(declaration.plan.key, test, options)
     alias = alias_of(folder, options)
-    make_fresh(folder)
+    reset_folder(folder)
     with writing(folder):
         summary.write(folder)
-        keep_plan(declaration.plan, folder)
+        copy_plan(declaration.plan, folder)
     began = time.perf_counter()
     try:
-        skip_where_the_plan_says(declaration, options.backend)
+        check_backend_allowed(declaration, options.backend)
         backend = find_backend(options.backend)
-        spoken_of = frozenset(troubles_spoken_of(declaration.body))
+        spoken_of = frozenset(fault_kinds_in(declaration.body))
         simulator = summary.simulator or CURRENT
         settings = Settings(summary.seed, folder, options.coverage, spoken_of, alias, simulator)
-        carry = partial(carry_out, declaration, parameters, options, summary, folder)
-        with measured(declaration, options, folder), offering_files(folder):
+        carry = partial(run_in_world, declaration, parameters, options, summary, folder)
+        with measure_coverage(declaration, options, folder), exposing_files_folder(folder):
             backend.execute(settings, carry)
     except BaseException as trouble:
-        outcome.ended_by(summary, trouble, declaration)
-        if not outcome.is_the_scenarios(trouble):
+        outcome.record_error(summary, trouble, declaration)
+        if not outcome.is_scenario_error(trouble):
             raise
     finally:
         summary.wall = time.perf_counter() - began
         with writing(folder):
             summary.write(folder)
-        papers.forget(folder)
+        certificates.remove_keys(folder)
         if summary.verdict is ScenarioVerdict.PASSED:
             remove_data(folder, alias)
     return summary, folder
 
 
-async def carry_out(
+async def run_in_world(
     declaration: ScenarioDeclaration,
     parameters: Mapping[str, Any],
     options: Options,
@@ -100,17 +100,17 @@ async def carry_out(
     """Run a scenario inside the world that its backend has created."""
     events = EventLog(folder / "events.jsonl", world.now)
     stage = Stage(declaration, options, summary.seed, folder, summary, world, events)
-    script = Script(stage)
+    script = Interpreter(stage)
     if options.progress is not None:
         events.listener = options.progress
     try:
         await set_up(stage)
         await drive(stage, script, parameters)
     except BaseException as trouble:
-        outcome.ended_by(summary, trouble, declaration)
+        outcome.record_error(summary, trouble, declaration)
         if summary.verdict is ScenarioVerdict.FAILED:
             stage.look_at(trouble)
-        if not outcome.is_the_scenarios(trouble):
+        if not outcome.is_scenario_error(trouble):
             raise
     finally:
         try:
@@ -125,11 +125,11 @@ async def carry_out(
 async def set_up(stage: Stage) -> None:
     """Start the mocks, then all clusters. Nothing starts if the backend lacks a required fault."""
     stage.tell("scenario", phase="setup", title=stage.summary.title, seed=stage.seed)
-    for kind in troubles_spoken_of(stage.declaration.body):
+    for kind in fault_kinds_in(stage.declaration.body):
         require(kind, stage.world)
     check_plant(stage)
     for mock in stage.declaration.mocks:
-        stage.mocks[mock.name] = RunningMock(mock, stage)
+        stage.mocks[mock.name] = MockServer(mock, stage)
         await stage.mocks[mock.name].open()
     await stage.bring_up_all(stage.declaration.clusters)
     stage.gauges.begin()
@@ -138,7 +138,7 @@ async def set_up(stage: Stage) -> None:
         stage.strain.begin(stage.world)
 
 
-async def drive(stage: Stage, script: Script, parameters: Mapping[str, Any]) -> None:
+async def drive(stage: Stage, script: Interpreter, parameters: Mapping[str, Any]) -> None:
     """Execute the scenario body, and cancel it when its timeout expires."""
     stage.tell("scenario", phase="drive")
     declaration = stage.declaration
@@ -170,7 +170,7 @@ async def heal(stage: Stage) -> None:
     await stage.ledger.heal_all()
 
 
-async def check(stage: Stage, script: Script) -> None:
+async def check(stage: Stage, script: Interpreter) -> None:
     """Check the remaining invariants and determine the verdict."""
     stage.tell("scenario", phase="check")
     await script.judge_monitors()
@@ -195,10 +195,10 @@ def store(stage: Stage) -> None:
     if stage.lines is not None:
         stage.lines.close()
         with writing(stage.folder):
-            write_one_log(stage.folder)
+            write_merged_log(stage.folder)
 
 
-async def tear_down(stage: Stage, script: Script) -> None:
+async def tear_down(stage: Stage, script: Interpreter) -> None:
     """Close what the engine opened. The backend stops the nodes and closes the world."""
     await script.close()
     await stage.gauges.close()
@@ -211,7 +211,7 @@ async def tear_down(stage: Stage, script: Script) -> None:
     await stage.authors.close()
 
 
-def skip_where_the_plan_says(declaration: ScenarioDeclaration, backend: str) -> None:
+def check_backend_allowed(declaration: ScenarioDeclaration, backend: str) -> None:
     """Raise NotSupported for a backend that the plan excludes."""
     if declaration.only_on and backend not in declaration.only_on:
         raise outcome.Excluded(f"the plan runs it only on {', '.join(declaration.only_on)}")

@@ -16,32 +16,32 @@ from typing import TYPE_CHECKING, Any
 
 from planc_runtime.controls.controller import Controller
 from planc_runtime.debugger import inspect_frame
-from planc_runtime.engine.absences import Absences
-from planc_runtime.engine.changes import Called
-from planc_runtime.engine.events import EventLog
-from planc_runtime.engine.modules import project_path
-from planc_runtime.engine.nodes.after_ready import start_cluster
-from planc_runtime.engine.nodes.bringup import (
-    lay_normal_links,
+from planc_runtime.engine.clients.absent_keys import AbsentKeys
+from planc_runtime.engine.clients.call_recording import CallHistory
+from planc_runtime.engine.import_path import project_path
+from planc_runtime.engine.monitor.log_timestamps import LogTimestamps
+from planc_runtime.engine.monitor.merged_log import LINE_TIMES
+from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
+from planc_runtime.engine.monitor.observer import Observer
+from planc_runtime.engine.monitor.resource_gauges import ResourceGauges
+from planc_runtime.engine.nodes.certificates import Certificates
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.options import Options
+from planc_runtime.engine.overload.detector import OverloadMonitor
+from planc_runtime.engine.startup.after_ready import start_cluster
+from planc_runtime.engine.startup.cluster_launcher import (
+    apply_normal_links,
     place_cluster,
     prepare_launches,
-    together,
+    run_concurrently,
 )
-from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.nodes.papers import Papers
-from planc_runtime.engine.options import Options
-from planc_runtime.engine.time_limit import TimeLimit
-from planc_runtime.engine.watching.arrivals import Arrivals
-from planc_runtime.engine.watching.gauges import Gauges
-from planc_runtime.engine.watching.metrics import Scraper
-from planc_runtime.engine.watching.observer import Observer
-from planc_runtime.engine.watching.one_log import NOTES
-from planc_runtime.engine.watching.strain import Strain
-from planc_runtime.engine.watching.view import StageView
-from planc_runtime.engine.workshop.authors import TESTER, Authors
-from planc_runtime.faults.agenda import Agenda
-from planc_runtime.faults.ledger import Ledger
-from planc_runtime.faults.perform import Performer, Spawn
+from planc_runtime.engine.state.cluster_view import ClusterView
+from planc_runtime.engine.state.event_log import EventLog
+from planc_runtime.engine.state.time_limit import TimeLimit
+from planc_runtime.engine.usercode.dispatcher import TESTER, UserCode
+from planc_runtime.faults.active import ActiveFaults
+from planc_runtime.faults.injector import FaultInjector, Spawn
+from planc_runtime.faults.pending_statements import PendingStatements
 from planc_runtime.history.columns import Columns
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Concern, FaultWindow, Result, Verdict
@@ -66,17 +66,17 @@ from planc_vocabulary.faults import FAULTS
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine
 
-    from planc_runtime.engine.explore import Exploration
-    from planc_runtime.engine.nodes.mocks import RunningMock
+    from planc_runtime.engine.startup.mock_server import MockServer
+    from planc_runtime.engine.state_machine_explorer import Exploration
 
-NOT_TROUBLES = frozenset(
+INSTANT_FAULTS = frozenset(
     kind for kind, word in FAULTS.items() if not word.lasts and word.category != "link"
 )
 """Actions that are over at once and leave no window of time behind."""
 
 
 @dataclass(slots=True)
-class DrivenBlock:
+class BlockRecord:
     """A run block that is over: when it was, and what it drove."""
 
     start: float
@@ -97,17 +97,17 @@ class Stage:
     world: World
     events: EventLog
     history: History = field(default_factory=History)
-    agenda: Agenda = field(default_factory=Agenda)
+    agenda: PendingStatements = field(default_factory=PendingStatements)
     clusters: dict[str, list[ClusterNode]] = field(default_factory=dict)
-    mocks: dict[str, RunningMock] = field(default_factory=dict)
+    mocks: dict[str, MockServer] = field(default_factory=dict)
     machines: set[str] = field(default_factory=set)
     marks: dict[str, float] = field(default_factory=dict)
-    blocks: list[DrivenBlock] = field(default_factory=list)
+    blocks: list[BlockRecord] = field(default_factory=list)
     since: float = -math.inf
     """From when on the run is measured: while a value is tried, since it is."""
     steps_recorded: bool = False
     """Whether the history has changes that steps have made."""
-    called: dict[str, Called] = field(default_factory=dict)
+    called: dict[str, CallHistory] = field(default_factory=dict)
     """What calls have changed, by cluster."""
     grants: dict[str, Grants] = field(default_factory=dict)
     """The fencing tokens that loads have got, by the name of their keys."""
@@ -124,36 +124,36 @@ class Stage:
     """What other processes have recorded, until no load records in the history any more."""
     step_taker: Callable[[Step], Coroutine[Any, Any, None]] | None = None
     step_asker: Callable[[Step], Coroutine[Any, Any, Ending]] | None = None
-    view: StageView = field(init=False)
+    view: ClusterView = field(init=False)
     observer: Observer = field(init=False)
-    ledger: Ledger = field(init=False)
+    ledger: ActiveFaults = field(init=False)
     controls: Controller = field(init=False)
-    gauges: Gauges = field(init=False)
-    strain: Strain = field(init=False)
-    scraper: Scraper = field(init=False)
-    arrivals: Arrivals = field(init=False)
-    lines: Arrivals | None = field(init=False, default=None)
+    gauges: ResourceGauges = field(init=False)
+    strain: OverloadMonitor = field(init=False)
+    scraper: MetricsScraper = field(init=False)
+    arrivals: LogTimestamps = field(init=False)
+    lines: LogTimestamps | None = field(init=False, default=None)
     """The same, exactly, where the world tells of each line."""
-    authors: Authors = field(init=False)
-    papers: Papers = field(init=False)
-    absences: Absences = field(init=False)
+    authors: UserCode = field(init=False)
+    papers: Certificates = field(init=False)
+    absences: AbsentKeys = field(init=False)
     _folders: dict[tuple[str | Sequence[str], ...], list[Path]] = field(default_factory=dict)
     """Folders of the author's modules, by what they depend on: a status may ask for them."""
 
     def __post_init__(self) -> None:
-        self.view = StageView(self)
-        self.authors = Authors(self)
-        self.papers = Papers(self)
-        self.absences = Absences(self)
+        self.view = ClusterView(self)
+        self.authors = UserCode(self)
+        self.papers = Certificates(self)
+        self.absences = AbsentKeys(self)
         self.observer = Observer(self)
         self.controls = Controller(self, self.options.control, survey=self.options.survey)
-        self.ledger = Ledger(self, injected=self.controls.fault_injected)
-        self.gauges = Gauges(self)
-        self.strain = Strain(self.world.now)
-        self.scraper = Scraper(self)
-        self.arrivals = Arrivals(self.folder / "arrivals.jsonl", self.world.now)
+        self.ledger = ActiveFaults(self, injected=self.controls.fault_injected)
+        self.gauges = ResourceGauges(self)
+        self.strain = OverloadMonitor(self.world.now)
+        self.scraper = MetricsScraper(self)
+        self.arrivals = LogTimestamps(self.folder / "arrivals.jsonl", self.world.now)
         if isinstance(self.world, TimestampsOutput) and not self.options.verdict_only:
-            self.lines = Arrivals(self.folder / NOTES, self.world.now)
+            self.lines = LogTimestamps(self.folder / LINE_TIMES, self.world.now)
             self.world.on_output = self.lines.grew
 
     # --- places --------------------------------------------------------------------------------
@@ -192,9 +192,9 @@ class Stage:
             node.service for cluster in clusters for node in self.clusters[cluster.name]
         )
         for cluster in clusters:
-            await lay_normal_links(cluster, self.clusters[cluster.name], self)
+            await apply_normal_links(cluster, self.clusters[cluster.name], self)
         with self.controls.setup():
-            await together(start_cluster(cluster, self) for cluster in clusters)
+            await run_concurrently(start_cluster(cluster, self) for cluster in clusters)
         for cluster in clusters:
             await self.observer.first_sight(self.clusters[cluster.name])
             self.scraper.watch(self.clusters[cluster.name])
@@ -287,8 +287,8 @@ class Stage:
         assert self.step_asker is not None
         return await self.step_asker(step)
 
-    def performer(self, spawn: Spawn | None = None, until: float = math.inf) -> Performer:
-        return Performer(self, self.ledger, self.occurrences, spawn, until)
+    def performer(self, spawn: Spawn | None = None, until: float = math.inf) -> FaultInjector:
+        return FaultInjector(self, self.ledger, self.occurrences, spawn, until)
 
     def judged(
         self,
@@ -339,7 +339,7 @@ class Stage:
         inspect_frame(frame if inside else here, f"planc: {said}; c goes on, q ends the run")
 
     @property
-    def measured_blocks(self) -> Sequence[DrivenBlock]:
+    def measured_blocks(self) -> Sequence[BlockRecord]:
         return [block for block in self.blocks if block.start >= self.since]
 
     @property
@@ -370,5 +370,5 @@ class Stage:
             )
             for trouble in self.ledger.troubles
             if trouble.record.hold is not InjectionStatus.SKIPPED
-            and trouble.kind not in NOT_TROUBLES
+            and trouble.kind not in INSTANT_FAULTS
         ]

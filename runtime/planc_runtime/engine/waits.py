@@ -5,15 +5,15 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from planc_runtime.engine import conditions
-from planc_runtime.engine.verdicts.concerns import NeverCame
-from planc_runtime.engine.watching.looks import Look
+from planc_runtime.engine.monitor.condition_sample import Sample
+from planc_runtime.engine.verdicts.expectation_kinds import WaitTimedOut
 from planc_runtime.errors import Inconclusive, PlancError
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
 
 
-def not_in_time(last: Look, seconds: float, since: float, stage: Stage) -> PlancError:
+def not_in_time(last: Sample, seconds: float, since: float, stage: Stage) -> PlancError:
     """Return a failure with the last observed values, or the reason why the wait is
     inconclusive.
     """
@@ -23,4 +23,4 @@ def not_in_time(last: Look, seconds: float, since: float, stage: Stage) -> Planc
     told = f"the condition did not become true within {seconds:g} s"
     if excuse := stage.strain.excuse(since):
         return Inconclusive(f"inconclusive: {told}, {excuse}: {seen}")
-    return NeverCame(f"{told}: {seen}")
+    return WaitTimedOut(f"{told}: {seen}")

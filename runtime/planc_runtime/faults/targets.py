@@ -8,7 +8,7 @@ from random import Random
 from typing import Any
 
 from planc_runtime.errors import PlancError
-from planc_runtime.faults.site import Patient, Site
+from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
 from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.expr import Expr, value_of
 from planc_runtime.plan.forms import Range
@@ -20,19 +20,19 @@ from planc_runtime.plan.targets import AnyOf, Others, Several, nodes_in
 from planc_vocabulary import limits
 from planc_vocabulary.faults import FAULTS
 
-PATIENCE = 5.0
+TARGET_TIMEOUT = 5.0
 """Seconds to wait for a target, such as a leader, before the statement is skipped."""
 
 
 @dataclass(frozen=True, slots=True)
-class Victims:
+class Targets:
     """The nodes on each side of a fault, and its evaluated parameters."""
 
-    sides: tuple[tuple[Patient, ...], ...]
+    sides: tuple[tuple[FaultTarget, ...], ...]
     amounts: dict[str, Any]
 
     @property
-    def all(self) -> tuple[Patient, ...]:
+    def all(self) -> tuple[FaultTarget, ...]:
         return tuple(dict.fromkeys(node for side in self.sides for node in side))
 
     @property
@@ -40,15 +40,15 @@ class Victims:
         return [node.name for node in self.all]
 
 
-async def find_victims(fault: Fault, site: Site, rng: Random) -> Victims:
+async def resolve_targets(fault: Fault, site: FaultTopology, rng: Random) -> Targets:
     """Return the targets of a fault, waiting briefly for them to exist. Raises Missing."""
     began = site.world.now()
     state = rng.getstate()
     while True:
         try:
-            return _victims(fault, site, rng, began)
+            return _resolve(fault, site, rng, began)
         except Missing:
-            if site.world.now() >= began + PATIENCE:
+            if site.world.now() >= began + TARGET_TIMEOUT:
                 raise
         rng.setstate(state)
         await site.observed()
@@ -60,7 +60,7 @@ def targets_of(fault: Fault) -> list[Expr]:
     return list(fault.targets)
 
 
-def check_counts(spot: Spot | None, text: str, targets: Iterable[Any], site: Site) -> None:
+def check_counts(spot: Spot | None, text: str, targets: Iterable[Any], site: FaultTopology) -> None:
     """Record a statement as incomplete where `any N of` finds fewer than N nodes."""
     for target in targets:
         if isinstance(target, AnyOf):
@@ -76,16 +76,16 @@ def check_counts(spot: Spot | None, text: str, targets: Iterable[Any], site: Sit
             check_counts(spot, text, target.targets, site)
 
 
-def _victims(fault: Fault, site: Site, rng: Random, began: float) -> Victims:
+def _resolve(fault: Fault, site: FaultTopology, rng: Random, began: float) -> Targets:
     targets = targets_of(fault)
-    found: dict[int, tuple[Patient, ...]] = {}
+    found: dict[int, tuple[FaultTarget, ...]] = {}
     # Explicit targets are resolved first, because `others` means the remaining nodes.
     for position, target in sorted(enumerate(targets), key=lambda pair: _is_others(pair[1])):
         if isinstance(target, Mock):
             found[position] = (target.value(site.scope(rng)),)
             continue
         taken = [node for side in found.values() for node in side if not node.stands_in]
-        found[position] = patients_in(target, site, rng, taken, began)
+        found[position] = resolve_nodes(target, site, rng, taken, began)
     sides = tuple(found[position] for position in range(len(targets)))
     for target, side in zip(targets, sides, strict=True):
         if not side:
@@ -96,16 +96,16 @@ def _victims(fault: Fault, site: Site, rng: Random, began: float) -> Victims:
         main = next(iter(amounts.values()), None)
         if isinstance(main, int | float) and main:
             limited(limit, main)
-    return Victims(sides, amounts)
+    return Targets(sides, amounts)
 
 
-def patients_in(
+def resolve_nodes(
     target: Expr,
-    site: Site,
+    site: FaultTopology,
     rng: Random | None = None,
-    taken: Sequence[Patient] = (),
+    taken: Sequence[FaultTarget] = (),
     began: float | None = None,
-) -> tuple[Patient, ...]:
+) -> tuple[FaultTarget, ...]:
     """Return the nodes of a target. `began` is the start time of a statement that has been
     waiting.
     """
@@ -120,7 +120,7 @@ def drawn(amount: Any, rng: Random) -> Any:
     return rng.uniform(amount.low, amount.high) if isinstance(amount, Range) else amount
 
 
-def seconds_of(duration: Any, site: Site, rng: Random) -> float | None:
+def seconds_of(duration: Any, site: FaultTopology, rng: Random) -> float | None:
     """Return a duration in seconds, drawing it at random if it is a range. None stays None."""
     if duration is None:
         return None

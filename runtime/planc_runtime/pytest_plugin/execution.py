@@ -27,7 +27,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> object:
     declaration = declaration_of(pyfuncitem)
     if declaration is None:
         return None
-    from planc_runtime.engine.verdicts.failure import ScenarioFailed
+    from planc_runtime.engine.verdicts.failure_message import ScenarioFailed
     from planc_runtime.results.summary import ScenarioVerdict
 
     summary = _run(pyfuncitem, declaration)
@@ -114,7 +114,7 @@ def pytest_runtest_makereport(
 
 
 def _is_verdict(error: BaseException) -> bool:
-    from planc_runtime.engine.verdicts.failure import ScenarioFailed
+    from planc_runtime.engine.verdicts.failure_message import ScenarioFailed
 
     return isinstance(error, ScenarioFailed)
 
@@ -128,7 +128,7 @@ def _representation(item: pytest.Item, summary: ScenarioSummary) -> Any:
         ReprTraceback,
     )
 
-    from planc_runtime.engine.verdicts.failure import headline, render
+    from planc_runtime.engine.verdicts.failure_message import headline, render
 
     entry = ReprEntryNative([render(summary) + "\n"])
     crash = ReprFileLocation(str(item.path), (item.location[1] or 0) + 1, headline(summary))

@@ -26,12 +26,14 @@ def title_of(item: pytest.Item, declaration: ScenarioDeclaration) -> str:
     title = declaration.title
     if isinstance(title, str):
         return title
-    from planc_runtime.engine.nodes.texts import filled
+    from planc_runtime.engine.nodes.templates import render_template
     from planc_runtime.errors import PlancError
     from planc_runtime.plan.scope import Scope
 
     try:
-        return filled(title, Scope(dict(getattr(getattr(item, "callspec", None), "params", {}))))
+        return render_template(
+            title, Scope(dict(getattr(getattr(item, "callspec", None), "params", {})))
+        )
     except PlancError:
         # What is wrong with it is told when it runs.
         return str(title.describe()).strip('"')

@@ -6,7 +6,7 @@ import random
 import pytest
 
 from planc_runtime.backend_support.file_damage import damage
-from planc_runtime.faults.files import DAMAGES
+from planc_runtime.faults.file_damage import DAMAGES
 from planc_runtime.linux.host_faults import bit_flips
 
 

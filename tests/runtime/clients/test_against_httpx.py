@@ -29,9 +29,9 @@ from planc_runtime.clients.once import STEP_HEADERS, send
 from planc_runtime.clients.outcome import NoAnswer, NotSent
 from planc_runtime.clients.tls.authority import Authority, key_text
 from planc_runtime.clients.tls.terms import Terms
-from planc_runtime.engine import load
-from planc_runtime.engine.nodes import ask
-from planc_runtime.engine.nodes.questions import question_of
+from planc_runtime.engine.clients import factory
+from planc_runtime.engine.nodes import probe_client
+from planc_runtime.engine.nodes.http_requests import build_request
 from planc_runtime.history import History, Outcome
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.nouns import Operation
@@ -108,7 +108,7 @@ def url_of(node: Endpoint) -> str:
 
 async def by_client(node: Endpoint, request: Http, returns: Any) -> dict[str, Any]:
     """Return the values of a call and of a load, whose later operations take the compiled path."""
-    operation = load._operation(Operation("read", ("k",), request, returns), Scope())
+    operation = factory._operation(Operation("read", ("k",), request, returns), Scope())
     spec = ClientSpec("c", "http", {"read": operation}, headers=STEP_HEADERS, timeout=30)
     connection = connect(spec, [node], clock=time.monotonic, rng=random.Random(1))
     reply, history = await connection.invoke("read", ("k",)), History()
@@ -125,13 +125,15 @@ async def by_client(node: Endpoint, request: Http, returns: Any) -> dict[str, An
 
 async def by_every_use(node: Endpoint, request: Http, returns: Any) -> dict[str, Any]:
     values = await by_client(node, request, returns) | {"step": NO_VALUE, "probe": NO_VALUE}
-    question = question_of(request, Scope())
+    question = build_request(request, Scope())
     with contextlib.suppress(NoAnswer, NotSent, Missing):
         fields = await send(replace(question, path=url_of(node) + question.path), 30, node.tls)
         values["step"] = value_of(returns, Scope(fields))
-    asker = ask.Asker(node.address, node.port or 0, node.tls)
-    with contextlib.suppress(ask.NoAnswer, Missing):
-        values["probe"] = value_of(returns, Scope(ask.names_of(await asker.ask(question, 30))))
+    asker = probe_client.ProbeClient(node.address, node.port or 0, node.tls)
+    with contextlib.suppress(probe_client.ProbeFailed, Missing):
+        values["probe"] = value_of(
+            returns, Scope(probe_client.names_of(await asker.ask(question, 30)))
+        )
     asker.drop()
     return values
 

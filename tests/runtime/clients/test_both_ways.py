@@ -17,7 +17,7 @@ import pytest
 
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, connect
-from planc_runtime.engine import load
+from planc_runtime.engine.clients import factory
 from planc_runtime.history.history import History
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.nouns import Operation
@@ -97,7 +97,7 @@ def by_tree(operation: Operation) -> OperationSpec:
         return None if tree is None else lambda names: value_of(tree, Scope(names))
 
     return replace(
-        load._operation(operation, Scope()),
+        factory._operation(operation, Scope()),
         returns=bound(operation.returns),
         fails_when=bound(operation.fails_when),
         unknown_when=bound(operation.unknown_when),
@@ -134,7 +134,7 @@ async def seen(
 
     server = await asyncio.start_server(serve, "127.0.0.1", 0)
     port = server.sockets[0].getsockname()[1]
-    bound = load._operation(operation, Scope()) if compiled else by_tree(operation)
+    bound = factory._operation(operation, Scope()) if compiled else by_tree(operation)
     assert compiled == (bound.form is not None)
     spec = ClientSpec(
         "kv", "http", {operation.name: bound}, timeout=0.3, headers={"X-All": "1"},
@@ -197,7 +197,7 @@ async def mixed(
         writer.close()
 
     server = await asyncio.start_server(serve, "127.0.0.1", 0)
-    bound = {o.name: load._operation(o, Scope()) if compiled else by_tree(o) for o in operations}
+    bound = {o.name: factory._operation(o, Scope()) if compiled else by_tree(o) for o in operations}
     spec = ClientSpec("kv", "http", bound)
     shapes = {each.name: OperationShape(each.name, each.parameters) for each in operations}
     wanted = LoadSpec("w", shapes, dict.fromkeys(shapes, 1.0), keys=KeySpace(5), limit=len(answers))

@@ -9,7 +9,7 @@ import pytest
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec
 from planc_runtime.clients.outcome import judged, of_status
-from planc_runtime.engine import load
+from planc_runtime.engine.clients import factory
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.nouns import Operation
 from planc_runtime.plan.scope import Scope
@@ -43,7 +43,7 @@ def test_a_status_takes_precedence_over_its_class() -> None:
 def test_absent_needs_a_response_that_says_so(
     name: str, condition: Any, status: int, wanted: tuple[Outcome, Any]
 ) -> None:
-    operation = load._operation(Operation(name, ("k",), None, OUTPUT), Scope(), condition)
+    operation = factory._operation(Operation(name, ("k",), None, OUTPUT), Scope(), condition)
     fields = {"exit": status, "output": "", "errors": ""}
     reply = judged(operation, UNKNOWN if status else OK, {**fields, "k": "a"}, fields)
     assert (reply.outcome, reply.value) == wanted

@@ -22,7 +22,7 @@ import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, Words, connect
 from planc_runtime.clients.redis import RedisWire
 from planc_runtime.clients.redis_slots import SLOTS, slot_of
-from planc_runtime.engine import load
+from planc_runtime.engine.clients import factory
 from planc_runtime.history.history import History
 from planc_runtime.interfaces.client import Connection
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -164,7 +164,7 @@ def test_a_load_is_redirected_once_and_counts_every_increment(cluster: Cluster) 
     operation = Operation("write", ("k", "v"), planc.redis("INCR", key), returns=planc.var("reply"))
 
     async def run() -> History:
-        client, history = cluster.client(5, load._operation(operation, Scope())), History()
+        client, history = cluster.client(5, factory._operation(operation, Scope())), History()
         shapes = {"write": OperationShape("write", ("k", "v"))}
         await drive(
             LoadSpec("w", shapes, {"write": 1.0}, limit=300, keys=KeySpace(20)),

@@ -18,7 +18,7 @@ from hypothesis import strategies as st
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, connect
 from planc_runtime.clients.replies import Replies, command
-from planc_runtime.engine import load
+from planc_runtime.engine.clients import factory
 from planc_runtime.history.history import History
 from planc_runtime.plan.nouns import Operation
 from planc_runtime.plan.scope import Scope
@@ -96,7 +96,7 @@ def asked(replies: list[bytes], *, compiled: bool) -> tuple[list[bytes], list[An
         "write", ("k", "v"), planc.redis("SET", planc.text("key:", k), v, 1.5),
         returns=planc.var("reply"), fails_when=planc.var("reply") == "no",
     )  # fmt: skip
-    bound = load._operation(operation, Scope())
+    bound = factory._operation(operation, Scope())
     bound = bound if compiled else replace(bound, words=None)
     commands: list[bytes] = []
 

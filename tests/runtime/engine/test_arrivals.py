@@ -7,8 +7,8 @@ from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
-from planc_runtime.engine.watching.arrivals import Arrivals
-from planc_runtime.engine.watching.one_log import NOTES, write_one_log
+from planc_runtime.engine.monitor.log_timestamps import LogTimestamps
+from planc_runtime.engine.monitor.merged_log import LINE_TIMES, write_merged_log
 
 
 def node_with(log: Path) -> Any:
@@ -18,7 +18,7 @@ def node_with(log: Path) -> Any:
 def test_a_new_length_is_noted_once_with_the_time_of_the_look(tmp_path: Path) -> None:
     times = iter([1.0, 2.5])
     node = node_with(tmp_path / "n1.log")
-    arrivals = Arrivals(tmp_path / "arrivals.jsonl", times.__next__)
+    arrivals = LogTimestamps(tmp_path / "arrivals.jsonl", times.__next__)
     arrivals.look(node)
     for text in ("ready\n", "", "leader\n"):
         with node.placement.log.open("a") as log:
@@ -33,7 +33,7 @@ def test_a_new_length_is_noted_once_with_the_time_of_the_look(tmp_path: Path) ->
 
 
 def test_without_a_word_there_is_no_file(tmp_path: Path) -> None:
-    arrivals = Arrivals(tmp_path / "arrivals.jsonl", lambda: 0.0)
+    arrivals = LogTimestamps(tmp_path / "arrivals.jsonl", lambda: 0.0)
     arrivals.look(node_with(tmp_path / "n1.log"))
     arrivals.close()
     assert not (tmp_path / "arrivals.jsonl").exists()
@@ -41,14 +41,14 @@ def test_without_a_word_there_is_no_file(tmp_path: Path) -> None:
 
 def test_what_cannot_be_noted_does_not_end_a_scenario(tmp_path: Path) -> None:
     (tmp_path / "n1.log").write_text("ready\n")
-    arrivals = Arrivals(tmp_path / "no such folder" / "arrivals.jsonl", lambda: 0.0)
+    arrivals = LogTimestamps(tmp_path / "no such folder" / "arrivals.jsonl", lambda: 0.0)
     arrivals.look(node_with(tmp_path / "n1.log"))
     arrivals.close()
 
 
 def test_one_log_has_all_lines_in_the_order_of_time(tmp_path: Path) -> None:
     (tmp_path / "logs").mkdir()
-    arrivals = Arrivals(tmp_path / NOTES, lambda: 0.0)
+    arrivals = LogTimestamps(tmp_path / LINE_TIMES, lambda: 0.0)
     sizes: dict[str, int] = {}
     for name, text, now in (
         ("n1", "asks\n", 1.0),
@@ -61,7 +61,7 @@ def test_one_log_has_all_lines_in_the_order_of_time(tmp_path: Path) -> None:
         sizes[name] = sizes.get(name, 0) + len(text)
         arrivals.grew(f"{name}.log", sizes[name], now)
     arrivals.close()
-    write_one_log(tmp_path)
+    write_merged_log(tmp_path)
     assert (tmp_path / "log.txt").read_text().splitlines() == [
         "    1.000000  n1   asks",
         "    1.500000  n10  answers",

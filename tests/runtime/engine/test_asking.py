@@ -7,7 +7,7 @@ import asyncio
 import pytest
 
 from planc_runtime.clients import HttpRequest
-from planc_runtime.engine.nodes.ask import Answer, Asker, NoAnswer, names_of
+from planc_runtime.engine.nodes.probe_client import Answer, ProbeClient, ProbeFailed, names_of
 
 STATUS = HttpRequest("GET", "/status")
 
@@ -35,9 +35,9 @@ class Server:
                 writer.write(answer)
         writer.close()
 
-    async def __aenter__(self) -> Asker:
+    async def __aenter__(self) -> ProbeClient:
         self._server = await asyncio.start_server(self._serve, "127.0.0.1", 0)
-        self.asker = Asker("127.0.0.1", self._server.sockets[0].getsockname()[1])
+        self.asker = ProbeClient("127.0.0.1", self._server.sockets[0].getsockname()[1])
         return self.asker
 
     async def __aexit__(self, *_: object) -> None:
@@ -74,7 +74,7 @@ def test_a_request_that_is_not_repeatable_is_sent_once() -> None:
             await asker.ask(STATUS, 5.0)
             await asker.ask(HttpRequest("POST", "/hook"), 5.0, repeatable=False)
 
-    with pytest.raises(NoAnswer):
+    with pytest.raises(ProbeFailed):
         asyncio.run(asked())
 
 
@@ -97,7 +97,7 @@ def test_a_new_connection_that_is_closed_has_no_excuse() -> None:
         async with Server(b"") as asker:
             await asker.ask(STATUS, 5.0)
 
-    with pytest.raises(NoAnswer, match="closed before the answer had ended"):
+    with pytest.raises(ProbeFailed, match="closed before the answer had ended"):
         asyncio.run(asked())
 
 
@@ -107,5 +107,5 @@ def test_silence_is_told() -> None:
             await asker.ask(STATUS, 5.0)
             await asker.ask(STATUS, 0.01)
 
-    with pytest.raises(NoAnswer, match=r"no answer within 0\.01 s"):
+    with pytest.raises(ProbeFailed, match=r"no answer within 0\.01 s"):
         asyncio.run(asked())

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.engine.verdicts import kept_runs
-from planc_runtime.engine.verdicts.kept_runs import KeptRuns, Runs
+from planc_runtime.engine.verdicts import baseline_store
+from planc_runtime.engine.verdicts.baseline_store import BaselineStore, Runs
 
 TROUBLED = """
 async with s.run(load, seconds=12.0) as run:
@@ -101,9 +101,9 @@ await s.expect(planc.not_slower_than_baseline({}, 0.3))
         assert [each.result.value for each in results] == ["inconclusive"] * 3 + ["passed"] * 2
 
 
-def kept(tmp_path: Path, machine: str = "here", **options: bool) -> KeptRuns:
+def kept(tmp_path: Path, machine: str = "here", **options: bool) -> BaselineStore:
     chosen = {"renew": False, "may_keep": True, **options}
-    return KeptRuns(tmp_path / "baselines/x.json", machine, **chosen)
+    return BaselineStore(tmp_path / "baselines/x.json", machine, **chosen)
 
 
 def test_runs_are_kept_for_this_machine(tmp_path: Path) -> None:
@@ -130,7 +130,7 @@ def test_a_file_of_another_shape_counts_as_absent(tmp_path: Path, text: str) -> 
 
 
 def test_a_machine_knows_itself(monkeypatch: pytest.MonkeyPatch) -> None:
-    here = kept_runs.fingerprint()
-    assert here == kept_runs.fingerprint()
-    monkeypatch.setattr(kept_runs.platform, "release", lambda: "9.9")
-    assert here != kept_runs.fingerprint()
+    here = baseline_store.fingerprint()
+    assert here == baseline_store.fingerprint()
+    monkeypatch.setattr(baseline_store.platform, "release", lambda: "9.9")
+    assert here != baseline_store.fingerprint()

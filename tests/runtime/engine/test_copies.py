@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.engine.nodes.copies import copies_of
+from planc_runtime.engine.startup.copied_files import copies_of
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.declarations import service
 

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from tests.runtime.engine.conftest import HEAD
 
-from planc_runtime.engine.watching.deaths import ending
+from planc_runtime.engine.monitor.unexpected_exits import describe_exit
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
 FRAIL = """
@@ -106,7 +106,13 @@ await s.wait(3.0)
 
 
 def test_a_status_is_told_in_words() -> None:
-    assert [ending(0), ending(3), ending(-11), ending(-99), ending(None)] == [
+    assert [
+        describe_exit(0),
+        describe_exit(3),
+        describe_exit(-11),
+        describe_exit(-99),
+        describe_exit(None),
+    ] == [
         "exit status 0",
         "exit status 3",
         "signal 11 (SIGSEGV)",

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 import planc_runtime.api as planc
-from planc_runtime.engine.endings import ending_of
+from planc_runtime.engine.calls.outcomes import ending_of
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.scope import Scope

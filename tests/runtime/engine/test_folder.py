@@ -7,15 +7,20 @@ from pathlib import Path
 from typing import Any
 
 from planc_runtime.backends.local.backend import LocalBackend
-from planc_runtime.engine.folder import alias_of, make_fresh, remove_data, scenario_folder
 from planc_runtime.engine.options import Options, Test
+from planc_runtime.engine.scenario_folder import (
+    alias_of,
+    remove_data,
+    reset_folder,
+    scenario_folder,
+)
 from planc_runtime.interfaces.backend import Settings
 
 
 def test_a_long_title_leaves_room_for_a_socket(tmp_path: Path) -> None:
     options = Options(reports=tmp_path / "r")
     folder = scenario_folder("a/plan", Test("test_" + "and_so_on_" * 30), options)
-    make_fresh(folder)
+    reset_folder(folder)
     alias = alias_of(folder, options)
 
     async def main(world: Any) -> Path:

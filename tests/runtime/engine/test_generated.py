@@ -8,8 +8,8 @@ import pytest
 from hypothesis import given, seed, settings
 from hypothesis import strategies as st
 
-from planc_runtime.engine.generated.described import like, unlike
-from planc_runtime.engine.generated.source import go_through
+from planc_runtime.engine.inputs.generator_process import search_values
+from planc_runtime.engine.inputs.schema_strategies import like, unlike
 from planc_runtime.history.history import History
 from planc_runtime.plan.schema import mismatches
 
@@ -154,7 +154,7 @@ def test_a_strategy_may_be_loud_and_make_what_is_no_json(play: Any, project: Any
 
 def test_no_value_is_tried_twice() -> None:
     tried: list[str] = []
-    go_through(
+    search_values(
         st.integers().map(bool), lambda text: not tried.append(text), {"seed": 1, "count": 3}
     )
     assert sorted(tried) == ["false", "true"]

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.engine.verdicts.doubts import lag_p99, slow_generators
+from planc_runtime.engine.verdicts.inconclusive import lag_p99, slow_generators
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.results.summary import ExpectationSummary, ScenarioVerdict
 from planc_runtime.workloads import Load

@@ -4,7 +4,7 @@ from pathlib import Path
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc_runtime.engine.nodes.logs import last_lines
+from planc_runtime.engine.nodes.log_tail import last_lines
 
 LINES = st.lists(st.text(st.characters(codec="ascii", exclude_categories=("Cc",)), max_size=30))
 

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.engine.nodes.mocks import read_request
+from planc_runtime.engine.startup.mock_server import read_request
 
 MOCK = """
 shop = planc.mock(

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.engine.modules import project_path
+from planc_runtime.engine.import_path import project_path
 from planc_runtime.results.summary import ScenarioVerdict
 
 WEB = """

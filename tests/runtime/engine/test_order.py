@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.engine.nodes.order import first_ones
+from planc_runtime.engine.startup.start_order import prerequisites
 from planc_runtime.results.summary import ScenarioVerdict
 
 SERVICE = '''
@@ -92,4 +92,4 @@ def test_urls_of_several_nodes_are_a_list_and_in_a_text_separated_by_commas(proj
 def test_those_that_name_each_other_start_together(
     told: dict[str, set[str]], first: list[str]
 ) -> None:
-    assert first_ones("a", told) == first
+    assert prerequisites("a", told) == first

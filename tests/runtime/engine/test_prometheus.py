@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from prometheus_client import CollectorRegistry, Counter, Histogram, Summary, generate_latest
 from prometheus_client.openmetrics import exposition as openmetrics
 
-from planc_runtime.engine.watching.prometheus import Unreadable, figure, is_shown, series
+from planc_runtime.engine.monitor.prometheus import InvalidMetrics, has_metric, sample_sum, series
 
 PAGE = """
 # HELP http_requests_total The total number of HTTP requests.
@@ -52,22 +52,22 @@ old_counter 7
     ],
 )
 def test_figures(wanted: str, value: float | None) -> None:
-    assert figure(PAGE, wanted) == value
+    assert sample_sum(PAGE, wanted) == value
 
 
 @pytest.mark.parametrize("wanted", ["", "3", "rpc_bucket{le=}", "a b", 'a{b="c"', "a{b}c"])
 def test_what_is_no_name_of_a_metric_is_said_to_be_none(wanted: str) -> None:
-    with pytest.raises(Unreadable):
-        figure(PAGE, wanted)
+    with pytest.raises(InvalidMetrics):
+        sample_sum(PAGE, wanted)
 
 
 def test_a_page_is_read_as_far_as_a_metric_needs_it() -> None:
     page = 'a 1\nb{c="d" 2\nb_total 3\n'
     assert series(page, "a") == {(): 1}
-    with pytest.raises(Unreadable, match="text format"):
+    with pytest.raises(InvalidMetrics, match="text format"):
         series(page, "b")
-    assert is_shown(page, "b_total")
-    assert not is_shown(page, "b_tot")
+    assert has_metric(page, "b_total")
+    assert not has_metric(page, "b_tot")
 
 
 NAMES = st.from_regex(r"[a-zA-Z_][a-zA-Z0-9_]{0,5}", fullmatch=True)
@@ -105,9 +105,9 @@ def test_what_is_written_by_the_rules_is_read_as_it_was(
 
 
 def test_nan_is_left_out_of_a_sum() -> None:
-    assert figure('a{b="1"} NaN\na{b="2"} 3\n', "a") == 3
-    with pytest.raises(Unreadable, match="no observation"):
-        figure("a NaN\n", "a")
+    assert sample_sum('a{b="1"} NaN\na{b="2"} 3\n', "a") == 3
+    with pytest.raises(InvalidMetrics, match="no observation"):
+        sample_sum("a NaN\n", "a")
 
 
 def test_a_quoted_name_is_a_name() -> None:

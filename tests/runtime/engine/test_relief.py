@@ -9,9 +9,9 @@ from typing import Any
 import pytest
 
 from planc_runtime.engine import stage as stages
-from planc_runtime.engine.verdicts.relief import STILL, Lens
-from planc_runtime.engine.watching.cpu_waits import Period
-from planc_runtime.engine.watching.strain import PERIOD, Strain
+from planc_runtime.engine.overload.cpu_waits import Period
+from planc_runtime.engine.overload.detector import PERIOD, OverloadMonitor
+from planc_runtime.engine.verdicts.overload_correction import DISCOUNT, OverloadCorrection
 from planc_runtime.history import Outcome, Timeline
 from planc_runtime.results.summary import ScenarioVerdict
 from support.histories import history, op
@@ -23,12 +23,12 @@ BREATHLESS = (0.0, 1000.0)
 def breathless(monkeypatch: pytest.MonkeyPatch) -> None:
     """Every scenario runs on a machine on which planc never has time to spare."""
 
-    class Always(Strain):
+    class Always(OverloadMonitor):
         def __init__(self, clock: Any) -> None:
             super().__init__(clock)
             self.spans = [BREATHLESS]
 
-    monkeypatch.setattr(stages, "Strain", Always)
+    monkeypatch.setattr(stages, "OverloadMonitor", Always)
 
 
 TWO_LEADERS = "await s.eventually(planc.count(planc.leaders(store)) == 2, within=1.0)"
@@ -126,17 +126,17 @@ def test_what_does_not_come_about_may_not_have_been_seen(
 
 
 def test_time_without_breath_does_not_count() -> None:
-    lens = Lens([(2.0, 3.0), (5.0, 7.0)])
+    lens = OverloadCorrection([(2.0, 3.0), (5.0, 7.0)])
     slow = op(0, "read", "k", at=(1.0, 8.0), value=1)
     late = op(1, "read", "k", at=(4.0, 6.0), outcome=Outcome.UNKNOWN, error="timeout")
     silent = op(2, "read", "k", at=(7.5, 9.0), outcome=Outcome.UNKNOWN, error="timeout")
     seen = list(lens.history(history(slow, late, silent)))
     assert [each.index for each in seen] == [0, 2]
-    assert seen[0].latency == pytest.approx(7.0 - 3.0 * STILL)
+    assert seen[0].latency == pytest.approx(7.0 - 3.0 * DISCOUNT)
     assert seen[1].latency == pytest.approx(1.5)
     timeline = lens.timeline(Timeline(1.0, 8.0, marks={"a": 6.0}))
-    assert timeline.end - timeline.start == pytest.approx(7.0 - 3.0 * STILL)
-    assert timeline.marks["a"] == pytest.approx(6.0 - 2.0 * STILL)
+    assert timeline.end - timeline.start == pytest.approx(7.0 - 3.0 * DISCOUNT)
+    assert timeline.marks["a"] == pytest.approx(6.0 - 2.0 * DISCOUNT)
 
 
 @pytest.mark.parametrize(
@@ -165,7 +165,7 @@ async def watched(step: float, busy: float) -> list[tuple[float, float]]:
             enough.set()
         return next(times)
 
-    strain = Strain(clock, lambda: next(used))
+    strain = OverloadMonitor(clock, lambda: next(used))
     strain.begin()
     await enough.wait()
     await strain.close()
@@ -188,12 +188,12 @@ async def watched(step: float, busy: float) -> list[tuple[float, float]]:
 def test_a_wait_for_a_cpu_excuses_only_what_it_explains(
     play: Any, monkeypatch: pytest.MonkeyPatch, waited: float, step: str, verdict: str
 ) -> None:
-    class Contended(Strain):
+    class Contended(OverloadMonitor):
         def __init__(self, clock: Any) -> None:
             super().__init__(clock)
             self.nodes.periods = [Period(n / 10, (n + 1) / 10, waited) for n in range(100)]
 
-    monkeypatch.setattr(stages, "Strain", Contended)
+    monkeypatch.setattr(stages, "OverloadMonitor", Contended)
     summary = play(step)
     assert summary.verdict == verdict, summary.because
     assert ("the nodes waited for a CPU" in summary.because) == (verdict == "inconclusive")

@@ -16,8 +16,8 @@ from jsonschema import Draft202012Validator
 from pydantic import BaseModel, Field
 from regress import Regex
 
-from planc_runtime.engine.generated import scalars
-from planc_runtime.engine.generated.described import like, unlike
+from planc_runtime.engine.inputs import scalar_strategies
+from planc_runtime.engine.inputs.schema_strategies import like, unlike
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.schema import mismatches
 from planc_runtime.plan.text_formats import has_format
@@ -100,7 +100,7 @@ def test_an_object_that_names_no_properties_has_some() -> None:
 
 def test_every_format_is_made_and_known() -> None:
     for name in sorted(TEXT_FORMATS):
-        made = some(scalars.texts([{"format": name}]), 3)
+        made = some(scalar_strategies.strings([{"format": name}]), 3)
         assert all(has_format(text, name) for text in made), name
         assert not has_format("( no", name), name
 

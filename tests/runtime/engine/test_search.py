@@ -10,7 +10,7 @@ import pytest
 from tests.ground_truth.runner import SERVICES, run_plan
 
 import planc_runtime.api as planc
-from planc_runtime.engine.verdicts.concerns import is_guarantee
+from planc_runtime.engine.verdicts.expectation_kinds import is_invariant
 from planc_runtime.report.collect import read_plan
 from planc_runtime.report.tables import tables
 from planc_runtime.results.summary import ScenarioSummary
@@ -99,7 +99,7 @@ async for n in s.find_largest("n", [1, 2, 3]):
     ],
 )
 def test_guarantees_are_distinguished_from_thresholds(expectation: Any, expected: bool) -> None:
-    assert is_guarantee(expectation) is expected
+    assert is_invariant(expectation) is expected
 
 
 AFTER_OVERLOAD = """

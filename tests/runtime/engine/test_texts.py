@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 import planc_runtime.api as planc
-from planc_runtime.engine.nodes.texts import words
+from planc_runtime.engine.nodes.templates import render_argv
 from planc_runtime.plan.scope import Scope
 
 SCOPE = Scope({"peers": [{"name": "a b"}, {"name": "c"}]})
@@ -25,4 +25,4 @@ def test_options_for_each_node_are_words_of_their_own(
     each: object, between: str, wanted: tuple[str, ...]
 ) -> None:
     command = planc.text("run ", planc.peers(each, between), " now")
-    assert words(command, SCOPE) == ("run", *wanted, "now")
+    assert render_argv(command, SCOPE) == ("run", *wanted, "now")

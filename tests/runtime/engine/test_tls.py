@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.engine.nodes import papers
+from planc_runtime.engine.nodes import certificates
 
 SERVICE = (Path(__file__).parent / "secured.py").read_text(encoding="utf-8")
 HEAD = """
@@ -137,7 +137,7 @@ def test_no_key_is_left_in_the_reports(project: Any) -> None:
 
 
 def test_a_key_is_for_its_owner_alone(tmp_path: Path) -> None:
-    papers.write(tmp_path, {"key.pem": "secret"})
+    certificates.write(tmp_path, {"key.pem": "secret"})
     assert (tmp_path / "key.pem").stat().st_mode & 0o777 == 0o600
 
 

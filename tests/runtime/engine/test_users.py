@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from planc_runtime.backend_support.launch.config_files import write_files
-from planc_runtime.engine.nodes.users import as_user
+from planc_runtime.engine.startup.run_as_user import as_user
 from planc_runtime.errors import CannotRun
 
 WRITES = ("sh", "-c", 'cd "$0" && id -un > me && cat me')

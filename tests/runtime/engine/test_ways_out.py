@@ -17,7 +17,7 @@ import pytest
 
 from planc_runtime.backends.sim.leases import SimLease
 from planc_runtime.backends.sim.world import SimWorld
-from planc_runtime.engine.events import EventLog
+from planc_runtime.engine.state.event_log import EventLog
 from planc_runtime.errors import CannotRun
 from planc_runtime.history import History
 from planc_runtime.interfaces.fault_evidence import Evidence

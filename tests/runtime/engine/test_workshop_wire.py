@@ -12,10 +12,10 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.engine.workshop import wire
-from planc_runtime.engine.workshop.door import Door
-from planc_runtime.engine.workshop.seen import Kept
-from planc_runtime.engine.workshop.shelf import Shelf
+from planc_runtime.engine.nodes.snapshots import RemoteObject
+from planc_runtime.engine.usercode import serialization
+from planc_runtime.engine.usercode.object_store import ObjectStore
+from planc_runtime.engine.usercode.worker_client import WorkerClient
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.interfaces.node import NodeState
@@ -32,8 +32,8 @@ class Colour(enum.Enum):
     RED = 1
 
 
-def there_and_back(thing: Any, shelf: Shelf) -> Any:
-    return wire.unpack(wire.pack(thing, shelf.reduce)[4:], {})
+def there_and_back(thing: Any, shelf: ObjectStore) -> Any:
+    return serialization.unpack(serialization.pack(thing, shelf.reduce)[4:], {})
 
 
 def test_members_of_enumerations_are_data_on_each_python(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -42,7 +42,7 @@ def test_members_of_enumerations_are_data_on_each_python(monkeypatch: pytest.Mon
 
     monkeypatch.setattr(enum.Enum, "__reduce_ex__", as_in_3_11_2)
     monkeypatch.setattr(NodeState, "__reduce_ex__", as_in_3_11_2)
-    assert there_and_back(NodeState.RUNNING, Shelf()) is NodeState.RUNNING
+    assert there_and_back(NodeState.RUNNING, ObjectStore()) is NodeState.RUNNING
 
 
 @pytest.mark.parametrize(
@@ -55,31 +55,34 @@ def test_members_of_enumerations_are_data_on_each_python(monkeypatch: pytest.Mon
     ],
 )
 def test_data_comes_back_equal_and_of_plain_types(thing: Any) -> None:
-    assert there_and_back(thing, Shelf()) == thing
+    assert there_and_back(thing, ObjectStore()) == thing
 
 
 def test_what_is_no_data_stays_and_is_found_again() -> None:
-    shelf = Shelf()
+    shelf = ObjectStore()
     red, other = there_and_back([Colour.RED, object], shelf)
-    assert (red.text, type(other)) == ("<Colour.RED: 1>", Kept)
+    assert (red.text, type(other)) == ("<Colour.RED: 1>", RemoteObject)
     assert shelf.names["kept_again"](red.number) is Colour.RED
 
 
 def test_frames_come_whole_however_the_stream_is_cut() -> None:
-    frames, data = wire.Frames(), b"".join(wire.pack(n, Shelf().reduce) for n in range(3))
+    frames, data = (
+        serialization.Frames(),
+        b"".join(serialization.pack(n, ObjectStore().reduce) for n in range(3)),
+    )
     found = [frame for at in range(len(data)) for frame in frames.feed(data[at : at + 1])]
-    assert [wire.unpack(frame, {}) for frame in found] == [0, 1, 2]
+    assert [serialization.unpack(frame, {}) for frame in found] == [0, 1, 2]
 
 
 def test_a_history_is_told_once_and_what_ended_since() -> None:
-    history, shelf = History(), Shelf()
-    door = Door("tester", pathlib.Path("log"), history, lambda name: name)
+    history, shelf = History(), ObjectStore()
+    door = WorkerClient("tester", pathlib.Path("log"), history, lambda name: name)
 
     def seen(thing: Any) -> Any:
-        data = wire.pack(thing, door._reduce)
-        news = wire.pack(door._told.news(), door._reduce)
-        shelf.learn(wire.unpack(news[4:], shelf.names))
-        return wire.unpack(data[4:], shelf.names), len(news)
+        data = serialization.pack(thing, door._reduce)
+        news = serialization.pack(door._told.news(), door._reduce)
+        shelf.learn(serialization.unpack(news[4:], shelf.names))
+        return serialization.unpack(data[4:], shelf.names), len(news)
 
     meaning = by_names("write", ("k", "v"))
     for index in range(50):
@@ -94,4 +97,7 @@ def test_a_history_is_told_once_and_what_ended_since() -> None:
     assert again is copy
     assert copy[50].outcome is Outcome.OK
     assert second < first / 10
-    assert wire.unpack(wire.pack(copy[3], shelf.reduce)[4:], door._names) is history[3]
+    assert (
+        serialization.unpack(serialization.pack(copy[3], shelf.reduce)[4:], door._names)
+        is history[3]
+    )

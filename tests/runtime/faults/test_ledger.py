@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.faults.lease import Mendable
-from planc_runtime.faults.ledger import Ledger
+from planc_runtime.faults.active import ActiveFaults
+from planc_runtime.faults.handle import CallbackHandle
 from planc_runtime.interfaces.fault_evidence import (
     Evidence,
     InjectionStatus,
@@ -19,11 +19,11 @@ from planc_runtime.interfaces.fault_evidence import (
 MET, UNMET, GONE = installed("3 met it"), indeterminate("none met it"), skipped("it was gone")
 
 
-def lease(end: Evidence) -> Mendable:
+def lease(end: Evidence) -> CallbackHandle:
     async def mend() -> Evidence:
         return end
 
-    return Mendable(installed("laid"), mend)
+    return CallbackHandle(installed("laid"), mend)
 
 
 @pytest.mark.parametrize(
@@ -46,7 +46,7 @@ def test_a_trouble_that_nobody_met_is_not_known_to_have_been(
         line=lambda spot: "a.plan:1",
         tell=lambda kind, **words: None,
     )
-    ledger = Ledger(site)
+    ledger = ActiveFaults(site)
     trouble = ledger.enter(fault, [], [lease(end) for end in ends], 0.0)
     asyncio.run(ledger.heal(trouble))
 

@@ -12,9 +12,9 @@ from hypothesis import strategies as st
 
 from planc_runtime.backends.sim.link import RTO_MAX, next_attempt
 from planc_runtime.backends.sim.network import Network
-from planc_runtime.faults.lease import Mendable
-from planc_runtime.faults.links import both_ways, one_way
-from planc_runtime.faults.reaching import Reaching
+from planc_runtime.faults.handle import CallbackHandle
+from planc_runtime.faults.late_hosts import ExtendableHandle
+from planc_runtime.faults.link_faults import both_ways, one_way
 from planc_runtime.interfaces.fault_evidence import Evidence, installed
 from planc_runtime.interfaces.fault_rules import LinkRule
 
@@ -104,20 +104,20 @@ def test_a_step_from_outside_meets_what_was_wrong_before_it(project: Any) -> Non
 def test_what_is_mended_while_it_reaches_somebody_is_mended_there_too() -> None:
     laid, healed = [], []
 
-    def lease(name: str) -> Mendable:
+    def lease(name: str) -> CallbackHandle:
         async def mend() -> Evidence:
             healed.append(name)
             return installed(f"{name} is free")
 
-        return Mendable(installed(name), mend)
+        return CallbackHandle(installed(name), mend)
 
-    async def lay(pairs: Any) -> Mendable:
+    async def lay(pairs: Any) -> CallbackHandle:
         laid.append(sorted(pairs))
         await asyncio.sleep(0)
         return lease("late")
 
     async def play() -> None:
-        links = Reaching(
+        links = ExtendableHandle(
             lease("early"), ["old"], lambda new: frozenset(("n1", n) for n in new), lay
         )
         assert not links.misses(["old"])

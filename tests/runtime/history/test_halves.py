@@ -9,7 +9,7 @@ import json
 from pathlib import Path
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
-from planc_runtime.engine.events import EventLog
+from planc_runtime.engine.state.event_log import EventLog
 from planc_runtime.history import History, Result
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from support.histories import history, op

@@ -9,7 +9,7 @@ import pytest
 import yaml
 from hypothesis import HealthCheck, given, seed, settings
 
-from planc_runtime.engine.generated.described import like, unlike
+from planc_runtime.engine.inputs.schema_strategies import like, unlike
 from planc_runtime.plan.schema import mismatches
 from planc_vocabulary.schemas import DRAFT, BadSchema, Document, part_of
 from planc_vocabulary.schemas.directions import directed

@@ -10,7 +10,7 @@ from typing import Any
 from planc_runtime.checkers.values import canonical
 from planc_runtime.controls.boundary import Origin, Request
 from planc_runtime.controls.run import ControlledNode, Run
-from planc_runtime.faults.ledger import Trouble
+from planc_runtime.faults.active import ActiveFault
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_vocabulary.controls.catalog import CONTROLS
@@ -49,7 +49,7 @@ class Defect:
     async def nodes_ready(self, nodes: Sequence[ControlledNode]) -> None:
         """Called when the nodes of new clusters are ready."""
 
-    async def fault_injected(self, fault: Trouble) -> None:
+    async def fault_injected(self, fault: ActiveFault) -> None:
         """Called after each fault has been applied."""
 
     async def finish(self) -> None:

@@ -14,10 +14,10 @@ from planc_runtime.controls.defects.snapshots import Snapshots
 from planc_runtime.controls.matching import body_values, same_key
 from planc_runtime.controls.run import STOPPING_FAULTS, ControlledNode, Run, injected_faults
 from planc_runtime.errors import PlancError
-from planc_runtime.faults.abilities import troubles_spoken_of
-from planc_runtime.faults.ledger import Trouble
-from planc_runtime.faults.links import CUT
-from planc_runtime.faults.nodes import UP
+from planc_runtime.faults.active import ActiveFault
+from planc_runtime.faults.capabilities import fault_kinds_in
+from planc_runtime.faults.link_faults import CUT
+from planc_runtime.faults.process_faults import UP
 from planc_runtime.interfaces.backend import FaultHandle, HasLinks
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
@@ -60,7 +60,7 @@ class LostData(Defect):
     def __init__(self, settings: ControlSettings, run: Run) -> None:
         super().__init__(settings, run)
         self._snapshots = Snapshots(run)
-        self._triggers = STOPPING_FAULTS.intersection(troubles_spoken_of(run.declaration.body))
+        self._triggers = STOPPING_FAULTS.intersection(fault_kinds_in(run.declaration.body))
         self._unsaved = False
         self._written: set[tuple[str, Hashable]] = set()
         self._erased: set[tuple[str, Hashable]] = set()
@@ -72,7 +72,7 @@ class LostData(Defect):
         except OSError as error:
             self.idle = self._failure = f"the nodes' data could not be copied: {error}"
 
-    async def fault_injected(self, fault: Trouble) -> None:
+    async def fault_injected(self, fault: ActiveFault) -> None:
         # A scenario that stops nodes is about those faults. In any other, every fault counts.
         if (
             self._failure
@@ -118,7 +118,7 @@ class LostData(Defect):
 class NoRecovery(Defect):
     idle = "the fault at which it starts was not injected"
 
-    async def fault_injected(self, fault: Trouble) -> None:
+    async def fault_injected(self, fault: ActiveFault) -> None:
         if self.effects or len(injected_faults(self.run)) < self.settings.fault:
             return
         self.effects.append(Effect(self.now(), math.inf))

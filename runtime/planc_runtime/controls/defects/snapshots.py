@@ -16,7 +16,7 @@ from planc_runtime.backend_support.file_damage import matching
 from planc_runtime.backend_support.launch.config_files import write_files
 from planc_runtime.controls.run import ControlledNode, Run
 from planc_runtime.errors import NotSupported
-from planc_runtime.faults.files import delete
+from planc_runtime.faults.file_damage import delete
 from planc_runtime.interfaces.backend import DamagesFiles
 
 

@@ -10,9 +10,9 @@ from dataclasses import replace
 from typing import Any
 
 from planc_runtime.clients.tls.terms import Terms
-from planc_runtime.engine.nodes.ask import Answer, Asker, NoAnswer
-from planc_runtime.engine.nodes.questions import question_of
-from planc_runtime.engine.workshop.seen import NodeSeen, ServiceSeen, field_of_node
+from planc_runtime.engine.nodes.http_requests import build_request
+from planc_runtime.engine.nodes.probe_client import Answer, ProbeClient, ProbeFailed
+from planc_runtime.engine.nodes.snapshots import NodeSnapshot, ServiceSnapshot, field_of_node
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.fault_evidence import (
     Evidence,
@@ -91,7 +91,7 @@ class ClusterNode:
         self._shown: dict[str, Any] = {}
         self.doubted: Callable[[ClusterNode], str | None] = lambda node: None
         """Says why its state is not known although it should be."""
-        self._askers: dict[int, Asker] = {}
+        self._askers: dict[int, ProbeClient] = {}
 
     def __repr__(self) -> str:
         return self.name
@@ -150,9 +150,9 @@ class ClusterNode:
     def address6(self) -> Any:
         return value_of(self.ip6, Scope())
 
-    def seen(self) -> NodeSeen:
+    def seen(self) -> NodeSnapshot:
         """Return a snapshot for user code in a worker process."""
-        return NodeSeen(
+        return NodeSnapshot(
             self.name,
             self.cluster,
             self.index,
@@ -163,7 +163,7 @@ class ClusterNode:
             self.role,
             self.host,
             self.starts,
-            ServiceSeen(self.service.name, self.service.folder),
+            ServiceSnapshot(self.service.name, self.service.folder),
             self.launch,
             self.known,
             self._status if self.known else None,
@@ -219,13 +219,13 @@ class ClusterNode:
         _, port = host_and_port(self, request.port)
         if port not in self._askers:
             self._askers[port] = self.asker(request.port)
-        question = question_of(request, scope)
+        question = build_request(request, scope)
         return await self._askers[port].ask(question, timeout, repeatable=repeatable)
 
-    def asker(self, port: str | None) -> Asker:
+    def asker(self, port: str | None) -> ProbeClient:
         """Return a new probe client for one of its ports. Raises Missing."""
         terms = self.papers() if speaks_tls(self, port) else None
-        return Asker(*host_and_port(self, port), terms)
+        return ProbeClient(*host_and_port(self, port), terms)
 
     # --- faults
 
@@ -275,7 +275,7 @@ class ClusterNode:
         request = hook if on else Http("DELETE", hook.path, hook.port, hook.headers)
         try:
             answer = await self.ask(request, Scope(self.names()), 2.0, repeatable=False)
-        except NoAnswer as silent:
+        except ProbeFailed as silent:
             return indeterminate(f"{self.name} did not answer its hook {name!r}: {silent}")
         word = "misbehaves" if on else "is honest again"
         proof = f"{self.name} answered {answer.status} to its hook {name!r} and {word}"

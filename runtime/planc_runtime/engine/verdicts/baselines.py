@@ -32,9 +32,9 @@ from planc_runtime.checkers.measures.compare import (
     widened,
 )
 from planc_runtime.checkers.measures.samples import DOUBTFUL_REFUSALS, without_doubtful_refusals
-from planc_runtime.engine.verdicts.kept_runs import KeptRuns, Runs
-from planc_runtime.engine.verdicts.periods import no_mark, timeline_of
-from planc_runtime.engine.verdicts.relief import Lens
+from planc_runtime.engine.verdicts.baseline_store import BaselineStore, Runs
+from planc_runtime.engine.verdicts.load_timeline import no_mark, timeline_of
+from planc_runtime.engine.verdicts.overload_correction import OverloadCorrection
 from planc_runtime.history.absent import with_absences
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
@@ -53,7 +53,7 @@ RESULT = {
 
 
 @dataclass(frozen=True, slots=True)
-class Question:
+class Comparison:
     measure: Measure
     of: str | None
     by: float
@@ -83,12 +83,14 @@ class Question:
         return least_operations(self.measure.name, self.measure.stat)
 
 
-def not_slower(wanted: NotSlower, window: Window | None, stage: Stage, lens: Lens) -> Verdict:
+def not_slower(
+    wanted: NotSlower, window: Window | None, stage: Stage, lens: OverloadCorrection
+) -> Verdict:
     """Compare a part of the run with its baseline, block by block."""
     assert isinstance(wanted.measure, Measure)
     scope, measure = stage.scope(), wanted.measure
     of = None if measure.of is None else str(value_of(measure.of, scope))
-    question = Question(measure, of, float(value_of(wanted.by, scope)))
+    question = Comparison(measure, of, float(value_of(wanted.by, scope)))
     if measure.name not in IN_BLOCKS:
         reason = f"a run has one {measure.name}: there is nothing to compare it with block by block"
         return Verdict(Result.INCONCLUSIVE, reason, question.wanted)
@@ -101,9 +103,9 @@ def not_slower(wanted: NotSlower, window: Window | None, stage: Stage, lens: Len
         before, after = parts(question, operations, timeline, window)
     except KeyError as missing:
         return Verdict(Result.INCONCLUSIVE, no_mark(missing), question.wanted)
-    doubt = _doubt(before, after, operations, timeline, window)
+    doubt = _inconclusive_reason(before, after, operations, timeline, window)
     if before is None:
-        verdict = _against_kept_runs(question, after, stage, wanted.describe(), doubt)
+        verdict = _against_stored_runs(question, after, stage, wanted.describe(), doubt)
     else:
         verdict = within_one_run(question, before, after)
     if doubt and verdict.result is Result.PASSED:
@@ -112,7 +114,7 @@ def not_slower(wanted: NotSlower, window: Window | None, stage: Stage, lens: Len
     return verdict
 
 
-def _doubt(
+def _inconclusive_reason(
     before: Part | None,
     after: Part,
     operations: Sequence[Operation],
@@ -128,7 +130,7 @@ def _doubt(
 
 
 def parts(
-    question: Question, operations: list[Operation], timeline: Timeline, window: Window
+    question: Comparison, operations: list[Operation], timeline: Timeline, window: Window
 ) -> tuple[Part | None, Part]:
     """Return the baseline, or None if the run has none, and the part to compare with it.
 
@@ -151,7 +153,7 @@ def _ended(operation: Operation, timeline: Timeline) -> float:
     return timeline.end if operation.completed is None else operation.completed
 
 
-def within_one_run(question: Question, before: Part, after: Part) -> Verdict:
+def within_one_run(question: Comparison, before: Part, after: Part) -> Verdict:
     cut = block_length([before.size, after.size], question.least)
     if cut.reason:
         return Verdict(Result.INCONCLUSIVE, f"inconclusive: {cut.reason}", question.wanted)
@@ -166,7 +168,7 @@ def within_one_run(question: Question, before: Part, after: Part) -> Verdict:
 
 
 def _verdict(
-    question: Question,
+    question: Comparison,
     after: Part,
     ratio: Ratio,
     baseline: str,
@@ -199,10 +201,10 @@ def _verdict(
 # --- comparison with stored runs
 
 
-def _against_kept_runs(
-    question: Question, after: Part, stage: Stage, text: str, doubt: str
+def _against_stored_runs(
+    question: Comparison, after: Part, stage: Stage, text: str, doubt: str
 ) -> Verdict:
-    kept = KeptRuns.of(stage, text)
+    kept = BaselineStore.of(stage, text)
     runs = kept.read()
     cut = block_length([after.size], question.least)
     length = runs.length if runs.values else cut.length
@@ -236,7 +238,7 @@ def _against_kept_runs(
     return _verdict(question, after, nearest, baseline, (then, now), length)
 
 
-def _collect(question: Question, after: Part, kept: KeptRuns, runs: Runs) -> Verdict:
+def _collect(question: Comparison, after: Part, kept: BaselineStore, runs: Runs) -> Verdict:
     whole = question.whole(after)
     where = kept.keep(runs)
     reason = (

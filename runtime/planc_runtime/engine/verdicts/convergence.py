@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from planc_runtime.checkers.values import canonical
-from planc_runtime.engine.verdicts.finals import read_again
+from planc_runtime.engine.verdicts.final_reads import read_again
 from planc_runtime.history.verdict import Result, Verdict
 
 if TYPE_CHECKING:
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 CONVERGENCE = 10.0
 """Seconds that replicas get to agree, and a queue to deliver."""
-_ALONE = 2.0
+_SINGLE_NODE = 2.0
 """The same for a single node, which has no replication lag but may still be loading its data."""
 _FIRST_PAUSE = 0.05
 _LONGEST_PAUSE = 2.0
@@ -25,7 +25,7 @@ _LONGEST_PAUSE = 2.0
 async def retries(stage: Stage, seconds: float | None = None) -> AsyncIterator[None]:
     """Yield after growing pauses, until the time for convergence is over."""
     if seconds is None:
-        seconds = CONVERGENCE if len(stage.patients()) > 1 else _ALONE
+        seconds = CONVERGENCE if len(stage.patients()) > 1 else _SINGLE_NODE
     now, pause = stage.world.now, _FIRST_PAUSE
     deadline = now() + seconds
     while now() < deadline - _FIRST_PAUSE / 2:
@@ -37,14 +37,14 @@ async def retries(stage: Stage, seconds: float | None = None) -> AsyncIterator[N
 async def converged(check: Callable[[], Verdict], stage: Stage) -> Verdict:
     """Return the verdict of a check, and repeat the final reads for as long as they fail it."""
     verdict, began = check(), stage.world.now()
-    keys = earlier = _doubted(verdict, stage)
+    keys = earlier = _suspect_keys(verdict, stage)
     if not keys:
         return verdict
     async for _ in retries(stage):
         # A checker may report only the first of many keys that are behind.
         await read_again(stage, keys if keys & earlier else None)
         verdict = check()
-        keys, earlier = _doubted(verdict, stage), keys
+        keys, earlier = _suspect_keys(verdict, stage), keys
         if not keys:
             return verdict
     if len(stage.patients()) == 1:
@@ -56,7 +56,7 @@ async def converged(check: Callable[[], Verdict], stage: Stage) -> Verdict:
     return replace(verdict, evidence=[*verdict.evidence, waited])
 
 
-def _doubted(verdict: Verdict, stage: Stage) -> set[Hashable]:
+def _suspect_keys(verdict: Verdict, stage: Stage) -> set[Hashable]:
     """Return the keys of a failure that depends on final reads."""
     if verdict.result is not Result.FAILED:
         return set()

@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING, Any
 
 from planc_runtime.checkers import exceptions
 from planc_runtime.checkers.logs import Log
-from planc_runtime.engine import replay
-from planc_runtime.engine.nodes.texts import filled, plain
+from planc_runtime.engine import replay_command
+from planc_runtime.engine.nodes.templates import plain, render_template
 from planc_runtime.engine.options import Options, Test
-from planc_runtime.engine.verdicts.concerns import NeverCame
-from planc_runtime.engine.verdicts.doubts import doubts, lag_p99
-from planc_runtime.engine.verdicts.responses import status_remarks
+from planc_runtime.engine.verdicts.expectation_kinds import WaitTimedOut
+from planc_runtime.engine.verdicts.http_warnings import status_remarks
+from planc_runtime.engine.verdicts.inconclusive import lag_p99, reasons
 from planc_runtime.errors import (
     CannotRun,
     Inconclusive,
@@ -45,7 +45,7 @@ if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
 
 
-NOBODY_ENDS = "no node ends by itself"
+NO_UNEXPECTED_EXIT = "no node ends by itself"
 """The implicit expectation of every scenario. Stored results identify it by this text."""
 
 
@@ -61,7 +61,7 @@ class Excluded(NotSupported):
         self.message = reason
 
 
-def opened(
+def initial_summary(
     declaration: ScenarioDeclaration, parameters: Mapping[str, Any], options: Options, test: Test
 ) -> ScenarioSummary:
     """Return the summary of a scenario that is about to start. Its initial verdict is
@@ -76,14 +76,14 @@ def opened(
         plan_title=plan.title,
         about=plan.about,
         source=plan.source,
-        title=filled(declaration.title, scope),
+        title=render_template(declaration.title, scope),
         test=test.name,
         params={name: plain(value, scope) for name, value in parameters.items()},
         units=dict(declaration.units),
         line=str(locate(declaration.spot, plan.source)) if declaration.spot else "",
         backend=options.backend,
         seed=seed,
-        simulator=replay.simulator_version(declaration, options),
+        simulator=replay_command.simulator_version(declaration, options),
         planted=options.plant,
         control=options.control,
         repeat=test.repeat,
@@ -99,16 +99,16 @@ def opened(
         StatementSummary(line=str(line), text=line.text)
         for line in statements_of(spot, plan.source)
     ]
-    summary.replay = replay.command(summary, options.stretch)
+    summary.replay = replay_command.command(summary, options.stretch)
     return summary
 
 
-def is_the_scenarios(trouble: BaseException) -> bool:
+def is_scenario_error(trouble: BaseException) -> bool:
     """Return whether an exception maps to a verdict, rather than being a bug or an interrupt."""
     return isinstance(trouble, PlancError)
 
 
-def ended_by(
+def record_error(
     summary: ScenarioSummary, trouble: BaseException, declaration: ScenarioDeclaration
 ) -> None:
     """Record the error that ended a scenario early. Only the first error counts.
@@ -166,7 +166,7 @@ def _ended_step(summary: ScenarioSummary, trouble: PlancError, line: PlanLine) -
             line=str(line),
             text=line.text,
             result=Result.INCONCLUSIVE if unproven else Result.FAILED,
-            concern=Concern.LIVENESS if isinstance(trouble, NeverCame) else Concern.STEP,
+            concern=Concern.LIVENESS if isinstance(trouble, WaitTimedOut) else Concern.STEP,
             measured=trouble.message,
             evidence=[trouble.help] if trouble.help else [],
         )
@@ -206,10 +206,10 @@ def conclude(stage: Stage) -> None:
     judged = summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE)
     if interrupted or not (judged or summary.verdict is ScenarioVerdict.INTERRUPTED):
         return
-    _blame_deaths(stage)
+    _fail_unexpected_exits(stage)
     failed = [e for e in summary.expectations if e.result is Result.FAILED]
     unknown = [e for e in summary.expectations if e.result is Result.INCONCLUSIVE]
-    found = list(dict.fromkeys(doubts(stage)))
+    found = list(dict.fromkeys(reasons(stage)))
     if failed and summary.verdict is not ScenarioVerdict.FAILED:
         summary.verdict = ScenarioVerdict.FAILED
         summary.because = _because(failed)
@@ -220,7 +220,7 @@ def conclude(stage: Stage) -> None:
         summary.because = "; ".join(found) or _because(unknown)
     else:
         summary.verdict, summary.because = ScenarioVerdict.PASSED, ""
-    _mention_deaths(stage)
+    _mention_expected_exits(stage)
     if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
         logs = [Log(node.name, node.placement.log, Noted()) for node in stage.patients()]
         summary.because = "\n".join([summary.because, *exceptions.told(logs, stage.root)])
@@ -237,13 +237,13 @@ def _because(expectations: list[ExpectationSummary]) -> str:
     return f"{first.line}: {first.text}: {first.measured}{more}"
 
 
-def _blame_deaths(stage: Stage) -> None:
+def _fail_unexpected_exits(stage: Stage) -> None:
     """Add a failed expectation for each node that exited without a cause in the plan."""
     line = str(locate_scenario(stage.declaration))
     blamed = [
         ExpectationSummary(
             line=line,
-            text=NOBODY_ENDS,
+            text=NO_UNEXPECTED_EXIT,
             result=Result.FAILED,
             measured=f"{death.node} {death.said}",
             wanted="no node exits, unless the scenario or the service is `mortal`",
@@ -257,7 +257,7 @@ def _blame_deaths(stage: Stage) -> None:
     stage.summary.expectations[:0] = blamed
 
 
-def _mention_deaths(stage: Stage) -> None:
+def _mention_expected_exits(stage: Stage) -> None:
     """List the exits that the plan caused or allowed, if the scenario did not pass."""
     if stage.summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
         for death in stage.observer.deaths.all:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from random import Random
 from typing import cast
 
-from planc_runtime.faults.files import DAMAGES
+from planc_runtime.faults.file_damage import DAMAGES
 from planc_runtime.interfaces.backend import DamagesFiles, FaultHandle, HasDisks
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import DiskRule

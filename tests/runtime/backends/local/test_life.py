@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.engine.nodes.logs import last_lines
+from planc_runtime.engine.nodes.log_tail import last_lines
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.node import NodeState, StopPolicy

@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.engine.nodes.logs import last_lines
+from planc_runtime.engine.nodes.log_tail import last_lines
 
 from .conftest import Run, Stage, line_in
 

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.engine.workshop import door
+from planc_runtime.engine.usercode import worker_client
 from planc_runtime.results.summary import ScenarioVerdict
 
 
@@ -45,7 +45,7 @@ def test_a_step_that_never_returns_fails_at_the_timeout(author: Any, step: str) 
 def test_a_client_that_keeps_the_interpreter_to_itself_costs_one_scenario(
     author: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setitem(door._SOON, "drop", 1.0)
+    monkeypatch.setitem(worker_client._TIMEOUTS, "drop", 1.0)
     module = """
     import ctypes
 
@@ -62,7 +62,7 @@ def test_a_client_that_keeps_the_interpreter_to_itself_costs_one_scenario(
 def test_an_object_that_waits_while_it_is_closed_stops_nobody(
     author: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setitem(door._SOON, "drop", 0.5)
+    monkeypatch.setitem(worker_client._TIMEOUTS, "drop", 0.5)
     module = """
     import asyncio
 
@@ -107,7 +107,7 @@ def test_what_an_operation_raised_is_told_however_long_the_object_takes_to_close
 
 
 def test_an_import_that_never_ends_is_told(author: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setitem(door._SOON, "find", 1.0)
+    monkeypatch.setitem(worker_client._TIMEOUTS, "find", 1.0)
     summary = author("import time\ntime.sleep(3600)", 'await s.call(own, "read", "a")')
     assert summary.verdict is ScenarioVerdict.ERROR
     assert "the import of own:Client did not end within 1 s" in summary.because

@@ -93,7 +93,7 @@ TROUBLED = """
 import asyncio, tempfile, pathlib
 from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.interfaces.backend import Settings
-from planc_runtime.faults.abilities import require
+from planc_runtime.faults.capabilities import require
 
 async def main(world):
     require("{kind}", world)

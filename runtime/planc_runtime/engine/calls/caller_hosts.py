@@ -1,0 +1,45 @@
+"""The hosts that calls come from, including those that a plan selects with `from`."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.engine.calls.target_nodes import wait_for_nodes
+from planc_runtime.errors import CannotRun, NotSupported, PlancError, StepFailed
+from planc_runtime.plan.expr import describe, value_of
+from planc_runtime.plan.nodeset import NodeSet
+from planc_runtime.plan.scope import Missing
+from planc_vocabulary.hosts import HOST_HELP, HOST_NAME
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+
+async def host_of(origin: Any, stage: Stage) -> str:
+    """Return the backend's name for the host of a `from` clause.
+
+    Raises CannotRun or NotSupported, never StepFailed, which `fails` would accept as a rejection.
+    """
+    world, said = stage.world, f"no call can come from {describe(origin)}"
+    if "partition" not in world.capabilities:
+        # A backend without link faults has one address for all callers.
+        raise NotSupported(world.name, "give a caller an address of its own on this host")
+    try:
+        value = value_of(origin, stage.scope())
+    except Missing:
+        value = NodeSet()  # A leader may still be elected.
+    if isinstance(value, str) and HOST_NAME.fullmatch(value):
+        return f"caller-{value}"
+    if not isinstance(value, NodeSet):
+        raise CannotRun(said, help=HOST_HELP)
+    try:
+        nodes = await wait_for_nodes(origin, stage)
+    except StepFailed as nobody:
+        raise CannotRun(f"{said}: {nobody.message}") from None
+    if len(nodes) != 1:
+        raise CannotRun(f"{said}: these are {len(nodes)} nodes", help="write `from any 1 of ...`")
+    try:
+        world.host(nodes[0].machine)
+    except PlancError:
+        raise NotSupported(world.name, "give a caller the address of a node") from None
+    return str(nodes[0].machine)

@@ -1,0 +1,255 @@
+"""Executor of `call`, `http`, `exec`, `python` and `play` steps. A failed step ends the
+scenario.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Coroutine, Mapping, Sequence
+from contextlib import asynccontextmanager
+from socket import gaierror
+from typing import TYPE_CHECKING, Any, TypeVar
+
+from planc_runtime.clients.connect import connect
+from planc_runtime.clients.once import send
+from planc_runtime.clients.outcome import NoAnswer, NotSent
+from planc_runtime.clients.requests import InvalidRequest
+from planc_runtime.clients.tls.reasons import failure_text
+from planc_runtime.clients.ways_out import way_out
+from planc_runtime.engine.calls.caller_hosts import host_of
+from planc_runtime.engine.calls.sql_schedules import play
+from planc_runtime.engine.calls.target_nodes import wait_for_nodes
+from planc_runtime.engine.clients.absent_keys import is_not_found
+from planc_runtime.engine.clients.call_recording import record_call, track_call
+from planc_runtime.engine.clients.factory import client_spec, endpoints, served_by
+from planc_runtime.engine.nodes.http_requests import build_request
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.templates import number, render_argv
+from planc_runtime.engine.probes.node_commands import run_locally, run_on_node
+from planc_runtime.engine.startup.after_ready import DEFAULT_NODES
+from planc_runtime.errors import CannotRun, NotSupported, StepFailed
+from planc_runtime.history.verdict import Verdict
+from planc_runtime.interfaces.client import Connection, Reply
+from planc_runtime.plan.addresses import address
+from planc_runtime.plan.expr import evaluate
+from planc_runtime.plan.nouns import Client, Schedule
+from planc_runtime.plan.requests import NOTHING, Http
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+T = TypeVar("T")
+
+TESTER = "tester"
+"""The machine that steps are taken from: a client like others, unlike the observer."""
+
+
+class NoResponse(StepFailed):
+    """A request got no response.
+
+    `late` means that it timed out. `unsent` means that the plan is at fault: the request is
+    invalid, or its host name is unknown.
+    """
+
+    def __init__(self, message: str, *, help: str, late: bool, unsent: bool = False) -> None:
+        super().__init__(message, help=help)
+        self.late = late
+        self.unsent = unsent
+
+
+class CallExecutor:
+    """Step executor with a connection pool for each client and set of nodes."""
+
+    def __init__(self, stage: Stage) -> None:
+        self._stage = stage
+        self._idle: dict[tuple[Client, str, tuple[tuple[str, int], ...]], list[Connection]] = {}
+        """The idle connections. A connection carries one operation at a time."""
+
+    async def close(self) -> None:
+        for connections in self._idle.values():
+            for connection in connections:
+                await connection.close()
+
+    async def call(
+        self,
+        client: Client,
+        operation: str,
+        args: Sequence[Any],
+        on: Any,
+        *,
+        must: bool,
+        origin: Any = None,
+    ) -> Reply:
+        """Call an operation. With `must`, raises StepFailed unless it succeeds."""
+        if must and client.over == "sql":
+            # A wrong password is an error in the plan, unless the plan examines the outcome.
+            host = await self._host(origin)
+            async with self._connection(client, await self._nodes(client, on), host) as connection:
+                await self.as_tester(connection.prepare(), host)
+        values = await self._values(args)
+        reply = await self._invoke(client, operation, values, on, origin)
+        if must and not reply.succeeded:
+            stored = self._stage.absences.was_stored
+            if is_not_found(client, operation, reply) and not stored(client, operation, values):
+                self.assume_absent(client, operation, reply)
+                return reply
+            said = f"{client.name}.{operation} ended {reply.outcome.value}{_why(reply)}"
+            if (reply.error or "").startswith("connection refused:"):
+                said += f"; the log of {reply.node} says whether it listens there"
+            raise StepFailed(said, help=way_out(reply.error))
+        return reply
+
+    async def reply(
+        self, client: Client, operation: str, args: Sequence[Any], on: Any, origin: Any = None
+    ) -> Reply:
+        """Call an operation and return its reply, whatever the outcome."""
+        return await self._invoke(client, operation, await self._values(args), on, origin)
+
+    def assume_absent(self, client: Client, operation: str, reply: Reply) -> None:
+        """See `AbsentKeys.assume`."""
+        self._stage.absences.assume(client, operation, reply)
+
+    async def _values(self, args: Sequence[Any]) -> list[Any]:
+        scope = self._stage.scope()
+        return [await evaluate(argument, scope) for argument in args]
+
+    async def _invoke(
+        self, client: Client, operation: str, values: Sequence[Any], on: Any, origin: Any
+    ) -> Reply:
+        nodes, host = await self._nodes(client, on), await self._host(origin)
+        async with self._connection(client, nodes, host) as connection:
+            called = self.as_tester(connection.invoke(operation, values), host)
+            called = track_call(self._stage, nodes, client, operation, values, called)
+            reply = await record_call(self._stage, client, operation, values, called)
+        self._stage.absences.record(client, operation, reply)
+        return reply
+
+    @asynccontextmanager
+    async def _connection(
+        self, client: Client, nodes: Sequence[ClusterNode], host: str
+    ) -> AsyncIterator[Connection]:
+        """Borrow an idle connection, or open a new one."""
+        # The key includes the incarnation, because a connection does not survive a restart.
+        idle = self._idle.setdefault(
+            (client, host, tuple((node.machine, node.starts) for node in nodes)), []
+        )
+        connection = idle.pop() if idle else self._connected(client, nodes, host)
+        try:
+            yield connection
+        except BaseException:
+            # A late response must not be mistaken for that of the next operation.
+            await connection.close()
+            raise
+        idle.append(connection)
+
+    async def http(
+        self,
+        method: Any,
+        url: Any,
+        *,
+        headers: Mapping[str, Any] | None,
+        json: Any,
+        body: Any,
+        timeout: Any,  # noqa: ASYNC109
+        must: bool,
+        origin: Any = None,
+    ) -> Any:
+        """Send a request, and return its status, headers, json, text and latency in seconds.
+
+        Raises StepFailed if there is no response, or with `must` if the status is an error.
+        """
+        given = NOTHING if json is None else json
+        written = Http(method, address(url), headers=headers or {}, json=given, body=body)
+        scope = self._stage.scope()
+        request = build_request(written, scope)
+        seconds = 5.0 if timeout is None else number(timeout, scope)
+        host = await self._host(origin)
+        began = self._stage.world.now()
+        papers = self._stage.papers
+        tls = papers.of_anybody() if papers.wanted() else None
+        asked = f"{request.method} {request.path}"
+        try:
+            fields = await self._stage.controls.http(
+                request.method,
+                request.path,
+                seconds,
+                lambda: self.as_tester(send(request, seconds, tls), host),
+            )
+        except TimeoutError:
+            said = f"no whole answer within {seconds:g} s"
+            raise NoResponse(f"{asked} got no answer: {said}", help="", late=True) from None
+        except (NotSent, NoAnswer) as error:
+            said = failure_text(error, tls)
+            unsent = isinstance(error, InvalidRequest) or isinstance(error.__cause__, gaierror)
+            raise NoResponse(
+                f"{asked} got no answer: {said}", help=way_out(said), late=False, unsent=unsent
+            ) from None
+        if must and fields["status"] >= 400:
+            raise StepFailed(f"{asked} answered {fields['status']}")
+        return {**fields, "latency": self._stage.world.now() - began}
+
+    async def exec(self, text: Any, on: Any, *, must: bool) -> Any:
+        """Run a program on a node or on the controller's host. Return its exit, output and
+        errors.
+        """
+        if self._stage.world.name == "sim":
+            raise NotSupported("sim", "run programs", help="exec needs real processes: --on local")
+        scope = self._stage.scope()
+        if on is None:
+            argv = render_argv(text, scope)
+            done = await run_locally(argv)
+        else:
+            node = self._node((await wait_for_nodes(on, self._stage))[0])
+            argv = render_argv(text, scope.with_names(**node.names()))
+            done = await run_on_node(node, argv, self._stage)
+        if must and done["exit"] != 0:
+            said = (done["errors"] or done["output"]).strip() or "it wrote nothing"
+            raise StepFailed(f"{argv[0]} ended with {done['exit']}: {said}")
+        return done
+
+    async def python(self, reference: str, args: Sequence[Any]) -> Any:
+        return await self.as_tester(self._stage.escape(reference, await self._values(args)))
+
+    async def play(self, schedule: Schedule, client: Client, level: Any, showing: Any) -> Verdict:
+        """Play a schedule on the first node that has the client's port."""
+        spec = client_spec(client, self._stage)
+        where = endpoints(client, await self._nodes(client, None), self._stage)[0]
+        played = play(schedule, spec, where, self._stage, level=level, showing=showing)
+        return await self.as_tester(played)
+
+    async def as_tester(self, work: Coroutine[Any, Any, T], host: str = TESTER) -> T:
+        """Run a coroutine on a caller host, by default the one that steps come from."""
+        context = self._stage.world.host(host)
+        await self._stage.admit(host)
+        return await asyncio.get_running_loop().create_task(work, context=context)
+
+    async def _host(self, origin: Any) -> str:
+        return TESTER if origin is None else await host_of(origin, self._stage)
+
+    def _connected(self, client: Client, nodes: Sequence[ClusterNode], host: str) -> Connection:
+        spec = client_spec(client, self._stage, host=host)
+        rng = self._stage.rng("step", client.name)
+        where = endpoints(client, nodes, self._stage)
+        return connect(spec, where, clock=self._stage.world.now, rng=rng)
+
+    async def _nodes(self, client: Client, on: Any) -> Sequence[ClusterNode]:
+        """Return the nodes named, or those of the first cluster that has the client's port."""
+        if on is not None:
+            return [self._node(patient) for patient in await wait_for_nodes(on, self._stage)]
+        for nodes in (
+            [DEFAULT_NODES.get()] if DEFAULT_NODES.get() else self._stage.clusters.values()
+        ):
+            if fitting := served_by(client, nodes):
+                return fitting
+        raise CannotRun(
+            f"no cluster of this scenario has the port {client.port!r} of client {client.name!r}"
+        )
+
+    def _node(self, patient: Any) -> ClusterNode:
+        assert isinstance(patient, ClusterNode)
+        return patient
+
+
+def _why(reply: Reply) -> str:
+    where = f" on {reply.node}" if reply.node else ""
+    return f": {reply.error}{where}" if reply.error else where

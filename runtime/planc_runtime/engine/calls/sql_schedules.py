@@ -1,0 +1,152 @@
+"""The `play` statement, which runs SQL interleavings to find the anomalies that a database
+allows.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.clients.connect import wire_class
+from planc_runtime.clients.drivers import Rows, Trouble
+from planc_runtime.clients.outcome import NoAnswer, NotSent
+from planc_runtime.clients.sessions import Sessions, Turn
+from planc_runtime.clients.spec import ClientSpec, Endpoint, Statement
+from planc_runtime.clients.sql import SqlWire
+from planc_runtime.engine.clients.factory import statement
+from planc_runtime.engine.nodes.templates import plain, render_template
+from planc_runtime.errors import CannotRun, StepFailed
+from planc_runtime.history.verdict import Result, Verdict
+from planc_runtime.plan.nouns import Interleaving, Schedule
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+BLOCK_TIMEOUTS = (0.1, 0.4, 1.6)
+"""Seconds after which a step is assumed to be blocked by another session.
+
+On a busy host it may only be slow, so an unexpected result is retried with the next timeout.
+"""
+_SHOWN = 40
+
+
+async def play(
+    schedule: Schedule,
+    spec: ClientSpec,
+    endpoint: Endpoint,
+    stage: Stage,
+    *,
+    level: Any = None,
+    showing: Any = None,
+) -> Verdict:
+    """Play every interleaving. Exactly those named in `showing` must show their anomaly."""
+    scope = stage.scope()
+    if level is not None:
+        spec = replace(spec, isolation=render_template(level, scope))
+    wanted = [] if showing is None else list(plain(showing, scope))
+    titles = [each.title for each in schedule.interleavings]
+    if strange := [each for each in wanted if each not in titles]:
+        raise CannotRun(
+            f"schedule {schedule.name!r} has no {strange[0]!r}", help=f"it has {', '.join(titles)}"
+        )
+    player = _Player(spec, endpoint, stage)
+    shown, evidence, steps = [], [], {}
+    for each in schedule.interleavings:
+        for patience in BLOCK_TIMEOUTS:
+            happened, turns = await player.play(each, patience)
+            if happened == (each.title in wanted):
+                break
+        else:
+            became = "happened" if happened else "did not happen"
+            evidence += [f'"{each.title}" {became}:', *map(Turn.describe, turns)]
+        shown += [each.title] if happened else []
+        steps[each.title] = [_turn_data(turn) for turn in turns]
+    return Verdict(
+        Result.FAILED if evidence else Result.PASSED,
+        f"{_listed(shown)} happened{_at(spec)}",
+        f"{_listed(wanted)} happens",
+        evidence[:_SHOWN],
+        {"shown": shown, "steps": steps},
+    )
+
+
+class _Player:
+    def __init__(self, spec: ClientSpec, endpoint: Endpoint, stage: Stage) -> None:
+        self._spec = spec
+        self._endpoint = endpoint
+        self._scope = stage.scope()
+
+    async def play(self, each: Interleaving, patience: float) -> tuple[bool, list[Turn]]:
+        """Return whether the anomaly happened, and the result of every step."""
+        given = [Turn("given", self._statement(query)) for query in each.given]
+        await self._take(given, self._spec.timeout)
+        if failed := next((turn for turn in given if turn.value is None), None):
+            raise StepFailed(f'"{each.title}" cannot begin: {failed.describe()}')
+        turns = [Turn(turn.session, self._statement(turn.query)) for turn in each.turns]
+        await self._take(turns, patience)
+        for turn in turns:
+            if isinstance(turn.answer, Trouble) and turn.answer.lasting:
+                raise StepFailed(f'"{each.title}" cannot be played: {turn.describe()}')
+        wanted = [plain(turn.returns, self._scope) for turn in each.turns]
+        pairs = list(zip(turns, wanted, strict=True))
+        for turn, value in pairs:
+            if not _could_return(turn, value):
+                raise StepFailed(
+                    f'"{each.title}" cannot be played: {turn.describe()} can never return {value}',
+                    help="`returns` takes rows with a value for each column, as in [[1, 2]], "
+                    "or the number of rows that a statement changed",
+                )
+        return all(_fits(turn, value) for turn, value in pairs), turns
+
+    async def _take(self, turns: Sequence[Turn], patience: float) -> None:
+        sessions = Sessions(self._endpoint, self._open, self._spec.timeout)
+        try:
+            await sessions.take(turns, patience)
+        except (NotSent, NoAnswer) as refusal:
+            where = f"{self._endpoint.node} refused a session of client {self._spec.name!r}"
+            raise StepFailed(f"{where}: {refusal}") from None
+        finally:
+            await sessions.close()
+
+    def _open(self) -> SqlWire:
+        wire = (self._spec.wire or wire_class("sql"))(self._spec)
+        assert isinstance(wire, SqlWire)
+        return wire
+
+    def _statement(self, query: Any) -> Statement:
+        return statement(query, self._scope, {})
+
+
+def _could_return(turn: Turn, wanted: Any) -> bool:
+    """Return whether `returns` has the shape of the result. Otherwise it could never match."""
+    if wanted is None or not isinstance(turn.answer, Rows):
+        return True
+    if not (width := len(turn.answer.columns)):
+        return isinstance(wanted, int | float)
+    return isinstance(wanted, list) and all(
+        isinstance(row, list) and len(row) == width for row in wanted
+    )
+
+
+def _fits(turn: Turn, wanted: Any) -> bool:
+    """Return whether a step succeeded with the result that the anomaly requires."""
+    return turn.value is not None and (wanted is None or turn.value == wanted)
+
+
+def _turn_data(turn: Turn) -> dict[str, Any]:
+    """Return a step as JSON data."""
+    told: dict[str, Any] = {"session": turn.session, "returned": turn.value}
+    if turn.waited:
+        told["waited"] = True
+    if turn.value is None:
+        told["error"] = getattr(turn.answer, "code", "not taken")
+    return told
+
+
+def _listed(titles: Sequence[str]) -> str:
+    return ", ".join(titles) or "no anomaly"
+
+
+def _at(spec: ClientSpec) -> str:
+    return f" at {spec.isolation}" if spec.isolation else ""

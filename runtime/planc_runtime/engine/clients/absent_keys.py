@@ -1,0 +1,94 @@
+"""Interpretation of HTTP 404 and 410 in calls and final reads, as `history.absent` does for loads.
+
+A call cannot wait until the end of the run to learn whether its URL is correct. It treats the
+status as "key absent" immediately, and the scenario is inconclusive if that read never finds a key.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.checkers.order import changed_nothing
+from planc_runtime.checkers.values import canonical
+from planc_runtime.history.absent import NOT_THERE
+from planc_runtime.history.judged import judged_operation
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.plan.nouns import Client
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+
+def is_not_found(client: Client, name: str, reply: Reply) -> bool:
+    """Return whether a reply is a 404 or 410 response to a read."""
+    not_found = reply.outcome is Outcome.FAIL and reply.error in NOT_THERE
+    return not_found and client.operations[name].meaning.verb == "read"
+
+
+class AbsentKeys:
+    """Tracker of the reads that have succeeded in a scenario, and of those assumed to work."""
+
+    def __init__(self, stage: Stage) -> None:
+        self._stage = stage
+        self._working: set[tuple[Client, str]] = set()
+        self._assumed: dict[tuple[Client, str], str | None] = {}
+
+    def record(self, client: Client, name: str, reply: Reply) -> None:
+        """Record the reply to a call or to a final read."""
+        if reply.outcome is Outcome.OK:
+            self._working.add((client, name))
+
+    def is_proven(self, client: Client, name: str) -> bool:
+        """Return whether the operation has succeeded in a call or a load, which validates its
+        URL.
+        """
+        if (client, name) not in self._working:
+            loads = {each.name for each in self._stage.workloads if each.client is client}
+            history = self._stage.history if loads else ()
+            if any(
+                o.f == name and o.workload in loads and o.outcome is Outcome.OK for o in history
+            ):
+                self._working.add((client, name))
+        return (client, name) in self._working
+
+    def interpreted(self, client: Client, name: str, reply: Reply) -> Reply:
+        """Return the reply to a final read, turning a 404 that is known to mean "absent" into
+        ok.
+        """
+        self.record(client, name, reply)
+        if is_not_found(client, name, reply) and self.is_proven(client, name):
+            return Reply(Outcome.OK, node=reply.node, fields=reply.fields)
+        return reply
+
+    def assume(self, client: Client, name: str, reply: Reply) -> None:
+        """Record that the scenario continued as if this reply meant "absent"."""
+        self._assumed.setdefault((client, name), reply.error)
+
+    def was_stored(self, client: Client, name: str, args: Sequence[Any]) -> bool:
+        """Return whether the last call that changed the key of this read stored a value."""
+        place = client.operations[name].meaning.key
+        if place is None:
+            return False
+        key = canonical(args[place])
+        changes = [
+            change
+            for called in self._stage.called.values()
+            for change in map(judged_operation, called.history)
+            if canonical(change.key) == key
+            and change.f != "read"
+            and change.outcome is not Outcome.FAIL
+            and not changed_nothing(change)
+        ]
+        last = max(reversed(changes), key=lambda change: change.invoked, default=None)
+        return last is not None and last.outcome is Outcome.OK and last.f in ("write", "cas")
+
+    def doubts(self) -> Iterator[str]:
+        """Yield a reason for each read that was assumed to work but never succeeded."""
+        for (client, name), status in self._assumed.items():
+            if not self.is_proven(client, name):
+                yield (
+                    f"{client.name}.{name} got {status} and never found a key, so its URL may be "
+                    f"wrong: read a key that exists, or add `absent on {status}` to the client"
+                )

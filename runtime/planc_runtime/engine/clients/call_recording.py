@@ -1,0 +1,127 @@
+"""Recording of `call` steps in the history, where the checkers need them.
+
+If a step writes to a key of a load, the load may read a value that the history does not explain.
+Such a call is recorded without a workload name, like a final read, and belongs to every load that
+uses the key. In a scenario that checks its history and runs no load, all calls are recorded,
+including reads.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Sequence
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.clients.replies import text_of
+from planc_runtime.history.history import History
+from planc_runtime.history.operation import Operation as Recorded
+from planc_runtime.plan.library import declared
+from planc_runtime.plan.nouns import Client, Workload
+from planc_runtime.workloads.arguments import told
+from planc_vocabulary.operations import VERBS
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.nodes.node import ClusterNode
+    from planc_runtime.engine.stage import Stage
+    from planc_runtime.interfaces.client import Reply
+
+_CHANGES = frozenset(VERBS) - {"read", "contains"}
+"""The verbs that change a key. The checkers can draw no conclusion from any other verb."""
+_TRACKED = _CHANGES | {"read"}
+
+
+@dataclass(slots=True)
+class CallHistory:
+    """The calls to the keys of one cluster, kept for the durability check.
+
+    They are separate from the main history because a call's set next to a load's registers would
+    leave the other checkers without a model.
+    """
+
+    history: History = field(default_factory=History)
+    clients: list[Client] = field(default_factory=list)
+    """The client of each operation."""
+
+
+async def track_call(
+    stage: Stage,
+    nodes: Sequence[ClusterNode],
+    client: Client,
+    name: str,
+    args: Sequence[Any],
+    call: Awaitable[Reply],
+) -> Reply:
+    """Await a call, and add it to its cluster's `CallHistory` if it reads or changes a key."""
+    meaning = client.operations[name].meaning if name in client.operations else None
+    if meaning is None or meaning.verb not in _TRACKED or meaning.key is None or not nodes:
+        return await call
+    if meaning.verb in ("add", "append", "remove") and len(meaning.order) == 1:
+        return await call  # Its only argument is an element, not a key.
+    called, now = stage.called.setdefault(nodes[0].cluster, CallHistory()), stage.world.now()
+    operation = Recorded(
+        -1, len(called.clients), name, tuple(args), now, now, means=told(name, meaning)
+    )
+    called.history.begin(operation)
+    called.clients.append(client)
+    reply = await call
+    complete_operation(operation, reply, stage, called.history)
+    return reply
+
+
+async def record_call(
+    stage: Stage, client: Client, name: str, args: Sequence[Any], call: Awaitable[Reply]
+) -> Reply:
+    """Await a call, and record it in the history if the checkers need it."""
+    if not (_concerns_a_load(stage, client, name, args) or _is_the_history(stage, client, name)):
+        return await call
+    if client.over == "redis":
+        # Bytes are recorded in the form in which a read returns them, so that they compare equal.
+        args = [text_of(each) if isinstance(each, bytes) else each for each in args]
+    meaning = client.operations[name].meaning
+    now = stage.world.now()
+    operation = Recorded(
+        -1, next(stage.processes), name, tuple(args), now, now, means=told(name, meaning)
+    )
+    stage.steps_recorded = True
+    stage.history.begin(operation)
+    reply = await call
+    complete_operation(operation, reply, stage)
+    return reply
+
+
+def complete_operation(
+    operation: Recorded, reply: Reply, stage: Stage, history: History | None = None
+) -> None:
+    """Record that an operation has completed now with this reply."""
+    operation.completed = stage.world.now()
+    operation.outcome = reply.outcome
+    operation.value = reply.value
+    operation.error = reply.error
+    operation.node = reply.node
+    (stage.history if history is None else history).end(operation)
+
+
+def _is_the_history(stage: Stage, client: Client, name: str) -> bool:
+    words = stage.declaration.body.__code__.co_names
+    operation = client.operations.get(name)
+    known = operation is not None and operation.meaning.verb in VERBS
+    return known and "history" in words and "run" not in words
+
+
+def _concerns_a_load(stage: Stage, client: Client, name: str, args: Sequence[Any]) -> bool:
+    operation = client.operations.get(name)
+    if operation is None or operation.meaning.verb not in _CHANGES:
+        return False
+    place = operation.meaning.key
+    key = None if place is None else args[place]
+    if not isinstance(key, str):
+        return False
+    begins, dash, number = key.rpartition("-")
+    return (
+        bool(dash)
+        and number.isdecimal()
+        and any(
+            begins == load.key_name
+            for load in declared(stage.declaration.body.__globals__, Workload)
+        )
+    )

@@ -1,0 +1,84 @@
+"""Prepared requests, in which the parts that do not depend on arguments are computed once."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from planc_runtime.clients.replies import word
+from planc_runtime.clients.spec import Arguments, Form, HttpRequest
+from planc_runtime.engine.nodes.templates import render_template
+from planc_runtime.plan.expr import Expr
+from planc_runtime.plan.forms import Text
+from planc_runtime.plan.quick import NotQuick, Quick
+from planc_runtime.plan.requests import NOTHING, Http, Redis
+from planc_runtime.plan.scope import Scope
+
+
+def form_of(action: Http, parameters: tuple[str, ...], scope: Scope) -> Form | None:
+    """Return a prepared request, or None if more than its path and body can vary."""
+    constant = (action.method, *action.headers.values())
+    if any(isinstance(part, Expr) for part in constant):
+        return None
+    headers = {name: render_template(value, scope) for name, value in action.headers.items()}
+    sample = HttpRequest(str(action.method), "/", headers, has_json=action.json is not NOTHING)
+    path, view = action.path, scope.view
+    quick = Quick()
+    try:
+        for piece in path.pieces if isinstance(path, Text) else (path,):
+            quick.function(piece)
+        body = _body(action, Quick.of_arguments(parameters))
+    except (NotQuick, TypeError, ValueError):
+        return None
+    return Form(
+        sample, tuple(quick.looks), lambda names: render_template(path, Scope(names, view)), body
+    )
+
+
+def redis_encoder(
+    action: Redis, parameters: tuple[str, ...]
+) -> Callable[[Arguments], bytes] | None:
+    """Return an encoder for a Redis command, or None if its expressions cannot be compiled."""
+    pieces: list[bytes | Callable[[Arguments], Any]] = [b"*%d\r\n" % len(action.words)]
+    quick = Quick.of_arguments(parameters)
+    try:
+        for each in action.words:
+            part = quick.function(each)
+            pieces.append(part if isinstance(each, Expr) else word(each))
+    except (NotQuick, ValueError):
+        return None
+    # Consecutive constant pieces are joined.
+    begin = b""
+    parts: list[tuple[Callable[[Arguments], Any], bytes]] = []
+    for piece in pieces:
+        if isinstance(piece, bytes):
+            if parts:
+                parts[-1] = (parts[-1][0], parts[-1][1] + piece)
+            else:
+                begin += piece
+        else:
+            parts.append((piece, b""))
+
+    def write(args: Arguments) -> bytes:
+        made = begin
+        for part, after in parts:
+            made += word(part(args)) + after
+        return made
+
+    return write
+
+
+def _body(action: Http, quick: Quick) -> Callable[[Arguments], bytes] | None:
+    if action.json is not NOTHING:
+        return quick.json(action.json)
+    if action.body is None:
+        return None
+    text = quick.function(action.body)
+
+    def encode(args: Arguments) -> bytes:
+        made: Any = text(args)
+        if type(made) is not str:
+            raise TypeError
+        return made.encode()
+
+    return encode

@@ -1,0 +1,92 @@
+"""Client for the process that generates input values (`generator_process.py`)."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+import os
+import subprocess
+import sys
+import tempfile
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.errors import CannotRun, NotInstalled
+from planc_runtime.plan.forms import deep_value
+from planc_runtime.plan.nouns import Described
+from planc_runtime.plan.schema import Schema
+from planc_vocabulary.schemas import DRAFT
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+
+def generator_request(described: Described, stage: Stage, folder: str = "") -> dict[str, Any]:
+    """Return the generator's request for a description. Raises CannotRun for an invalid schema."""
+    if described.form == "python":
+        return {"python": described.by, "folders": [str(each) for each in stage.folders(folder)]}
+    schema = Schema(deep_value(described.by, stage.scope()))
+    return {described.form: {"$schema": DRAFT, **schema.top}}
+
+
+class GeneratorClient:
+    def __init__(self, name: str, wanted: Mapping[str, Any], stage: Stage) -> None:
+        self._name = name
+        # A simulation must block meanwhile, or virtual time would advance.
+        self._waits = stage.world.name == "sim"
+        with contextlib.ExitStack() as stack:
+            # Output from user code could fill a pipe, so it goes to a file.
+            self._said = stack.enter_context(tempfile.TemporaryFile())
+            own = {
+                "PYTHONPATH": os.pathsep.join(filter(None, sys.path)),
+                "HYPOTHESIS_STORAGE_DIRECTORY": str(stage.root / ".planc" / "hypothesis"),
+            }
+            self._process = subprocess.Popen(
+                [sys.executable, "-P", "-m", "planc_runtime.engine.inputs.generator_process"],
+                stdin=subprocess.PIPE,
+                stdout=subprocess.PIPE,
+                stderr=self._said,
+                env={**os.environ, **own},
+                text=True,
+                encoding="utf-8",
+            )
+            stack.pop_all()
+        self._tell(json.dumps(wanted, default=str))
+
+    async def next(self) -> list[Any]:
+        """Return the next value in a list, or an empty list after the last. Raises CannotRun."""
+        assert self._process.stdout is not None
+        read = self._process.stdout.readline
+        line = read() if self._waits else await asyncio.to_thread(read)
+        heard = json.loads(line) if line else {"error": self._last_words()}
+        if "error" in heard:
+            said = f"no values for `{self._name}`: {heard['error']}"
+            raise CannotRun(said, help=heard.get("help", ""))
+        return [heard["value"]] if "value" in heard else []
+
+    def answer(self, *, held: bool) -> None:
+        self._tell("held" if held else "failed")
+
+    def close(self) -> None:
+        if not self._said.closed:
+            self._process.kill()
+            self._process.communicate()
+            self._said.close()
+
+    def _tell(self, line: str) -> None:
+        assert self._process.stdin is not None
+        # The next read reports why the process has exited.
+        with contextlib.suppress(BrokenPipeError):
+            self._process.stdin.write(f"{line}\n")
+            self._process.stdin.flush()
+
+    def _last_words(self) -> str:
+        self._said.seek(0)
+        said = self._said.read().decode("utf-8", "replace").strip()
+        if "No module named 'hypothesis'" in said:
+            raise NotInstalled(
+                "generated values need the Python package 'hypothesis'",
+                help="pip install 'planc[inputs]'",
+            )
+        return said.rpartition("\n")[2] or "the generator process has exited"

@@ -1,0 +1,71 @@
+"""Generated values for a workload, created before its block and summarized after it.
+
+A load cannot wait for the result of each value, so values are not shrunk. The shortest value with
+each unexpected outcome is reported.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import math
+from collections.abc import Iterable, Iterator
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.engine.clients.factory import load_spec
+from planc_runtime.engine.inputs.generator_client import GeneratorClient, generator_request
+from planc_runtime.history.operation import Operation
+from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.plan.nouns import Workload
+from planc_runtime.plan.show import as_text, show
+from planc_vocabulary.meanings import GENERATED_ROLES
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+MAX_VALUES = 1000
+"""The maximum number of values per run, after which they repeat. Each takes milliseconds to
+generate.
+"""
+_MAX_REMARKS = 5
+
+
+async def values_for(
+    workload: Workload, stage: Stage, seconds: float | None, rate: Any
+) -> tuple[Any, ...]:
+    """Return distinct values, up to one per operation, or none if the workload has no schema."""
+    if workload.values is None or workload.values.described is None:
+        return ()
+    spec = load_spec(workload, stage, rate)
+    due = spec.rate.due(seconds) if spec.rate is not None and seconds is not None else math.inf
+    wanted = {
+        "seed": stage.rng("values", workload.name, len(stage.blocks)).getrandbits(64),
+        "count": max(1, math.ceil(min(MAX_VALUES, spec.most, due))),
+        **generator_request(workload.values.described, stage, workload.client.folder),
+    }
+    found: list[Any] = []
+    with contextlib.closing(GeneratorClient(workload.name, wanted, stage)) as source:
+        while more := await source.next():
+            found += more
+            source.answer(held=True)
+    return tuple(found)
+
+
+def remarks(workload: Workload, operations: Iterable[Operation]) -> Iterator[str]:
+    """Report valid values that were rejected, and invalid values that were accepted."""
+    if workload.values is None or workload.values.described is None:
+        return
+    usual = Outcome.FAIL if workload.values.described.form == "unlike" else Outcome.OK
+    declared = workload.client.operations
+    alike: dict[tuple[str, Outcome], list[tuple[Any, Operation]]] = {}
+    for each in operations:
+        if each.workload == workload.name and each.outcome is not usual:
+            for role, value in zip(declared[each.f].meaning.roles, each.args, strict=True):
+                if role in GENERATED_ROLES:
+                    alike.setdefault((each.f, each.outcome), []).append((value, each))
+    for (name, outcome), found in list(alike.items())[:_MAX_REMARKS]:
+        value, operation = min(found, key=lambda pair: len(as_text(pair[0])))
+        why = f" ({operation.error})" if operation.error else ""
+        yield (
+            f"{len(found):,} `{name}` of {workload.name} ended {outcome.value};"
+            f" the shortest of their values is {show(value)}{why}"
+        )

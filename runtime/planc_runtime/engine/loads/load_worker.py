@@ -1,0 +1,91 @@
+"""Load worker: the clients of a workload that run in one process."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Iterator, Sequence
+from contextlib import asynccontextmanager, contextmanager
+from contextvars import Context
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, NamedTuple
+
+from planc_runtime.clients.connect import connect
+from planc_runtime.clients.spec import ClientSpec, Endpoint
+from planc_runtime.history.history import History
+from planc_runtime.interfaces.client import Connection
+from planc_runtime.workloads.client import Load
+from planc_runtime.workloads.drive import drive
+from planc_runtime.workloads.numbers import Numbers
+from planc_runtime.workloads.spec import LoadSpec
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+
+class LoadClient(NamedTuple):
+    position: int
+    """The index among all clients of the workload."""
+    client: ClientSpec
+    host: Context
+
+
+@dataclass(frozen=True)
+class LoadWorker:
+    stage: Stage
+    spec: LoadSpec
+    members: Sequence[LoadClient]
+    endpoints: Sequence[Endpoint]
+    values: Numbers
+    processes: Numbers
+
+    @property
+    def hosts(self) -> list[Context]:
+        return [each.host for each in self.members]
+
+    @asynccontextmanager
+    async def connected(self) -> AsyncIterator[list[Connection]]:
+        """Yield a connection for each client, ready for its first operation."""
+        connections = [self._connect(each) for each in self.members]
+        try:
+            async with asyncio.TaskGroup() as group:
+                for connection, host in zip(connections, self.hosts, strict=True):
+                    group.create_task(connection.prepare(), context=host)
+            yield connections
+        finally:
+            for connection in connections:
+                await connection.close()
+
+    def _connect(self, member: LoadClient) -> Connection:
+        rng, clock = self.stage.rng("client", self.spec.name, member.position), self.stage.world.now
+        return connect(member.client, self.endpoints, clock=clock, rng=rng, start=member.position)
+
+    @contextmanager
+    def told(self) -> Iterator[None]:
+        """Emit the events that mark the start and the end of the workload."""
+        self.stage.tell("workload", name=self.spec.name, phase="start")
+        try:
+            yield
+        finally:
+            self.stage.tell("workload", name=self.spec.name, phase="end")
+
+    async def drive(
+        self,
+        connections: Sequence[Connection],
+        history: History,
+        seconds: float | None,
+        until: asyncio.Future[float] | None,
+    ) -> Load:
+        stage, spec = self.stage, self.spec
+        part = (spec.part,) if spec.part else ()
+        return await drive(
+            spec,
+            connections,
+            self.hosts,
+            history=history,
+            clock=stage.world.now,
+            rng=stage.rng("workload", spec.name, len(stage.blocks), *part),
+            values=self.values,
+            processes=self.processes,
+            seconds=seconds,
+            until=until,
+        )

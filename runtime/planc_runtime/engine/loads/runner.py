@@ -1,0 +1,109 @@
+"""Workload runner, which drives a workload with each client on a host of its own."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.engine.calls.target_nodes import wait_for_nodes
+from planc_runtime.engine.clients.factory import client_spec, endpoints, load_spec, served_by
+from planc_runtime.engine.loads.load_worker import LoadClient, LoadWorker
+from planc_runtime.engine.loads.reserved_keys import exclude_rejected, with_evidence
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.templates import number
+from planc_runtime.errors import StepFailed
+from planc_runtime.interfaces.backend import CanExec
+from planc_runtime.plan.expr import describe
+from planc_runtime.plan.limits import limited
+from planc_runtime.plan.nouns import Client, Workload
+from planc_runtime.workloads.client import Load
+from planc_runtime.workloads.spec import LoadSpec
+from planc_vocabulary import limits
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+
+async def drive_workload(
+    workload: Workload,
+    stage: Stage,
+    *,
+    seconds: float | None,
+    rate: Any = None,
+    until: asyncio.Future[float] | None = None,
+    generated: Sequence[Any] = (),
+) -> Load:
+    """Drive a workload and return its statistics. See `workloads.drive` for `seconds` and
+    `until`.
+    """
+    spec, client = load_spec(workload, stage, rate), workload.client
+    _check_limits(spec, seconds if until is None else None)
+    spec = replace(spec, values=replace(spec.values, generated=generated))
+    spec = with_evidence(spec, workload, stage, seconds)
+    nodes = await target_nodes(workload, stage)
+    parts = _processes(workload, spec.clients, stage)
+    clients = [client_spec(client, stage, workload.timeout, part) for part in range(parts)]
+    clients = [stage.controls.intercepted(each, client, workload.name) for each in clients]
+    where = endpoints(client, served_by(client, nodes) or nodes, stage)
+    members = []
+    for position in range(spec.clients):
+        name = f"client-{workload.name}-{position + 1}"
+        stage.hosts[name] = None
+        members.append(LoadClient(position, clients[position % parts], stage.world.host(name)))
+    crew = LoadWorker(stage, spec, members, where, stage.values, stage.processes)
+    await stage.ledger.reach()
+    # A control keeps its state in this process, so its load is not forked.
+    if parts > 1 and not _has_worker_processes(client, stage) and not stage.controls.applies_defect:
+        from planc_runtime.engine.loads.process_pool import drive_in_processes
+
+        return await drive_in_processes(crew, parts, seconds, until)
+    async with crew.connected() as connections:
+        with crew.told():
+            load = await crew.drive(connections, stage.history, seconds, until)
+    exclude_rejected(spec, stage)
+    return load
+
+
+def _check_limits(spec: LoadSpec, seconds: float | None) -> None:
+    """Raise CannotRun for a load that is too large. `seconds` is None if it may end earlier."""
+    size = limited(limits.VALUE_SIZE, spec.values.high or spec.values.low or 0)
+    limited(limits.BYTES_IN_FLIGHT, limited(limits.CLIENTS, spec.clients) * size)
+    limited(limits.of_keys(spec.keys.distribution), spec.keys.count)
+    limited(limits.TRANSACTION_STEPS, spec.steps.high)
+    limited(limits.OPERATIONS, spec.limit or 0)
+    if spec.rate is not None:
+        limited(limits.RATE, max(spec.rate.start, spec.rate.end))
+        due = round(min(spec.rate.due(seconds or 0.0), spec.most))
+        limited(limits.BYTES_WRITTEN, limited(limits.OPERATIONS, due) * size)
+
+
+def _processes(workload: Workload, clients: int, stage: Stage) -> int:
+    """Return the number of load processes. A simulation uses one, to stay deterministic."""
+    if not isinstance(asyncio.get_running_loop(), asyncio.SelectorEventLoop):
+        return 1
+    return max(
+        1, min(int(limited(limits.PROCESSES, number(workload.processes, stage.scope()))), clients)
+    )
+
+
+def _has_worker_processes(client: Client, stage: Stage) -> bool:
+    """Return whether a client runs in worker processes, which then share the load."""
+    in_python = client.python or (client.token and client.token.client.python)
+    return bool(in_python) and isinstance(stage.world, CanExec)
+
+
+async def target_nodes(workload: Workload, stage: Stage) -> Sequence[ClusterNode]:
+    """Return the nodes that a workload sends its requests to."""
+    nodes = stage.nodes_of(workload.on.name)
+    if workload.nodes is None:
+        return nodes
+    named = await wait_for_nodes(workload.nodes, stage)
+    if found := [node for node in nodes if node in named]:
+        return found
+    said = (
+        f"the workload has no target: no node of {workload.on.name} is one of "
+        f"{describe(workload.nodes)}"
+    )
+    raise StepFailed(said)

@@ -1,0 +1,116 @@
+"""Analysis of the nodes and roles that a condition refers to."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.engine.state.observations import VisibleTime
+from planc_runtime.plan.expr import Binary, Expr, Field, Known, value_of
+from planc_runtime.plan.forms import Call
+from planc_runtime.plan.functions import CountBy
+from planc_runtime.plan.nodeset import NodeSet
+from planc_runtime.plan.nouns import Cluster
+from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.targets import InRole, OneNode, nodes_in
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+
+def visible_times(condition: Any, stage: Stage, since: float) -> dict[str, VisibleTime]:
+    """Return the visibility of each node whose state a condition depends on, by name."""
+    if not any(map(_reads_state, _inside(condition))):
+        return {}
+    named = {(node.cluster, node.name) for node in _named(condition, stage.scope())}
+    watched = [node for node in stage.patients() if (node.cluster, node.name) in named]
+    sights = stage.observer.sights
+    return {node.machine: sights.share(node, since) for node in watched if node.starts}
+
+
+def describe_visibility(found: Mapping[str, VisibleTime]) -> str:
+    """Describe for how much of the time the nodes were known, naming the least known one."""
+    if not found:
+        return ""
+    name, least = min(found.items(), key=lambda pair: pair[1].of_time)
+    away = sum(share.away for share in found.values())
+    down = f", {away:.1f} s not counted in which nodes were down or starting" if away >= 0.1 else ""
+    if least.of_time >= 0.9995:
+        return f"the nodes' state was known all the time{down}"
+    return f"the nodes' state was known {least.of_time:.1%} of the time or more ({name}){down}"
+
+
+def unseen_role(condition: Any, asked: Iterable[tuple[str, str]], stage: Stage) -> str | None:
+    """Describe a role in the condition that no node was ever seen in, or return None.
+
+    If no node was ever a leader, the run does not show that a leader would have been recognized.
+    """
+    sights = stage.observer.sights
+    for cluster, role in dict.fromkeys([*asked, *_compared(condition, stage.scope())]):
+        if not sights.held(cluster, role):
+            return f"no node of {cluster} was ever seen as {role}"
+    return None
+
+
+def _inside(thing: Any) -> Iterator[Expr]:
+    if isinstance(thing, Expr):
+        yield thing
+        for part in thing.parts():
+            yield from _inside(part)
+
+
+def _reads_state(expr: Expr) -> bool:
+    match expr:
+        case InRole() | CountBy() | Call(name="role"):
+            return True
+        case Field(key=str() as key):
+            return key in ("role", "status")
+    return False
+
+
+def _named(thing: Any, scope: Scope) -> Iterator[Any]:
+    """Yield the nodes that a condition names, individually or as a cluster."""
+    match thing:
+        case OneNode() | Cluster():
+            try:
+                yield from nodes_in(thing, scope)
+            except Missing:
+                return
+        case Known(known=NodeSet() as nodes):
+            yield from nodes
+        case Expr():
+            for part in thing.parts():
+                yield from _named(part, scope)
+
+
+def _compared(condition: Any, scope: Scope) -> Iterator[tuple[str, str]]:
+    """Yield the roles that nodes are compared with: `n1.role == "leader"`."""
+    for expr in _inside(condition):
+        if isinstance(expr, Binary) and expr.symbol in ("==", "!="):
+            for asked, word in ((expr.left, expr.right), (expr.right, expr.left)):
+                if _is_role(asked) and isinstance(role := _value(word, scope), str):
+                    yield from ((node.cluster, role) for node in _named(asked, scope))
+
+
+def _is_role(thing: Any) -> bool:
+    """Return whether an expression is a declared role, rather than a status field named `role`."""
+    match thing:
+        case Call(name="role"):
+            return True
+        case Field(owner=owner, key="role"):
+            return not any(map(_is_status, _inside(owner)))
+    return False
+
+
+def _is_status(expr: Expr) -> bool:
+    match expr:
+        case Call(name="status") | Field(key="status"):
+            return True
+    return False
+
+
+def _value(thing: Any, scope: Scope) -> Any:
+    try:
+        return value_of(thing, scope)
+    except Missing:
+        return None

@@ -1,0 +1,127 @@
+"""Evaluation of a condition at one instant, allowing for nodes whose state is unknown."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.engine.monitor.hypothetical_view import HypotheticalView
+from planc_runtime.plan.differences import witnessed
+from planc_runtime.plan.expr import Binary, Expr, Field, Known, gather, value_of
+from planc_runtime.plan.forms import Both, Call, Either, Negate
+from planc_runtime.plan.functions import CountBy, StatusOf
+from planc_runtime.plan.nouns import Cluster
+from planc_runtime.plan.scope import Missing, Scope, Silent, Unlike, Unseen
+from planc_runtime.plan.show import show
+from planc_runtime.plan.targets import Among, InRole, OneNode, TheLeader
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+
+@dataclass(frozen=True, slots=True)
+class Sample:
+    """The result of one evaluation, with the observed values. `holds` is None if it is
+    undecided.
+    """
+
+    holds: bool | None
+    seen: Sequence[str] = ()
+    doubts: Sequence[str] = ()
+    """The missing node states that left the condition undecided."""
+    accused: bool = False
+    """True if the nodes are at fault: they responded earlier, and the known state fails the
+    condition.
+    """
+    mistake: str = ""
+    """An error in the condition itself."""
+    roles: Sequence[tuple[str, str]] = ()
+    """The (cluster, role) pairs that the condition refers to."""
+
+    @property
+    def unseen(self) -> bool:
+        """True if the condition is undecided because nodes never reported their state."""
+        return self.holds is None and bool(self.doubts) and not self.accused
+
+
+_PLAIN = (
+    Among, Binary, Both, Call, Cluster, CountBy, Either, Field, InRole, Known, Negate, OneNode,
+    StatusOf, TheLeader,
+)  # fmt: skip
+
+
+def is_plain(condition: Any) -> bool:
+    """Return whether a condition only compares known values, without requests, draws or
+    defaults.
+    """
+    if not isinstance(condition, Expr):
+        return True
+    usual = type(condition) in _PLAIN and not getattr(condition, "wants_scope", False)
+    return usual and all(map(is_plain, condition.parts()))
+
+
+async def sample_condition(
+    condition: Any, stage: Stage, since: float, quiet: bool | None = None
+) -> Sample:
+    """Evaluate a condition against the current observations.
+
+    If a plain condition evaluates to `quiet`, the observed values are not collected. This saves
+    time, because conditions are evaluated a hundred times a second.
+    """
+    if quiet is not None:
+        view = HypotheticalView(stage.view)
+        scope = Scope({"history": stage.history}, view, since, judging=True)
+        found, _ = _evaluated(condition, scope)
+        roles = tuple(view.asked)
+        if found is quiet and _is_certain(condition, scope, view, found):
+            return Sample(found, roles=roles)
+    view = HypotheticalView(stage.view)
+    scope = replace(stage.scope(), view=view, since=since, judging=True)
+    if isinstance(condition, Expr):
+        await gather(condition, scope)
+    found, missing = _evaluated(condition, scope)
+    roles = tuple(view.asked)
+    seen = _witness(condition, scope)
+    if isinstance(missing, Unlike):
+        return Sample(None, seen, mistake=missing.message, roles=roles)
+    hidden = [each for each in (missing, *scope.replaced) if isinstance(each, Silent)]
+    if not hidden and isinstance(missing, Unseen):
+        return Sample(None, seen, [missing.message], roles=roles)
+    if hidden:
+        told = list(dict.fromkeys(each.message for each in hidden))
+        accused = not found and all(each.spoke for each in hidden)
+        return Sample(None, seen, told, accused, roles=roles)
+    if _is_certain(condition, scope, view, found):
+        return Sample(found, seen or [missing.message if missing else ""], roles=roles)
+    sights = stage.observer.sights
+    accused = not found and all(map(sights.fell_silent, view.doubts))
+    return Sample(None, seen, list(view.doubts.values()), accused, roles=roles)
+
+
+def _is_certain(condition: Any, scope: Scope, view: HypotheticalView, found: bool | None) -> bool:
+    """Return whether the result is the same however many unresponsive nodes also have the role."""
+    try:
+        for others in range(1, view.most + 1):
+            view.others = others
+            if found is None or _evaluated(condition, scope)[0] is not found:
+                return False
+    finally:
+        view.others = 0
+    return True
+
+
+def _evaluated(condition: Any, scope: Scope) -> tuple[bool | None, Missing | None]:
+    try:
+        return bool(value_of(condition, scope)), None
+    except Missing as missing:
+        return None, missing
+
+
+def _witness(condition: Any, scope: Scope) -> list[str]:
+    if not isinstance(condition, Expr):
+        return [f"the condition is {show(condition)}"]
+    try:
+        return list(dict.fromkeys(witnessed(condition, scope)))
+    except Missing as missing:
+        return [missing.message]

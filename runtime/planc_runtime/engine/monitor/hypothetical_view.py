@@ -1,0 +1,56 @@
+"""A view of the cluster in which unresponsive nodes are assumed to have a role.
+
+A condition on roles is certain only if it holds whichever roles the unresponsive nodes have. It is
+therefore evaluated once as observed, and once for each number of additional nodes. Thus
+`count(leaders(C)) <= 1` never passes merely because no node responded, and three leaders are too
+many whatever a fourth node is.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.state.cluster_view import ClusterView
+from planc_runtime.plan.nodeset import NodeSet
+
+
+class HypotheticalView:
+    """A `View` that adds `others` unresponsive nodes to each requested role."""
+
+    def __init__(self, view: ClusterView) -> None:
+        self._view = view
+        self.others = 0
+        self.most = 0
+        """The largest number of unresponsive nodes that could have a requested role."""
+        self.doubts: dict[ClusterNode, str] = {}
+        """These nodes, each with the reason why its role is unknown."""
+        self.asked: dict[tuple[str, str], None] = {}
+        """The requested (cluster, role) pairs."""
+
+    def cluster(self, name: str) -> NodeSet:
+        return self._view.cluster(name)
+
+    def with_role(self, cluster: str, role: str) -> NodeSet:
+        seen = self._view.with_role(cluster, role)
+        return self._with_others(seen, self._view.doubtful(cluster, role), cluster, role)
+
+    def most_seen(self, cluster: str, role: str, by: str, since: float) -> tuple[Any, NodeSet]:
+        value, seen = self._view.most_seen(cluster, role, by, since)
+        doubtful = self._view.doubtful(cluster, role, by)
+        return value, self._with_others(seen, doubtful, cluster, role)
+
+    def mock(self, name: str) -> Any:
+        return self._view.mock(name)
+
+    async def read(self, what: str, arguments: tuple[Any, ...]) -> Any:
+        return await self._view.read(what, arguments)
+
+    def _with_others(
+        self, seen: NodeSet, doubtful: dict[ClusterNode, str], cluster: str, role: str
+    ) -> NodeSet:
+        self.asked[cluster, role] = None
+        others = {node: why for node, why in doubtful.items() if node not in seen.nodes}
+        self.doubts.update(others)
+        self.most = max(self.most, len(others))
+        return NodeSet((*seen.nodes, *list(others)[: self.others])) if self.others else seen

@@ -1,0 +1,59 @@
+"""Timestamps for node logs, which let a report open a log at a given time of the run.
+
+A node writes its log directly, because a pipe through planc would change its speed. The observer
+therefore records the size of each log whenever it polls the node, which dates a line as precisely
+as a role. The sizes are not in the event log, because a log may contain paths and so differ between
+hosts.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+from collections.abc import Callable
+from pathlib import Path
+from typing import IO
+
+from planc_runtime.engine.nodes.node import ClusterNode
+
+
+class LogTimestamps:
+    """Writer that appends a line `{"log", "size", "t"}` whenever a log has grown.
+
+    The file is created on first use. Write errors are ignored, and the report then shows no times.
+    """
+
+    def __init__(self, path: Path, clock: Callable[[], float]) -> None:
+        self._path = path
+        self._clock = clock
+        self._sizes: dict[str, int] = {}
+        self._file: IO[str] | None = None
+        self._closed = False
+
+    def look(self, node: ClusterNode) -> None:
+        """Record the size of a node's log if it has changed."""
+        with contextlib.suppress(OSError):
+            size = os.stat(node.placement.log).st_size
+            name = node.placement.log.name
+            if size != self._sizes.get(name, 0):
+                self.grew(name, size, self._clock())
+
+    def grew(self, name: str, size: int, now: float) -> None:
+        """Record the new size of a log and the time."""
+        self._sizes[name] = size
+        self._note({"log": name, "size": size, "t": round(now, 6)})
+
+    def close(self) -> None:
+        """Close the file. Output during tear-down is not part of the run."""
+        self._closed = True
+        if self._file is not None:
+            with contextlib.suppress(OSError):
+                self._file.close()
+
+    def _note(self, row: dict[str, object]) -> None:
+        if self._closed:
+            return
+        if self._file is None:
+            self._file = self._path.open("w", encoding="utf-8", newline="\n", buffering=1)
+        self._file.write(json.dumps(row, ensure_ascii=False, sort_keys=True) + "\n")

@@ -1,0 +1,22 @@
+"""The log of messages between nodes, `messages.jsonl`."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Mapping
+from pathlib import Path
+from typing import Any
+
+from planc_runtime.engine.scenario_folder import writing
+
+NAME = "messages.jsonl"
+
+
+def write_messages(folder: Path, messages: Iterable[Mapping[str, Any]]) -> None:
+    """Write the messages to a scenario's folder. No file is created if there are none."""
+    encode = json.JSONEncoder(ensure_ascii=False).encode
+    rows = [encode(row) + "\n" for row in messages]
+    if rows:
+        path = folder / NAME
+        with writing(path), path.open("w", encoding="utf-8", newline="\n") as file:
+            file.writelines(rows)

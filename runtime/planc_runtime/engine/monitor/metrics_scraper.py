@@ -1,0 +1,271 @@
+"""Scraper for the nodes' Prometheus metrics.
+
+Pages are stored compressed and parsed only when an expectation needs a metric, because parsing
+whole pages would cost more than the load. All pages of a node are saved as `metrics/<node>.txt.gz`
+in the scenario's folder.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import gzip
+import zlib
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from itertools import takewhile
+from typing import TYPE_CHECKING
+
+from planc_runtime.checkers.measures import Scraped
+from planc_runtime.clients.bodies import fields_of
+from planc_runtime.engine.monitor.observer import Bell
+from planc_runtime.engine.monitor.prometheus import (
+    InvalidMetrics,
+    Labels,
+    has_metric,
+    label_names,
+    series,
+)
+from planc_runtime.engine.nodes.http_requests import build_request
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.probe_client import ProbeClient, ProbeFailed
+from planc_runtime.engine.nodes.templates import number
+from planc_runtime.engine.probes.node_commands import run_command
+from planc_runtime.engine.scenario_folder import writing
+from planc_runtime.engine.usercode.dispatcher import OBSERVER
+from planc_runtime.errors import StepFailed
+from planc_runtime.plan.needs import needs_of
+from planc_runtime.plan.requests import Command, Http, Python
+from planc_runtime.plan.responses import Undecodable
+from planc_runtime.plan.scope import Missing, Scope
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+REQUIRED_BY = "of_metric"
+DEFAULT_INTERVAL = 1.0
+"""The default number of seconds between two scrapes."""
+SCRAPE_TIMEOUT = 2.0
+"""The timeout of a scrape in seconds. A slower scrape is a gap in the series."""
+_MAX_BYTES = 32 * 1024 * 1024
+"""The maximum size of a node's compressed pages, after which scraping stops."""
+
+
+@dataclass(slots=True)
+class Reading:
+    moment: float
+    page: bytes | None
+    """The compressed page, or None if the scrape failed."""
+    reason: str = ""
+    incarnation: int = 0
+    """The number of times that the node had been started."""
+
+    @property
+    def text(self) -> str:
+        return zlib.decompress(self.page).decode("utf-8", "replace") if self.page else ""
+
+
+@dataclass(slots=True)
+class Readings:
+    """The successful and failed scrapes of one node."""
+
+    all: list[Reading] = field(default_factory=list)
+    size: int = 0
+
+    def add(self, reading: Reading) -> None:
+        self.all.append(reading)
+        self.size += len(reading.page or b"")
+
+    def answered(self) -> list[Reading]:
+        return [reading for reading in self.all if reading.page is not None]
+
+
+class MetricsScraper:
+    """Scraper of all nodes if the scenario uses a metric, or else of services that declare
+    `metrics`.
+    """
+
+    def __init__(self, stage: Stage) -> None:
+        self._stage = stage
+        self._tasks: dict[ClusterNode, asyncio.Task[None]] = {}
+        self._askers: dict[ClusterNode, ProbeClient] = {}
+        self._readings: dict[ClusterNode, Readings] = {}
+        self._bell = Bell()
+
+    def watch(self, nodes: Iterable[ClusterNode]) -> None:
+        """Start scraping the nodes that are not being scraped yet."""
+        asked = REQUIRED_BY in needs_of(self._stage.declaration.body).words
+        for node in nodes:
+            if node not in self._tasks and (asked or node.service.metrics is not None):
+                self._readings[node] = Readings()
+                name = f"metrics of {node.name}"
+                self._tasks[node] = asyncio.create_task(self._watch(node), name=name)
+
+    def ring(self) -> None:
+        """Read every node now, beside the schedule: here a part of the run begins or ends."""
+        self._bell.ring()
+
+    async def look(self, nodes: Iterable[ClusterNode]) -> None:
+        """Scrape some nodes now, so that an expectation sees current values."""
+        await asyncio.gather(*(self._look(node) for node in nodes if node in self._readings))
+
+    async def close(self) -> None:
+        for task in self._tasks.values():
+            task.cancel()
+        await asyncio.gather(*self._tasks.values(), return_exceptions=True)
+        for asker in self._askers.values():
+            asker.drop()
+
+    def store(self) -> None:
+        """Write all pages, each preceded by a comment with the time of its scrape."""
+        folder = self._stage.folder / "metrics"
+        for node, readings in self._readings.items():
+            with writing(folder):
+                folder.mkdir(exist_ok=True)
+                path = folder / f"{node.machine}.txt.gz"
+                with path.open("wb") as raw, gzip.GzipFile("", "wb", 6, raw, mtime=0) as file:
+                    for reading in readings.all:
+                        note = f" no answer: {reading.reason}" if reading.page is None else ""
+                        file.write(f"# read at {reading.moment:.6f} s{note}\n".encode())
+                        file.write(reading.text.encode())
+
+    def scraped(
+        self, nodes: Iterable[ClusterNode], name: str, labels: Mapping[str, str]
+    ) -> dict[str, Scraped]:
+        """Return the series of a metric for each node. Raises Missing if no node exposed it.
+
+        A metric that has a label with other values only has counted nothing for this value yet.
+        A label that no series has at all is probably misspelt, so that raises Missing as well.
+        """
+        found: dict[str, Scraped] = {}
+        reasons: list[str] = []
+        shown = False
+        texts: list[str] = []
+        for node in nodes:
+            readings = self._readings.get(node, Readings())
+            answered = readings.answered()
+            if not answered:
+                last = readings.all[-1].reason if readings.all else "it was never read"
+                reasons.append(f"{node.name} did not show its metrics: {last}")
+                continue
+            try:
+                pages = [(reading, reading.text) for reading in answered]
+                values = [series(text, name, labels) for _, text in pages]
+            except InvalidMetrics as broken:
+                raise Missing(f"{node.name}: {broken}") from None
+            texts += (text for _, text in pages)
+            shown = shown or any(values) or any(has_metric(text, name) for _, text in pages)
+            found[node.name] = _scraped(readings.all, values)
+        if reasons:
+            raise Missing("; ".join(reasons))
+        if not shown:
+            raise Missing(f"none of {', '.join(found)} ever showed a metric {name}")
+        if not any(each.series for each in found.values()):
+            _check_labels(texts, name, labels)
+        return found
+
+    def last_failures(self, node: ClusterNode) -> list[Reading]:
+        """Return the failed scrapes of a node since its last successful one."""
+        readings = reversed(self._readings.get(node, Readings()).all)
+        return list(takewhile(lambda reading: reading.page is None, readings))[::-1]
+
+    # --- scraping
+
+    async def _watch(self, node: ClusterNode) -> None:
+        declared = node.service.metrics
+        every = number(declared.every, self._stage.scope()) if declared else DEFAULT_INTERVAL
+        due = self._stage.world.now()
+        while self._readings[node].size < _MAX_BYTES:
+            await self._look(node)
+            now = self._stage.world.now()
+            if now >= due:
+                due = max(due + every, now)
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(max(due - now, 0.001)):
+                    await self._bell.wait()
+
+    async def _look(self, node: ClusterNode) -> None:
+        moment = self._stage.world.now()
+        readings = self._readings[node]
+        try:
+            if not node.running:
+                raise ProbeFailed(f"it is {node.state.value}")
+            page = zlib.compress((await self.page(node)).encode(), 1)
+        except (ProbeFailed, Missing, OSError) as silent:
+            readings.add(Reading(moment, None, str(silent)))
+            return
+        # An extra scrape may have overtaken a scheduled one.
+        if not readings.all or readings.all[-1].moment < moment:
+            readings.add(Reading(moment, page, incarnation=node.starts))
+
+    async def page(self, node: ClusterNode) -> str:
+        """Fetch a node's metrics page. Raises ProbeFailed, Missing or OSError."""
+        scope = self._stage.scope().with_names(**node.names())
+        request = node.service.metrics.request if node.service.metrics else default_request(node)
+        match request:
+            case Http():
+                return await self._over_http(node, request, scope)
+            case Command():
+                try:
+                    return str((await run_command(node, request, self._stage))["output"])
+                except StepFailed as silent:
+                    raise ProbeFailed(silent.message) from silent
+            case Python(reference=reference):
+                try:
+                    return str(
+                        await self._stage.escape(reference, (node,), node.service.folder, OBSERVER)
+                    )
+                except StepFailed as silent:
+                    raise ProbeFailed(silent.message) from silent
+        raise ProbeFailed(f"{type(request).__name__} cannot read metrics")
+
+    async def _over_http(self, node: ClusterNode, request: Http, scope: Scope) -> str:
+        # A separate connection keeps a slow page from delaying the status probes.
+        if node not in self._askers:
+            self._askers[node] = node.asker(request.port)
+        answer = await self._askers[node].ask(build_request(request, scope), SCRAPE_TIMEOUT)
+        if answer.status != 200:
+            raise ProbeFailed(f"status {answer.status}")
+        text = fields_of(answer, frozenset({"text"}))["text"]
+        if isinstance(text, Undecodable):
+            raise ProbeFailed(text.describe())
+        return str(text).removeprefix("\ufeff")
+
+
+def default_request(node: ClusterNode) -> Http:
+    """Return the default request for metrics: `GET /metrics` on the first port."""
+    ports = list(node.placement.ports)
+    return Http("GET", "/metrics", port=ports[0] if ports else None)
+
+
+def _check_labels(pages: list[str], name: str, labels: Mapping[str, str]) -> None:
+    """Raise Missing where a selector uses a label that no series of the metric ever had."""
+    wanted = {label for label, value in labels.items() if value}
+    known: set[str] = set()
+    for page in reversed(pages):
+        known |= label_names(page, name)
+        if wanted <= known:
+            return
+    unknown = ", ".join(f"`{label}`" for label in sorted(wanted - known))
+    fix = f"its labels are {', '.join(sorted(known))}" if known else "it has no labels"
+    raise Missing(f"no series of {name} has a label {unknown}; {fix}")
+
+
+def _scraped(readings: list[Reading], values: list[dict[Labels, float]]) -> Scraped:
+    """Align the samples of each label set with the times of the scrapes."""
+    moments: list[float] = []
+    behind_gap: set[int] = set()
+    gap = False
+    for reading in readings:
+        if reading.page is None:
+            gap = True
+            continue
+        if gap and moments:
+            behind_gap.add(len(moments))
+        gap = False
+        moments.append(reading.moment)
+    keys = list(dict.fromkeys(key for shown in values for key in shown))
+    rows = [[shown.get(key) for shown in values] for key in keys]
+    starts = [reading.incarnation for reading in readings if reading.page is not None]
+    restarted = {at for at in range(1, len(starts)) if starts[at] != starts[at - 1]}
+    return Scraped(moments, rows, frozenset(behind_gap), frozenset(restarted))

@@ -1,0 +1,96 @@
+"""Detection of nodes that exit unexpectedly, and of the faults that may explain an exit."""
+
+from __future__ import annotations
+
+import signal
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from planc_runtime.engine.nodes.log_tail import last_lines
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.faults.active import ActiveFault
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.interfaces.node import NodeState
+from planc_vocabulary.faults import FAULTS
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+GRACE_PERIOD = 2.0
+"""Seconds after a fault is healed in which it may still explain an exit."""
+
+
+@dataclass(frozen=True, slots=True)
+class NodeExit:
+    node: str
+    said: str
+    """The exit status, and the time at which the exit was detected."""
+    meant: str
+    """The part of the plan that caused or allows the exit. Empty if there is none."""
+    log: str
+    """The path of the node's log."""
+    last: tuple[str, ...]
+    """The last lines of its log."""
+
+    def __str__(self) -> str:
+        shown = "".join(f"\n    {line}" for line in self.last)
+        lines = f"; the last lines:{shown}" if shown else ", which is empty"
+        meant = f" ({self.meant})" if self.meant else ""
+        return f"node {self.node} {self.said}{meant}; its log is {self.log}{lines}"
+
+
+class UnexpectedExits:
+    """Recorder of the exits that planc did not request, at most one per incarnation."""
+
+    def __init__(self, stage: Stage) -> None:
+        self._stage = stage
+        self._seen: set[tuple[ClusterNode, int]] = set()
+        self.all: list[NodeExit] = []
+
+    def look(self, node: ClusterNode) -> None:
+        key = (node, node.starts)
+        if node.state is not NodeState.CRASHED or node.killed or key in self._seen:
+            return
+        self._seen.add(key)
+        node.forget()
+        how = f"exited unexpectedly, with {describe_exit(node.node.exit_status)}"
+        meant = self._meant(node)
+        proof = f"{how}: {meant}" if meant else how
+        self._stage.tell("node", node=node.name, state=node.state.value, proof=proof)
+        said = f"{how} (seen at {self._stage.world.now():.3f} s)"
+        log = node.placement.log
+        self.all.append(NodeExit(node.machine, said, meant, str(log), tuple(last_lines(log))))
+
+    def _meant(self, node: ClusterNode) -> str:
+        """Return the fault that explains an exit, or the setting that allows it."""
+        if node.service.mortal:
+            return f"the service {node.service.name} is `mortal`"
+        if self._stage.declaration.mortal:
+            return "the scenario says `mortal`"
+        now = self._stage.world.now()
+        for trouble in reversed(self._stage.ledger.troubles):
+            if node in trouble.patients and _can_kill(trouble, now):
+                return f"under `{trouble.record.name}`"
+        return ""
+
+
+def _can_kill(trouble: ActiveFault, now: float) -> bool:
+    record = trouble.record
+    word = FAULTS[trouble.kind]
+    if not word.deadly or record.hold is InjectionStatus.SKIPPED:
+        return False
+    # An instantaneous fault, such as file damage, can kill the node whenever it next reads the
+    # file.
+    return not word.lasts or record.end is None or now <= record.end + GRACE_PERIOD
+
+
+def describe_exit(status: int | None) -> str:
+    """Describe an exit status, with the name of the signal if there was one."""
+    if status is None:
+        return "an unknown status"
+    if status >= 0:
+        return f"exit status {status}"
+    try:
+        return f"signal {-status} ({signal.Signals(-status).name})"
+    except ValueError:
+        return f"signal {-status}"

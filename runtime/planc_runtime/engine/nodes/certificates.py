@@ -1,0 +1,134 @@
+"""The TLS certificates of one scenario, for its nodes, clients and probes."""
+
+from __future__ import annotations
+
+import os
+import shutil
+from collections.abc import Iterable, Mapping
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.clients.tls.terms import Terms
+from planc_runtime.errors import CannotRun
+from planc_runtime.plan.expr import Refusal
+from planc_runtime.plan.nouns import Client
+from planc_vocabulary.certificates import FILES, SHOWN
+
+if TYPE_CHECKING:
+    from planc_runtime.clients.tls.authority import Authority
+    from planc_runtime.engine.nodes.node import ClusterNode
+    from planc_runtime.engine.stage import Stage
+
+FOLDER = "tls"
+"""The subfolder for certificates: in a node's data directory, or the scenario's folder for
+clients.
+"""
+SECRET = 0o600
+OBSERVER = "planc"
+"""The name in the client certificate of status and metrics probes."""
+
+
+class Certificates:
+    """Factory that creates keys and certificates on first use."""
+
+    def __init__(self, stage: Stage) -> None:
+        self._stage = stage
+        self._made: Authority | None = None
+        self._terms: dict[tuple[str, str | None, str | None], Terms] = {}
+
+    @property
+    def _authority(self) -> Authority:
+        if self._made is None:
+            from planc_runtime.clients.tls.authority import Authority
+
+            self._made = Authority(steady=self._stage.world.name == "sim")
+        return self._made
+
+    def wanted(self) -> bool:
+        """Return whether any port uses TLS, in which case every node gets a certificate."""
+        return any(node.service.tls for nodes in self._stage.clusters.values() for node in nodes)
+
+    def paths(self, node: ClusterNode) -> Any:
+        """Return the value of `tls` in the templates of a node's service."""
+        if not self.wanted():
+            reason = CannotRun(
+                f"node {node.name} has no certificate: no port of this scenario uses TLS",
+                help="write `tls` after the port: ports http 8443 tls",
+            )
+            return Refusal("tls", reason)
+        folder = node.placement.data / FOLDER
+        return {word: str(folder / name) for word, name in FILES.items()}
+
+    def files(self, node: ClusterNode) -> dict[str, str]:
+        """Create a node's certificate files, keyed by their paths below its data directory."""
+        if not self.wanted():
+            return {}
+        place = node.placement
+        places = [place.address, node.name, place.name, "localhost", "127.0.0.1", "::1"]
+        places += [place.address6] if place.address6 else []
+        texts = self._texts(node.name, places)
+        return {f"{FOLDER}/{FILES[word]}": text for word, text in texts.items()}
+
+    def of_observer(self) -> Terms:
+        """Return the TLS settings of probes, with a client certificate in case the server needs
+        one.
+        """
+        return self._shown(OBSERVER, "mutual", None)
+
+    def of_anybody(self) -> Terms:
+        """Return TLS settings without a client certificate."""
+        return self._shown(OBSERVER, None, None)
+
+    def of_client(self, client: Client, name: str | None) -> Terms:
+        """Return the TLS settings of a client. `name` overrides the name in its certificate."""
+        said = client.tls
+        if said is None:
+            return self.of_anybody()
+        return self._shown(name or client.name, said.shows, said.version)
+
+    def _shown(self, name: str, shows: str | None, version: str | None) -> Terms:
+        key = (name, shows, version)
+        if key not in self._terms:
+            folder = self._stage.folder.absolute() / FOLDER / str(len(self._terms) + 1)
+            texts = self._texts(name, ()) if shows else {"ca": self._authority.certificate}
+            write(folder, {FILES[word]: text for word, text in texts.items()})
+            cert = str(folder / FILES[SHOWN[shows]]) if shows else None
+            secret = str(folder / FILES["key"]) if shows else None
+            self._terms[key] = Terms(str(folder / FILES["ca"]), cert, secret, version)
+        return self._terms[key]
+
+    def _texts(self, name: str, places: Iterable[str]) -> dict[str, str]:
+        from planc_runtime.clients.tls.authority import Authority, key_text
+
+        authority, places = self._authority, tuple(places)
+        key = authority.new_key()
+        cert, secret = authority.certify(key, name, places), key_text(key)
+        later = authority.new_key()
+        stranger = Authority(steady=self._stage.world.name == "sim")
+        return {
+            "ca": authority.certificate,
+            "cert": cert,
+            "key": secret,
+            "both": cert + secret,
+            "next": authority.certify(later, name, places) + key_text(later),
+            "expired": authority.outdated(key, name, places),
+            "misnamed": authority.misnamed(key),
+            "foreign": stranger.certify(key, name, places),
+        }
+
+
+def write(folder: Path, files: Mapping[str, str]) -> None:
+    """Write files that only their owner can read."""
+    folder.mkdir(parents=True, exist_ok=True)
+    for name, text in files.items():
+        descriptor = os.open(folder / name, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, SECRET)
+        with open(descriptor, "w", encoding="utf-8") as file:
+            file.write(text)
+
+
+def remove_keys(folder: Path) -> None:
+    """Remove all keys from a scenario's folder, which may be published as a report."""
+    shutil.rmtree(folder / FOLDER, ignore_errors=True)
+    for name in FILES.values():
+        for path in (folder / "data").glob(f"*/{FOLDER}/{name}"):
+            path.unlink(missing_ok=True)

@@ -1,0 +1,147 @@
+"""Lookup of the programs and modules that a service needs, with installation hints.
+
+A plan names the source of a program, and thereby its version: a wheel, a project path or a system
+package. The PATH is searched only for a package or when no source is named, because a program on it
+may be much older than the plan assumes.
+"""
+
+from __future__ import annotations
+
+import os
+import shutil
+from collections.abc import Iterable, Iterator, Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.errors import CannotRun, NotInstalled
+from planc_runtime.interfaces.backend import HasImages
+from planc_runtime.plan.nouns import BinaryNeed, ModuleNeed, Service
+from planc_vocabulary import installed
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+REQUIRE_SYSTEMS = "PLANC_REQUIRE_SYSTEMS"
+"""If this environment variable is 1, a missing dependency is an error instead of a skip."""
+
+
+def check_needs(services: Iterable[Service], stage: Stage) -> None:
+    """Raise NotInstalled listing all missing dependencies. A simulation needs no programs."""
+    missing: dict[str, tuple[list[BinaryNeed | ModuleNeed], Path]] = {}
+    wanting: dict[str, None] = {}
+    for service in services:
+        if isinstance(stage.world, HasImages) and stage.world.uses_image(service.name):
+            continue
+        folder = stage.root / service.folder
+        for need in service.needs:
+            choices = list(_flat([need]))
+            if stage.world.name == "sim":
+                choices = [choice for choice in choices if isinstance(choice, ModuleNeed)]
+            if choices and not any(_is_installed(choice, folder, stage.root) for choice in choices):
+                missing.setdefault(choices[0].name, (choices, folder))
+                wanting[service.name] = None
+    if not missing:
+        return
+    said = (
+        f"service{'s' * (len(wanting) > 1)} {_listed(wanting)} need{'s' * (len(wanting) == 1)} "
+        f"{_listed(missing)}, which {'is' if len(missing) == 1 else 'are'} not installed"
+    )
+    ways = _install_hints(list(missing.values()), stage.root)
+    if os.environ.get(REQUIRE_SYSTEMS) == "1":
+        raise CannotRun(said, help=ways)
+    raise NotInstalled(f"{said}: {ways}", help=ways)
+
+
+def _listed(names: Iterable[str]) -> str:
+    *others, last = map(repr, names)
+    return f"{', '.join(others)} and {last}" if others else last
+
+
+def _install_hints(
+    missing: Sequence[tuple[Sequence[BinaryNeed | ModuleNeed], Path]], root: Path
+) -> str:
+    """Return installation hints, with a single command for all modules that need pip."""
+    wheels = [
+        need.wheel or need.name
+        for choices, _ in missing
+        for need in choices
+        if isinstance(need, ModuleNeed) and len(choices) == 1
+    ]
+    together = [f"`pip install {' '.join(dict.fromkeys(wheels))}`"] if len(wheels) > 1 else []
+    others = (
+        _hint(choice, folder, root)
+        for choices, folder in missing
+        for choice in choices
+        if not (together and len(choices) == 1 and isinstance(choice, ModuleNeed))
+    )
+    return "; ".join(dict.fromkeys([*together, *others]))
+
+
+def program_of(service: Service, name: str, root: Path) -> str:
+    """Return the path of a program that the service declares in `needs`, or else its name."""
+    for need in _flat(service.needs):
+        if isinstance(need, BinaryNeed) and need.name == name:
+            found = _find(need, root / service.folder, root)
+            if found is not None:
+                return str(found)
+    return name
+
+
+def program_folders(service: Service, root: Path) -> tuple[Path, ...]:
+    """Return the folders of a service's programs that the PATH would not find."""
+    names = (need.name for need in _flat(service.needs) if isinstance(need, BinaryNeed))
+    found = {name: program_of(service, name, root) for name in names}
+    elsewhere = (at for name, at in found.items() if at not in (name, shutil.which(name)))
+    return tuple(dict.fromkeys(Path(at).absolute().parent for at in elsewhere))
+
+
+def _flat(needs: Sequence[Any]) -> Iterator[BinaryNeed | ModuleNeed]:
+    for need in needs:
+        if isinstance(need, list | tuple):
+            yield from _flat(need)
+        else:
+            yield need
+
+
+def _is_installed(need: BinaryNeed | ModuleNeed, folder: Path, root: Path) -> bool:
+    if isinstance(need, ModuleNeed):
+        return installed.find_module(need.name, (folder, root)) is not None
+    return _find(need, folder, root) is not None
+
+
+def _find(need: BinaryNeed, folder: Path, root: Path) -> Path | None:
+    from planc_runtime.backend_support.launch.binary_lookup import find_binary, in_wheel
+
+    if need.wheel is not None and (carried := in_wheel(need.name, need.wheel)):
+        return carried
+    if need.path is not None and (
+        own := installed.in_project(need.name, need.path, (folder, root))
+    ):
+        return own
+    if need.package is not None or (need.wheel is None and need.path is None):
+        return find_binary(need.name)
+    return None
+
+
+def _hint(need: BinaryNeed | ModuleNeed, folder: Path, root: Path) -> str:
+    from planc_runtime.backend_support.launch.binary_lookup import hint
+
+    if isinstance(need, ModuleNeed):
+        return f"{need.name} comes with `pip install {need.wheel or need.name}`"
+    if need.path is None or need.wheel is not None or need.package is not None:
+        return hint(need.name, need.wheel, need.package)
+    place = os.path.relpath(folder / need.path, root)
+    script = _installer(folder, root)
+    brings = f", where `{os.path.relpath(script, root)}` installs it" if script else ""
+    return f"{need.name} is expected at {place}{brings}"
+
+
+def _installer(folder: Path, root: Path) -> Path | None:
+    """Return a suite's `install` script, found in the service's folder or above it."""
+    for above in (folder, *folder.parents):
+        script = above / "install"
+        if script.is_file() and os.access(script, os.X_OK):
+            return script
+        if above == root:
+            break
+    return None

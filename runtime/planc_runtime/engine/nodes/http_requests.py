@@ -1,0 +1,39 @@
+"""Construction and description of the HTTP requests that probes and steps send."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from planc_runtime.clients.spec import HttpRequest
+from planc_runtime.engine.nodes.templates import plain, render_template, render_templates
+from planc_runtime.plan.requests import NOTHING, Http
+from planc_runtime.plan.responses import Undecodable
+from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.show import show
+
+_SHOWN = 120
+"""The number of characters of a response that are quoted."""
+
+
+def build_request(request: Http, scope: Scope) -> HttpRequest:
+    """Return a request of the plan with its expressions evaluated."""
+    return HttpRequest(
+        render_template(request.method, scope).upper(),
+        render_template(request.path, scope),
+        render_templates(request.headers, scope),
+        json=None if request.json is NOTHING else plain(request.json, scope),
+        body=None if request.body is None else render_template(request.body, scope),
+        has_json=request.json is not NOTHING,
+    )
+
+
+def describe_request(request: Http, scope: Scope) -> str:
+    """Describe a request in the plan's syntax: `GET /status on http`."""
+    port = f" on {request.port}" if request.port else ""
+    return f"{render_template(request.method, scope)} {render_template(request.path, scope)}{port}"
+
+
+def quoted(said: Any) -> str:
+    """Return the beginning of a response on one line."""
+    text = " ".join((str(said) if isinstance(said, str | Undecodable) else show(said)).split())
+    return text if len(text) <= _SHOWN else f"{text[:_SHOWN]}…"

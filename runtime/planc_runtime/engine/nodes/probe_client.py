@@ -1,0 +1,146 @@
+"""HTTP client for repeated probes: readiness, status, metrics and hooks.
+
+It keeps one connection per node, and it encodes requests and parses responses as loads do.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from functools import partial
+from typing import Any, cast
+
+from planc_runtime.clients.answers import Answer as Answer
+from planc_runtime.clients.answers import Reader
+from planc_runtime.clients.bodies import fields_of
+from planc_runtime.clients.exchange import Exchange, place_of, settle
+from planc_runtime.clients.outcome import NoAnswer as Unanswered
+from planc_runtime.clients.outcome import NotSent
+from planc_runtime.clients.requests import Requests
+from planc_runtime.clients.spec import HttpRequest
+from planc_runtime.clients.tls.reasons import LostEarly, UncleanClose, failure_text
+from planc_runtime.clients.tls.secured import connect_secured
+from planc_runtime.clients.tls.terms import Terms
+
+
+class ProbeFailed(Exception):
+    """A probe got no usable response. The message gives the reason."""
+
+
+def names_of(answer: Answer) -> dict[str, Any]:
+    """Return the fields of a response without `status`, which in a probe is the node's status."""
+    names = fields_of(answer)
+    del names["status"]
+    return names
+
+
+class ProbeClient:
+    """A connection to one address, which sends one request at a time and reconnects when needed."""
+
+    def __init__(self, address: str, port: int, tls: Terms | None = None) -> None:
+        self._address = address
+        self._port = port
+        self._tls = tls
+        self._requests = Requests({})
+        self._turn = asyncio.Lock()
+        self._line: _ProbeExchange | None = None
+
+    async def ask(
+        self,
+        question: HttpRequest,
+        timeout: float,  # noqa: ASYNC109
+        *,
+        repeatable: bool = True,
+    ) -> Answer:
+        """Send a request and return the response. Raises ProbeFailed.
+
+        Only a `repeatable` request is sent again when a reused connection is lost.
+        """
+        line, began = self._line, asyncio.get_running_loop().time()
+        try:
+            if line is not None and line.free and not self._turn.locked():
+                # This is the common case. The exchange enforces the timeout with one reused timer.
+                async with self._turn:
+                    try:
+                        return await self._over(line, question, timeout)
+                    except (OSError, EOFError, ValueError) as lost:
+                        # The peer may have closed the idle connection, so retry once on a new one.
+                        if isinstance(lost, TimeoutError) or not repeatable:
+                            raise
+                        self.drop()
+            left = timeout - (asyncio.get_running_loop().time() - began)
+            async with asyncio.timeout(left), self._turn:
+                if self._line is None or not self._line.free:
+                    self._line = await self._open()
+                return await self._over(self._line, question, timeout)
+        except TimeoutError:
+            self.drop()
+            raise ProbeFailed(f"no answer within {timeout:g} s") from None
+        except NotSent as trouble:
+            raise ProbeFailed(trouble.word) from None
+        except (OSError, EOFError, ValueError) as trouble:
+            self.drop()
+            raise ProbeFailed(failure_text(trouble, self._tls)) from None
+        except asyncio.CancelledError:
+            self.drop()
+            raise
+
+    def drop(self) -> None:
+        line, self._line = self._line, None
+        if line is not None:
+            # This fails the request that is in flight.
+            line.connection_lost(None)
+
+    async def _open(self) -> _ProbeExchange:
+        """Connect. Raises OSError, or NoHandshake if the TLS handshake fails."""
+        loop, terms = asyncio.get_running_loop(), self._tls
+        line = _ProbeExchange(Reader(), place_of(self._address, self._port))
+        if terms is None:
+            await loop.create_connection(lambda: line, self._address, self._port)
+        else:
+            await connect_secured(line, terms, self._address, self._port)
+        return line
+
+    async def _over(self, line: _ProbeExchange, question: HttpRequest, seconds: float) -> Answer:
+        """Send a request on an open connection. Raises OSError, EOFError or ValueError."""
+        told: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
+        data = self._requests.encoded(line.place, question)
+        line.expect(question.method)
+        until = line.clock() + seconds
+        line.begin(data, _in_full, partial(settle, told), until)
+        answer: Answer = await told
+        if self._requests.closes(line.place, question):
+            line.abort()
+        return answer
+
+
+def _in_full(data: bytes) -> bool:
+    """Disable the fast path, so that every response is parsed in full."""
+    return False
+
+
+class _ProbeExchange(Exchange):
+    """An exchange that reports a missing response with the underlying exception."""
+
+    _over = False
+
+    def expect(self, method: str) -> None:
+        """Prepare the parser for the response to a request with this method."""
+        if method != "GET":
+            cast("Reader", self.reader).expect(method)
+
+    def eof_received(self) -> None:
+        self._over = True
+        super().eof_received()
+
+    def connection_lost(self, trouble: Exception | None) -> None:
+        if isinstance(trouble, UncleanClose):
+            self._end(self._cut_answer() or EOFError())
+        else:
+            self._end(trouble or EOFError())
+
+    def _end(self, result: object) -> None:
+        if isinstance(result, LostEarly):
+            result = ValueError(result.word)
+        elif isinstance(result, Unanswered):
+            result = EOFError() if self._over else ValueError(str(result))
+        super()._end(result)

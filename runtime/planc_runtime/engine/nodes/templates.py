@@ -1,0 +1,66 @@
+"""Rendering of a plan's templates: commands, environment variables, files and paths."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Mapping
+from typing import Any
+
+from planc_runtime.plan.expr import value_of
+from planc_runtime.plan.forms import Text, deep_value
+from planc_runtime.plan.functions import Peers
+from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.show import as_text
+
+_FIRST_MARK = 0xF0000
+"""Private-use characters replace values while a command is split into arguments."""
+
+
+def render_template(thing: Any, scope: Scope) -> str:
+    """Return a template with its values substituted."""
+    return as_text(value_of(thing, scope))
+
+
+def render_templates(things: Mapping[str, Any], scope: Scope) -> dict[str, str]:
+    return {name: render_template(thing, scope) for name, thing in things.items()}
+
+
+def render_argv(command: Any, scope: Scope) -> tuple[str, ...]:
+    """Split a command as a shell would, and substitute its values afterwards.
+
+    A value that contains spaces or quotes therefore stays one argument.
+    """
+    values: list[tuple[Any, Scope]] = []
+    marked = _marked(command, values, scope)
+    return tuple(_unmarked(word, values) for word in shlex.split(marked))
+
+
+def _marked(thing: Any, values: list[tuple[Any, Scope]], scope: Scope) -> str:
+    if isinstance(thing, str):
+        return thing
+    if isinstance(thing, Text):
+        return "".join(_marked(piece, values, scope) for piece in thing.pieces)
+    if isinstance(thing, Peers) and thing.gives_options:
+        each_node = (_marked(thing.template, values, names) for names in thing.scopes(scope))
+        return str(thing.separator).join(each_node)
+    values.append((thing, scope))
+    return chr(_FIRST_MARK + len(values) - 1)
+
+
+def _unmarked(word: str, values: list[tuple[Any, Scope]]) -> str:
+    found = []
+    for character in word:
+        position = ord(character) - _FIRST_MARK
+        inside = 0 <= position < len(values)
+        found.append(render_template(*values[position]) if inside else character)
+    return "".join(found)
+
+
+def plain(thing: Any, scope: Scope) -> Any:
+    """Return a literal of the plan as JSON-like data, expressions evaluated."""
+    return deep_value(thing, scope)
+
+
+def number(thing: Any, scope: Scope | None = None) -> float:
+    """Evaluate a numeric expression."""
+    return float(value_of(thing, scope or Scope()))

@@ -1,0 +1,111 @@
+"""Detection of the periods in which planc itself was overloaded.
+
+Clients, probes and steps share one event loop. A loop that is saturated, or that is denied its CPU,
+sends requests late and reads responses late. This looks like latency, timeouts or low throughput of
+the system under test. Worker processes that run the user's Python clients monitor themselves in the
+same way.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+from planc_runtime.engine.overload.cpu_waits import CpuWaits
+from planc_runtime.history.windows import Intervals
+from planc_runtime.interfaces.backend import MeasuresCpuWait
+
+PERIOD = 0.05
+"""Seconds between two checks of the event loop."""
+BUSY = 0.9
+"""The utilization from which an event loop counts as overloaded."""
+LATE = 0.005
+"""The timer delay in seconds that occurs even on an idle host."""
+OVERLOAD_SHARE = 0.5
+"""The overloaded fraction of an interval above which a missed deadline is attributed to planc."""
+_SCHEDULED = Path("/proc/thread-self/schedstat")
+
+
+class OverloadMonitor:
+    """Monitor of the event loop that it is started in. `spans` are on the world's clock."""
+
+    def __init__(self, clock: Callable[[], float], busy: Callable[[], float] | None = None) -> None:
+        self._clock = clock
+        self._busy = busy or busy_thread
+        self._tasks: list[asyncio.Task[None]] = []
+        self.nodes = CpuWaits()
+        """The periods in which the nodes, rather than planc, were short of CPU time."""
+        self.spans: list[tuple[float, float]] = []
+        self.told: Callable[[float, float], None] = lambda start, end: None
+        """Called with each span."""
+        self.of_authors = False
+        """True if some spans come from a worker process."""
+
+    def excuse(self, since: float) -> str:
+        """Describe an overload or CPU contention that may explain a missed deadline, or return
+        "".
+        """
+        now = self._clock()
+        share = Intervals.union(self.spans).within(since, now).duration / max(now - since, PERIOD)
+        if share > OVERLOAD_SHARE:
+            return f"but {self.whose} was overloaded for {share:.0%} of that time"
+        if self.nodes.slowed(since, now):
+            return f"but {self.nodes.report(since, now)}"
+        return ""
+
+    @property
+    def whose(self) -> str:
+        return "planc itself, with the plan's own Python," if self.of_authors else "planc itself"
+
+    def begin(self, world: object = None) -> None:
+        """Watch this event loop, and the nodes if the world can measure their CPU waits."""
+        self._tasks.append(asyncio.create_task(self._watch(), name="strain"))
+        if isinstance(world, MeasuresCpuWait):
+            watch = self.nodes.watch(self._clock, world.cpu_wait)
+            self._tasks.append(asyncio.create_task(watch, name="cpu waits"))
+
+    def add(self, start: float, end: float) -> None:
+        """Add a span that a worker process reported on the event loop's clock."""
+        ahead = self._clock() - asyncio.get_running_loop().time()
+        self.spans.append((start + ahead, end + ahead))
+        self.of_authors = True
+
+    async def close(self) -> None:
+        for task in self._tasks:
+            task.cancel()
+        await asyncio.gather(*self._tasks, return_exceptions=True)
+
+    async def _watch(self) -> None:
+        began, busy = self._clock(), self._busy()
+        while True:
+            await asyncio.sleep(PERIOD)
+            now, busy_now = self._clock(), self._busy()
+            if busy_now - busy >= BUSY * (now - began):
+                self._note(began, now)
+            elif now - began - PERIOD > LATE:
+                self._note(began + PERIOD, now)
+            began, busy = now, busy_now
+
+    def _note(self, start: float, end: float) -> None:
+        self.spans.append((start, end))
+        self.told(start, end)
+
+
+def busy_thread() -> float:
+    """Return the total seconds for which this thread has been running or runnable."""
+    return time.thread_time() + _waited()
+
+
+def busy_process() -> float:
+    """Return the same for a process whose threads share the interpreter lock."""
+    return time.process_time() + _waited()
+
+
+def _waited() -> float:
+    """Return how long this thread has waited for a CPU, or 0 if the kernel does not report it."""
+    try:
+        return int(_SCHEDULED.read_text().split()[1]) / 1e9
+    except (OSError, ValueError, IndexError):
+        return 0.0

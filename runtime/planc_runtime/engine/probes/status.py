@@ -1,0 +1,103 @@
+"""Status probes, and the derivation of a node's role from its status."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.engine.nodes.http_requests import describe_request, quoted
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.probe_client import ProbeFailed, names_of
+from planc_runtime.engine.nodes.templates import render_template
+from planc_runtime.engine.probes.node_commands import run_command
+from planc_runtime.engine.usercode.dispatcher import OBSERVER
+from planc_runtime.errors import CannotRun, StepFailed
+from planc_runtime.plan.expr import Var, value_of
+from planc_runtime.plan.requests import Command, Http, Python
+from planc_runtime.plan.responses import Undecodable
+from planc_runtime.plan.scope import Missing, Scope
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+STATUS_TIMEOUT = 1.0
+"""The timeout of a status probe in seconds. The node is then unknown until it responds again."""
+
+
+async def read_status(node: ClusterNode, stage: Stage) -> Any:
+    """Request a node's status. Raises ProbeFailed with the request and its result."""
+    declared = node.service.status
+    assert declared is not None
+    scope = stage.scope(names=node.names())
+    match declared.request:
+        case Http():
+            return await _over_http(node, declared.request, declared.returns, scope)
+        case Command():
+            try:
+                said = await run_command(node, declared.request, stage)
+            except StepFailed as silent:
+                raise ProbeFailed(silent.message) from silent
+            asked = render_template(declared.request.text, scope)
+            told = partial('exec "{}" gave {}'.format, asked, quoted(said))
+            return _read(declared.returns, scope, said, told)
+        case Python(reference=reference):
+            try:
+                return await stage.escape(reference, (node,), node.service.folder, OBSERVER)
+            except (StepFailed, CannotRun) as silent:
+                raise ProbeFailed(silent.message) from silent
+    raise ProbeFailed(f"{type(declared.request).__name__} cannot read a status")
+
+
+async def _over_http(node: ClusterNode, request: Http, returns: Any, scope: Scope) -> Any:
+    try:
+        answer = await node.ask(request, scope, STATUS_TIMEOUT)
+    except ProbeFailed as silent:
+        raise ProbeFailed(f"{describe_request(request, scope)}: {silent}") from None
+    names = names_of(answer)
+
+    def told() -> str:
+        said = quoted(names["text"]) or "and nothing else"
+        return f"{describe_request(request, scope)} answered {answer.status}, {said}"
+
+    if answer.status >= 400:
+        raise ProbeFailed(told())
+    found = names["json"] if returns is None else _read(returns, scope, names, told)
+    if isinstance(found, Undecodable):
+        raise ProbeFailed(told())
+    if found is None and _is_no_json(names):
+        raise ProbeFailed(f"{told()}: that is not JSON")
+    return found
+
+
+def _read(returns: Any, scope: Scope, names: dict[str, Any], told: Callable[[], str]) -> Any:
+    """Extract the status from a response. `describe_response` supplies the text of an error."""
+    if returns is None:
+        return names.get("json", names)
+    if type(returns) is Var and returns.name in names:
+        return names[returns.name]
+    try:
+        return value_of(returns, scope.with_names(**names))
+    except Missing as missing:
+        raise ProbeFailed(f"{told()}: {missing.message}") from None
+
+
+def _is_no_json(names: dict[str, Any]) -> bool:
+    return names["json"] is None and names["text"].strip("\ufeff \t\r\n") != "null"
+
+
+def role_of(node: ClusterNode, status: Any) -> tuple[str | None, str]:
+    """Return the first role whose condition holds, and why other roles could not be evaluated.
+
+    A service that declares a leader has an implicit follower role.
+    """
+    scope = Scope({**node.names(), "status": status})
+    unclear: list[str] = []
+    for role, condition in node.service.roles.items():
+        try:
+            if value_of(condition, scope):
+                return role, "; ".join(unclear)
+        except Missing as missing:
+            unclear.append(f"the role {role} could not be evaluated: {missing.message}")
+    implied = "leader" in node.service.roles and "follower" not in node.service.roles
+    return ("follower" if implied else None), "; ".join(unclear)

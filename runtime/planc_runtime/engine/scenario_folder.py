@@ -1,0 +1,101 @@
+"""The output folder of a scenario, below the reports directory."""
+
+from __future__ import annotations
+
+import hashlib
+import os
+import re
+import shutil
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from pathlib import Path
+
+from planc_runtime.engine.options import Options, Test
+from planc_runtime.errors import CannotRun
+from planc_runtime.plan.nouns import Plan
+from planc_runtime.plan.sourcemap import project_root
+
+FILES = "files"
+FILES_VARIABLE = "PLANC_FILES"
+"""The environment variable that gives user code the path of the `files` folder."""
+_LONGEST = 100
+_SIMPLE = re.compile(r"([A-Za-z_][A-Za-z0-9_]*)(?:\[([A-Za-z0-9_.-]+)\])?((?:\+[A-Za-z0-9_-]+)*)")
+"""A test name that is safe on all file systems, with an optional case and variant suffixes."""
+
+
+def scenario_folder(plan_key: str, test: Test, options: Options) -> Path:
+    """Return the folder of a test, with a name that is valid on every file system."""
+    parts = [test.name, *([f"repeat{test.repeat}"] if test.repeat else [])]
+    parts += [f"plant-{bug}" for bug in options.plants]
+    parts += [f"control-{options.control.partition(':')[0]}"] if options.control else []
+    return options.reports / plan_key / "scenarios" / file_name("+".join(parts))
+
+
+def file_name(name: str) -> str:
+    """Return a portable file name. A long or unusual name gets a digest as its suffix."""
+    if len(name) <= _LONGEST and (simple := _SIMPLE.fullmatch(name)):
+        function, case, variant = simple.groups()
+        return f"{function}-{case}{variant}" if case else f"{function}{variant}"
+    plain = re.sub(r"[^A-Za-z0-9_.-]+", "-", name).strip("-.") or "scenario"
+    digest = hashlib.sha256(name.encode("utf-8", "surrogatepass")).hexdigest()[:8]
+    return f"{plain[:_LONGEST]}-{digest}"
+
+
+@contextmanager
+def writing(path: Path) -> Iterator[None]:
+    """Turn a write error, such as a full disk, into a message for the user."""
+    try:
+        yield
+    except OSError as trouble:
+        raise CannotRun(
+            f"cannot write {path}: {trouble.strerror or trouble}",
+            help="write the reports elsewhere: --reports DIR",
+        ) from None
+
+
+def reset_folder(folder: Path) -> None:
+    """Create an empty folder. Raises CannotRun if that fails."""
+    with writing(folder):
+        if folder.exists():
+            shutil.rmtree(folder)
+        (folder / "logs").mkdir(parents=True)
+
+
+@contextmanager
+def exposing_files_folder(folder: Path) -> Iterator[None]:
+    """Create the folder in which user code can save files, and export its path."""
+    place = (folder / FILES).absolute()
+    with writing(place):
+        place.mkdir()
+    before = os.environ.get(FILES_VARIABLE)
+    os.environ[FILES_VARIABLE] = str(place)
+    try:
+        yield
+    finally:
+        del os.environ[FILES_VARIABLE]
+        if before is not None:
+            os.environ[FILES_VARIABLE] = before
+        with suppress(OSError):  # A folder that is not empty stays.
+            place.rmdir()
+
+
+def copy_plan(plan: Plan, folder: Path) -> None:
+    """Copy the plan into the scenario folder, because it may change before the report is read."""
+    module = Path(plan.spot.file) if plan.spot else Path.cwd() / "module.py"
+    with suppress(OSError):
+        shutil.copyfile(project_root(module, plan.source) / plan.source, folder / "source.plan")
+
+
+def alias_of(folder: Path, options: Options) -> Path:
+    """Return a short alias for the nodes' data directory.
+
+    Servers create Unix sockets in their directory, and a socket path is limited to 107 bytes.
+    """
+    digest = hashlib.sha256(str(folder).encode("utf-8", "surrogatepass")).hexdigest()[:8]
+    return options.reports.absolute() / ".data" / digest
+
+
+def remove_data(folder: Path, alias: Path) -> None:
+    """Remove the nodes' data of a scenario that passed, ignoring errors."""
+    alias.unlink(missing_ok=True)
+    shutil.rmtree(folder / "data", ignore_errors=True)

@@ -1,0 +1,46 @@
+"""Backend registry: the built-in backends and those that packages provide by entry point."""
+
+from __future__ import annotations
+
+from importlib import import_module
+from importlib.metadata import EntryPoint, entry_points
+
+from planc_runtime.errors import CannotRun
+from planc_runtime.interfaces.backend import Backend
+from planc_vocabulary.platforms import WAY_OUT, lacking
+
+GROUP = "planc.backends"
+BUILT_IN = {
+    "sim": "planc_runtime.backends.sim.backend:SimBackend",
+    "local": "planc_runtime.backends.local.backend:LocalBackend",
+    "docker": "planc_runtime.backends.docker.backend:DockerBackend",
+}
+"""These are listed here because scanning the entry points takes longer than loading a backend."""
+
+
+def find_backend(name: str) -> Backend:
+    """Return the backend with this name. Raises CannotRun if there is none."""
+    if lack := lacking(name):
+        raise CannotRun(lack, help=WAY_OUT)
+    if name in BUILT_IN:
+        module, _, attribute = BUILT_IN[name].partition(":")
+        made: Backend = getattr(import_module(module), attribute)()
+        return made
+    points = {point.name: point for point in entry_points(group=GROUP)}
+    if name not in points:
+        known = ", ".join(sorted({*BUILT_IN, *points}))
+        raise CannotRun(f"there is no backend {name!r}", help=f"there are: {known}")
+    return _load_plugin(points[name])
+
+
+def _load_plugin(point: EntryPoint) -> Backend:
+    """Load a third-party backend, which may raise any exception."""
+    try:
+        found: Backend = point.load()()
+    except Exception as trouble:
+        package = f" of {point.dist.name} {point.dist.version}" if point.dist else ""
+        raise CannotRun(
+            f"the backend {point.name!r}{package} cannot be loaded: {trouble}",
+            help=f"its entry point is {point.value}",
+        ) from trouble
+    return found

@@ -1,0 +1,47 @@
+"""Start order of clusters: a cluster may need those that its settings refer to."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Set
+from typing import Any
+
+from planc_runtime.plan.expr import Expr
+from planc_runtime.plan.nouns import Cluster
+
+
+def clusters_in(thing: Any) -> frozenset[str]:
+    """Return the names of all clusters that a value of the plan refers to."""
+    return frozenset(_clusters_in(thing))
+
+
+def _clusters_in(thing: Any) -> Iterator[str]:
+    match thing:
+        case Cluster():
+            yield thing.name
+        case Expr():
+            for part in thing.parts():
+                yield from _clusters_in(part)
+        case Mapping():
+            for item in thing.values():
+                yield from _clusters_in(item)
+        case list() | tuple():
+            for item in thing:
+                yield from _clusters_in(item)
+
+
+def prerequisites(name: str, told: Mapping[str, Set[str]]) -> list[str]:
+    """Return the clusters that must be ready before this one starts.
+
+    The mapping gives the clusters that each cluster refers to. Clusters in a cycle start together.
+    """
+    return [other for other in sorted(told[name]) if name not in _reached(other, told)]
+
+
+def _reached(name: str, told: Mapping[str, Set[str]]) -> set[str]:
+    """Return a cluster and all clusters that it refers to, directly or indirectly."""
+    found, ahead = set[str](), [name]
+    while ahead:
+        if (next_one := ahead.pop()) not in found:
+            found.add(next_one)
+            ahead += told.get(next_one, ())
+    return found

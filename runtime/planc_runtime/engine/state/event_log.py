@@ -1,0 +1,59 @@
+"""The event log of a scenario, in order and on the controller's clock.
+
+On `sim` the file depends only on the plan, the code and the seed: keys are sorted, and nothing
+about the host is written.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+from pathlib import Path
+from typing import IO, Any
+
+from planc_runtime.engine.scenario_folder import writing
+from planc_runtime.history.jsonl import HALVES
+from planc_runtime.plan.show import as_text
+from planc_vocabulary.formats import EVENTS
+
+
+class EventLog:
+    """Writer of `events.jsonl`, with one line for each event."""
+
+    def __init__(self, path: Path, clock: Callable[[], float]) -> None:
+        self._clock = clock
+        self._path = path
+        self._begun = False
+        self.listener: Callable[[dict[str, Any]], None] | None = None
+        with writing(path):
+            # Line buffering preserves the last events if the run is killed.
+            self._file: IO[str] = path.open(
+                "w", encoding="utf-8", errors=HALVES, newline="\n", buffering=1
+            )
+
+    def add(self, kind: str, **fields: Any) -> None:
+        """Write an event. Raises CannotRun if the file cannot be written."""
+        event = {"t": round(self._clock(), 6), "kind": kind, **fields}
+        if not self._begun:
+            event["version"], self._begun = EVENTS, True
+        with writing(self._path):
+            self._write(_encode(event))
+        if self.listener is not None:
+            self.listener(event)
+
+    def close(self) -> None:
+        with writing(self._path):
+            self._file.close()
+
+    def _write(self, line: str) -> None:
+        self._file.write(line + "\n")
+
+
+def _plain(value: object) -> object:
+    """Encode a value that JSON cannot represent, without memory addresses or hash order."""
+    if isinstance(value, set | frozenset):
+        return sorted(value, key=repr)
+    return as_text(value) if isinstance(value, bytes) else f"<{type(value).__name__}>"
+
+
+_encode = json.JSONEncoder(ensure_ascii=False, sort_keys=True, default=_plain).encode

@@ -1,0 +1,131 @@
+"""The record of which nodes' states were known at which times, and of the roles that they had.
+
+Time in which a node is stopped, paused or starting counts as neither known nor unknown, because
+such a node has no role. Any other time without a status is unknown.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from enum import StrEnum
+
+from planc_runtime.engine.nodes.node import ClusterNode
+
+STARTING = 5.0
+"""Seconds after its start in which a node need not report a status."""
+
+
+class Visibility(StrEnum):
+    KNOWN = "known"
+    AWAY = "away"
+    """The node was not running, or had only just started."""
+    SILENT = "silent"
+
+
+@dataclass(frozen=True, slots=True)
+class VisibleTime:
+    """The seconds for which a node was known, silent and away."""
+
+    known: float = 0.0
+    silent: float = 0.0
+    away: float = 0.0
+
+    @property
+    def of_time(self) -> float:
+        """The fraction of time in which the node was known, excluding the time in which it was
+        away.
+        """
+        whole = self.known + self.silent
+        return self.known / whole if whole else 1.0
+
+
+@dataclass(slots=True)
+class _Record:
+    changes: list[tuple[float, Visibility]] = field(default_factory=list)
+    life: int = -1
+    began: float = 0.0
+    """The time at which the incarnation `life` was first polled."""
+    answered: int = -1
+    """The last incarnation that responded."""
+    unclear: str = ""
+    """The reason why the last status does not determine a role."""
+
+
+class Observations:
+    def __init__(self, clock: Callable[[], float]) -> None:
+        self._clock = clock
+        self._records: dict[ClusterNode, _Record] = {}
+        self._held: set[tuple[str, str]] = set()
+
+    # --- updates from the observer
+
+    def answered(self, node: ClusterNode, unclear: str = "") -> None:
+        """Record that a node reported a status, with the reason if its role is unclear."""
+        record = self._of(node)
+        record.answered, record.unclear = node.starts, unclear
+        if node.role is not None:
+            self._held.add((node.cluster, node.role))
+        self.note(node)
+
+    def note(self, node: ClusterNode) -> None:
+        """Record a node's current visibility."""
+        record, standing = self._of(node), self.standing(node)
+        if not record.changes or record.changes[-1][1] is not standing:
+            record.changes.append((self._clock(), standing))
+
+    # --- queries
+
+    def standing(self, node: ClusterNode) -> Visibility:
+        if node.known:
+            return Visibility.KNOWN
+        return Visibility.AWAY if not node.running or self._is_fresh(node) else Visibility.SILENT
+
+    def _is_fresh(self, node: ClusterNode) -> bool:
+        """Return whether a node has only just started and need not have a status yet."""
+        record = self._of(node)
+        young = record.answered != node.starts and self._clock() - record.began < STARTING
+        return young and node.service.status is not None
+
+    def held(self, cluster: str, role: str) -> bool:
+        """Return whether any node of a cluster was ever seen in a role."""
+        return (cluster, role) in self._held
+
+    def doubt(self, node: ClusterNode, role: str | None = None) -> str | None:
+        """Return why a node may have a role, or any role, that was not observed. Otherwise return
+        None.
+        """
+        unclear = self._of(node).unclear or None
+        if unclear is None and node.known:
+            return None
+        match self.standing(node):
+            case Visibility.SILENT if node.service.status is None:
+                return f"{node.service.name} declares no `status`"
+            case Visibility.SILENT:
+                return node.silence or "it has not been polled since"
+            case Visibility.KNOWN if role is None or not self.held(node.cluster, role):
+                return unclear
+        return None
+
+    def fell_silent(self, node: ClusterNode) -> bool:
+        """Return whether a node reported a status earlier and has stopped responding."""
+        return node.spoke and self.standing(node) is Visibility.SILENT
+
+    def share(self, node: ClusterNode, since: float) -> VisibleTime:
+        """Return how long a node was known, silent and away since a given time."""
+        self.note(node)
+        seconds = dict.fromkeys(Visibility, 0.0)
+        changes = self._of(node).changes
+        ends = [moment for moment, _ in changes[1:]] + [self._clock()]
+        for (begin, standing), end in zip(changes, ends, strict=True):
+            seconds[standing] += max(0.0, end - max(begin, since))
+        return VisibleTime(
+            seconds[Visibility.KNOWN], seconds[Visibility.SILENT], seconds[Visibility.AWAY]
+        )
+
+    def _of(self, node: ClusterNode) -> _Record:
+        if (record := self._records.get(node)) is None:
+            record = self._records[node] = _Record()
+        if record.life != node.starts:
+            record.life, record.began = node.starts, self._clock()
+        return record

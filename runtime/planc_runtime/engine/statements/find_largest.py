@@ -1,0 +1,181 @@
+"""The `find largest` statement: a binary search for the largest value for which a block passes.
+
+Values are tried sequentially on the same nodes, and each trial is measured from its own start. Its
+expectations are removed from the scenario's and steer the search. The search is reported as one
+expectation with all trials as data.
+
+A safety violation is not a threshold: it stays among the scenario's expectations and ends the
+search.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import AsyncIterator, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.engine.statements.backlog_drain import drain_backlog
+from planc_runtime.engine.verdicts.inconclusive import slow_generators
+from planc_runtime.errors import StepFailed
+from planc_runtime.history.verdict import Concern, Result, Verdict
+from planc_runtime.interfaces.text_conversion import scalar_text
+from planc_runtime.interfaces.unit_formatting import show_literal
+from planc_runtime.plan.expr import Expr, Known, describe, value_of
+from planc_runtime.plan.forms import Range
+from planc_runtime.plan.spot import Spot
+from planc_runtime.results.summary import ExpectationSummary
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+
+@dataclass(frozen=True, slots=True)
+class SearchTrial:
+    value: float
+    result: Result
+    because: str
+    """The reason why the trial failed or was inconclusive. Empty if it passed."""
+    expectations: Sequence[ExpectationSummary]
+
+    def data(self) -> dict[str, Any]:
+        said = [each.model_dump(mode="json") for each in self.expectations]
+        return {"value": self.value, "result": self.result.value, "expectations": said}
+
+
+class LargestSearch(AsyncIterator[Expr]):
+    """Iterator over the values to try, which ends when the largest passing value is known."""
+
+    def __init__(
+        self,
+        stage: Stage,
+        spot: Spot,
+        name: str,
+        values: Any,
+        unit: str,
+        thresholds: list[ExpectationSummary],
+    ) -> None:
+        self._thresholds = thresholds
+        self._stage = stage
+        self._spot = spot
+        self._name = name
+        self._unit = unit
+        self._words = f"for {name} in {describe(values)} find largest"
+        self._values = _ordered(value_of(values, stage.scope()), self._words)
+        self._holds = -1
+        """The index of the largest value that has passed, or -1."""
+        self._beyond = len(self._values)
+        """The index of the smallest value that has not passed."""
+        self._tried: dict[int, SearchTrial] = {}
+        self._trying: int | None = None
+        self._first = 0
+        """The index of this trial's first entry in the scenario's expectations."""
+        self._first_workload = 0
+        self._backlog = ""
+        """The reason why this trial may be measuring the backlog of the previous one."""
+
+    def __aiter__(self) -> AsyncIterator[Expr]:
+        return self
+
+    async def __anext__(self) -> Expr:
+        stage, began = self._stage, self._stage.since
+        if self._trying is not None and self._judge(self._trying):
+            raise StopAsyncIteration
+        if self._beyond - self._holds == 1:
+            self._conclude()
+            raise StopAsyncIteration
+        if self._trying is not None:
+            workloads = list(dict.fromkeys(stage.workloads[self._first_workload :]))
+            self._backlog = await drain_backlog(workloads, began, stage)
+        self._first_workload = len(stage.workloads)
+        self._trying = (self._holds + self._beyond) // 2
+        value = self._values[self._trying]
+        self._first = len(self._stage.summary.expectations)
+        self._stage.since = self._stage.world.now()
+        line = str(self._stage.line(self._spot))
+        self._stage.tell("step", line=line, text=f"{self._name} = {self._shown(value)}")
+        return Known(value, self._name)
+
+    def _judge(self, place: int) -> bool:
+        """Evaluate a trial and narrow the search. Return whether it violated a safety property."""
+        stage = self._stage
+        expectations = stage.summary.expectations
+        said = expectations[self._first :]
+        late = next(slow_generators(stage, stage.measured_blocks), "")
+        del expectations[self._first :]
+        for block in stage.measured_blocks:
+            block.judged = True
+        stage.since = -math.inf
+        thresholds = set(map(id, self._thresholds))
+        self._thresholds.clear()
+        violations = [
+            each
+            for each in said
+            if each.result is Result.FAILED
+            and each.concern is Concern.SAFETY
+            and id(each) not in thresholds
+        ]
+        for each in violations:
+            each.measured = f"at {self._name} = {self._shown(self._values[place])}: {each.measured}"
+        expectations += violations
+        result, because = _result(said, late)
+        if result is Result.FAILED and self._backlog:
+            result, because = Result.INCONCLUSIVE, f"{because}, but {self._backlog}"
+        self._tried[place] = SearchTrial(self._values[place], result, because, said)
+        if result is Result.PASSED:
+            self._holds = place
+        else:
+            self._beyond = place
+        return bool(violations)
+
+    def _conclude(self) -> None:
+        beyond = self._tried.get(self._beyond)
+        best = None if self._holds < 0 else self._values[self._holds]
+        found = "none holds" if best is None else f"the largest {self._name} is {self._shown(best)}"
+        result = Result.PASSED if best is not None else Result.FAILED
+        if beyond is None:
+            found += ", the last there is to try"
+        elif beyond.result is Result.FAILED:
+            found += f"; at {self._shown(beyond.value)} {beyond.because}"
+        else:
+            result = Result.INCONCLUSIVE
+            least = "" if best is None else f"{self._shown(best)} holds, but "
+            found = f"inconclusive: {least}at {self._shown(beyond.value)} {beyond.because}"
+        data = {
+            "value": best,
+            "unit": self._unit,
+            "samples": len(self._tried),
+            "better": "higher",
+            "name": self._name,
+            "tried": [self._tried[place].data() for place in sorted(self._tried)],
+        }
+        wanted = f"one of {len(self._values):,} values for which the block holds"
+        verdict = Verdict(result, found, wanted, (), data)
+        self._stage.judged(self._spot, self._words, verdict, Concern.SERVICE)
+        said = self._stage.summary.expectations[-1]
+        said.text = said.text.removesuffix("{").rstrip()
+
+    def _shown(self, value: float) -> str:
+        return show_literal(value, self._unit) if self._unit else scalar_text(value)
+
+
+def _ordered(found: Any, words: str) -> Sequence[float]:
+    """Return the values from the smallest to the largest."""
+    if isinstance(found, Range):
+        return range(math.ceil(found.low), math.floor(found.high) + 1)
+    values = list(found)
+    if strange := [v for v in values if isinstance(v, bool) or not isinstance(v, int | float)]:
+        raise StepFailed(f"{words}: {strange[0]!r} is not a number")
+    return sorted(set(values))
+
+
+def _result(said: Sequence[ExpectationSummary], late: str) -> tuple[Result, str]:
+    """Return the combined result of a trial's expectations, with the reason unless it passed."""
+    for result in (Result.FAILED, Result.INCONCLUSIVE):
+        if result is Result.INCONCLUSIVE and late:
+            return result, late
+        if found := next((each for each in said if each.result is result), None):
+            return result, found.measured
+    if not said:
+        return Result.INCONCLUSIVE, "the block evaluated no expectation"
+    return Result.PASSED, ""

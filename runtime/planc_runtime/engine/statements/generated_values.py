@@ -1,0 +1,215 @@
+"""The `for X in N values` statement, which runs a block per value and reports one verdict.
+
+The expectations of each trial are removed from the scenario's own, as in `find largest`. A failed
+step also fails the trial. The verdict reports the minimal failing value.
+
+A service has state: one value may break it for all later ones, or it may reject a name that it has
+seen. A shrunk value can then fail for an unrelated reason. A passing value is therefore retried
+after the first failure and after the last, which shows whether shrunk values can be trusted.
+"""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Mapping
+from dataclasses import dataclass
+from types import TracebackType
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.engine.inputs.generator_client import GeneratorClient
+from planc_runtime.errors import CannotRun, Inconclusive, StepFailed
+from planc_runtime.history.verdict import Result, Verdict
+from planc_runtime.plan.expr import Expr, Known
+from planc_runtime.plan.show import show
+from planc_runtime.plan.spot import Spot
+from planc_runtime.results.summary import ExpectationSummary
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+MAX_SHRINKS = 500
+"""The maximum number of values that are tried while shrinking."""
+MAX_SHRINK_SECONDS = 30.0
+"""The maximum scenario time for shrinking, in seconds."""
+
+
+@dataclass(frozen=True, slots=True)
+class Failure:
+    value: Any
+    said: str
+    """The expectation or step that failed."""
+    evidence: list[str]
+
+
+class Trials(AsyncIterator["Trial"]):
+    def __init__(self, stage: Stage, spot: Spot, name: str, wanted: Mapping[str, Any]) -> None:
+        self.stage = stage
+        self.name = name
+        self._spot = spot
+        self._wanted = wanted
+        self._source: GeneratorClient | None = None
+        self._tried = 0
+        self._held: list[Any] = []
+        """The values that passed before the first failure."""
+        self._failed: list[Failure] = []
+        self._unsure = ""
+        """The reason why a trial was inconclusive."""
+        self._since = 0.0
+        """The time of the first failure."""
+        self._checks = 0
+        """The number of times that a passing value was retried."""
+        self._checking = False
+        self._changed: Failure | None = None
+        """The failure of the retried value."""
+        self._over = False
+
+    def __aiter__(self) -> AsyncIterator[Trial]:
+        return self
+
+    async def __anext__(self) -> Trial:
+        if self._failed and self._held and not self._checks:
+            return self._check()
+        if not self._over and (found := await self._next()):
+            return Trial(self, found[0])
+        self._over = True
+        if len(self._failed) > 1 and self._checks == 1 and self._changed is None:
+            return self._check()
+        self._conclude()
+        raise StopAsyncIteration
+
+    async def _next(self) -> list[Any]:
+        if self._source is None:
+            self._source = GeneratorClient(self.name, self._wanted, self.stage)
+        try:
+            return [] if self._is_enough() else await self._source.next()
+        except BaseException as trouble:
+            # An error while shrinking does not invalidate the failure.
+            if self._failed and isinstance(trouble, CannotRun):
+                return []
+            self._source.close()
+            raise
+
+    def _check(self) -> Trial:
+        self._checks, self._checking = self._checks + 1, True
+        return Trial(self, self._held[0])
+
+    def note(self, value: Any, failure: Failure | None, unsure: str) -> None:
+        """Record the result of a trial."""
+        assert self._source is not None
+        if self._checking:
+            self._checking, self._changed = False, failure
+            if failure is not None and (self._over or failure.said == self._failed[0].said):
+                self._over = True
+                del self._failed[1:]
+            return
+        if failure and self._changed and failure.said != self._failed[0].said:
+            failure = None
+        self._tried += 1
+        if failure is not None:
+            self._since = self._since if self._failed else self.stage.world.now()
+            self._failed.append(failure)
+        elif not self._failed and not unsure:
+            self._held.append(value)
+        self._unsure = self._unsure or unsure
+        self._source.answer(held=failure is None)
+
+    def give_up(self, value: Any) -> None:
+        """Stop the trials because an unrelated error has ended the scenario."""
+        assert self._source is not None
+        self._source.close()
+        self.stage.summary.remarks.append(f"it ended while {self.name} was {show(value)}")
+        if self._failed:
+            self._conclude()
+
+    def _is_enough(self) -> bool:
+        """Return whether the budget for shrinking is exhausted."""
+        return bool(self._failed) and (
+            self._tried > self._wanted["count"] + MAX_SHRINKS
+            or self.stage.world.now() - self._since > MAX_SHRINK_SECONDS
+        )
+
+    def _conclude(self) -> None:
+        assert self._source is not None
+        self._source.close()
+        data: dict[str, Any] = {"samples": self._tried}
+        evidence: list[str] = []
+        result = Result.INCONCLUSIVE if self._unsure else Result.PASSED
+        said = self._unsure or f"it holds for {self._tried:,} value{'s' * (self._tried != 1)}"
+        if self._failed:
+            # Each failing value is simpler than the previous one.
+            simplest = self._failed[-1]
+            result = Result.FAILED
+            said = self._told(simplest)
+            evidence = [*simplest.evidence, *self._how_found()]
+            data |= {"simplest": simplest.value, "first": self._failed[0].value}
+        wanted = f"what the block expects, for each of {self._wanted['count']:,} values"
+        verdict = Verdict(result, said, wanted, tuple(evidence), data)
+        self.stage.judged(self._spot, f"for {self.name} in values", verdict)
+        line = self.stage.summary.expectations[-1]
+        line.text = line.text.removesuffix("{").rstrip()
+
+    def _how_found(self) -> list[str]:
+        found = [f"it is the first that fails; {len(self._held):,} held before it"]
+        if len(self._failed) > 1:
+            first = self._told(self._failed[0])
+            found = [f"the simplest of {len(self._failed):,} that fail", f"the first: {first}"]
+        if self._changed is not None:
+            found.append(
+                "answers depend on what was sent before; a value that held was tried again:"
+                f" {self._told(self._changed)}"
+            )
+        return found
+
+    def _told(self, failure: Failure) -> str:
+        return f"with {self.name} = {show(failure.value)} {failure.said}"
+
+
+class Trial:
+    """Context manager for one run of the block with one value."""
+
+    def __init__(self, trials: Trials, value: Any) -> None:
+        self._trials = trials
+        self._value = value
+        self._first = 0
+        """The index of this trial's first entry in the scenario's expectations."""
+
+    async def __aenter__(self) -> Expr:
+        stage = self._trials.stage
+        self._first = len(stage.summary.expectations)
+        stage.hushed = True
+        return Known(self._value, self._trials.name)
+
+    async def __aexit__(
+        self,
+        kind: type[BaseException] | None,
+        trouble: BaseException | None,
+        trace: TracebackType | None,
+    ) -> bool:
+        stage = self._trials.stage
+        stage.hushed = False
+        expectations = stage.summary.expectations
+        said = expectations[self._first :]
+        del expectations[self._first :]
+        if trouble is not None and not isinstance(trouble, StepFailed | Inconclusive):
+            self._trials.give_up(self._value)
+            return False
+        unsure = (
+            trouble.message
+            if isinstance(trouble, Inconclusive)
+            else _first(said, Result.INCONCLUSIVE)
+        )
+        self._trials.note(self._value, self._failure(said, trouble), unsure)
+        return True
+
+    def _failure(
+        self, said: list[ExpectationSummary], trouble: BaseException | None
+    ) -> Failure | None:
+        broken = next((each for each in said if each.result is Result.FAILED), None)
+        if broken is not None:
+            return Failure(self._value, broken.measured, [broken.text, *broken.evidence])
+        if isinstance(trouble, StepFailed):
+            return Failure(self._value, trouble.message, [])
+        return None
+
+
+def _first(said: list[ExpectationSummary], result: Result) -> str:
+    return next((each.measured for each in said if each.result is result), "")

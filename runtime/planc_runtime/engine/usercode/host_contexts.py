@@ -1,0 +1,48 @@
+"""Execution contexts that give each client in a worker process its own host and address."""
+
+from __future__ import annotations
+
+import contextvars
+import socket
+from collections.abc import Callable
+from concurrent.futures import Executor, ThreadPoolExecutor
+
+from planc_runtime.linux.netns import socket_factory
+from planc_runtime.linux.netns.rpc_client import NetnsClient
+
+
+class HostContext:
+    """One host, with a `context` for async code and threads for blocking code.
+
+    Sockets that Python creates in the context belong to the host. In the threads, so do sockets
+    that C code creates. C code that is called from the event loop uses the worker's own host.
+    """
+
+    def __init__(self, name: str, lead: Callable[[], None] | None = None) -> None:
+        self.context = contextvars.copy_context()
+        self._name = name
+        self._lead = lead
+
+    def thread(self) -> Executor:
+        return self.threads(1)
+
+    def threads(self, most: int) -> Executor:
+        return ThreadPoolExecutor(most, self._name, self._lead)
+
+
+class HostContexts:
+    """Factory of host contexts. Without a descriptor for the test network, all share one host."""
+
+    def __init__(self, own: str, line: int | None) -> None:
+        self._own = own
+        self._line = None if line is None else NetnsClient(socket.socket(fileno=line))
+        if self._line is not None:
+            socket_factory.SocketPatch().__enter__()
+
+    def of(self, host: str) -> HostContext:
+        if self._line is None or host in ("", self._own):
+            return HostContext(host)
+        seat = socket_factory.NetnsSocketFactory(self._line, host)
+        place = HostContext(host, seat.lead_thread)
+        place.context.run(socket_factory.use_factory, seat)
+        return place

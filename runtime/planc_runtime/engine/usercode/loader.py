@@ -1,0 +1,115 @@
+"""Loader for the user's Python functions and client classes, named as `module:name`."""
+
+from __future__ import annotations
+
+import importlib
+import inspect
+import sys
+from collections.abc import Collection, Sequence
+from pathlib import Path
+from types import ModuleType
+from typing import Any
+from unittest import SkipTest
+from weakref import WeakValueDictionary
+
+from planc_runtime.clients.blame import place_of, told
+from planc_runtime.errors import CannotRun, NotInstalled, PlancError, StepFailed
+
+_modules: WeakValueDictionary[tuple[str, tuple[Path, ...]], ModuleType] = WeakValueDictionary()
+"""Cache of modules by name and search path. A status function is called twenty times a second."""
+
+
+def load_reference(reference: str, folders: Sequence[Path]) -> Any:
+    """Return the object that `package.module:callable` names, searching `folders` first.
+
+    Raises CannotRun if the module or the name does not exist, or if the import fails.
+    """
+    module_name, _, name = reference.partition(":")
+    key = (module_name, tuple(folders))
+    module = _modules.get(key)
+    if module is None or sys.modules.get(module_name) is not module:
+        module = _modules[key] = _import(module_name, [folder.resolve() for folder in folders])
+    found: Any = module
+    for part in name.split("."):
+        found = getattr(found, part, None)
+    if found is None:
+        raise CannotRun(f"the module {module_name!r} has no {name!r}", help=f"wanted: {reference}")
+    return found
+
+
+def load_client(reference: str, folders: Sequence[Path], operations: Collection[str]) -> Any:
+    """Return a client class. Also raises CannotRun if the class lacks an operation."""
+    made = load_reference(reference, folders)
+    # The methods of a factory function, or of a class with __getattr__, cannot be checked.
+    told = isinstance(made, type) and not hasattr(made, "__getattr__")
+    missing = [name for name in operations if not callable(getattr(made, name, None))]
+    if told and missing:
+        raise CannotRun(
+            f"the client {reference} has no method {missing[0]!r}",
+            help="each operation that the plan declares must be a method of the class",
+        )
+    return made
+
+
+async def call_function(reference: str, arguments: Sequence[Any], folders: Sequence[Path]) -> Any:
+    """Call a user function, which may be async. An exception that it raises fails the step."""
+    function = load_reference(reference, folders)
+    try:
+        result = function(*arguments)
+        return await result if inspect.isawaitable(result) else result
+    except Exception as trouble:
+        raise error_for(reference, trouble) from trouble
+
+
+def error_for(reference: str, trouble: Exception) -> PlancError:
+    """Translate an exception of a user function into the error that the scenario reports."""
+    if isinstance(trouble, SkipTest):
+        return NotInstalled(str(trouble), help="")
+    if isinstance(trouble, AssertionError):
+        where = place_of(trouble)
+        said = f"{trouble or 'an assertion failed'}" + (f" ({where})" if where else "")
+        return StepFailed(f"python {reference}: {said}")
+    return StepFailed(f"python {reference} raised {told(trouble)}")
+
+
+def _import(name: str, folders: Sequence[Path]) -> ModuleType:
+    """Import a module, searching the plan's folders first.
+
+    Two plans may each have a module of the same name, so a module of another plan is unloaded
+    first.
+    """
+    paths = [str(folder) for folder in folders]
+    top = name.partition(".")[0]
+    loaded = sys.modules.get(top)
+    if loaded is not None and _belongs_elsewhere(loaded, top, folders):
+        for known in [k for k in sys.modules if k == top or k.startswith(f"{top}.")]:
+            del sys.modules[known]
+        importlib.invalidate_caches()
+    sys.path[:0] = paths
+    try:
+        return importlib.import_module(name)
+    except ModuleNotFoundError as missing:
+        if missing.name is not None and f"{name}.".startswith(f"{missing.name}."):
+            where = ", ".join(paths)
+            raise CannotRun(
+                f"there is no module {name!r}", help=f"the search path was {where}"
+            ) from None
+        way = f"is it installed? `pip install {missing.name}`" if missing.name else ""
+        raise CannotRun(_import_failure(name, missing), help=way) from missing
+    except (Exception, SystemExit) as trouble:
+        raise CannotRun(_import_failure(name, trouble)) from trouble
+    finally:
+        for path in paths:
+            sys.path.remove(path)
+
+
+def _import_failure(name: str, trouble: BaseException) -> str:
+    return f"the module {name!r} cannot be imported: {told(trouble)}"
+
+
+def _belongs_elsewhere(module: ModuleType, top: str, folders: Sequence[Path]) -> bool:
+    """Return whether a folder of the plan has this module and a different one is loaded."""
+    own = [f / f"{top}.py" for f in folders] + [f / top / "__init__.py" for f in folders]
+    mine = next((path for path in own if path.is_file()), None)
+    file = getattr(module, "__file__", None)
+    return mine is not None and (file is None or Path(file).resolve() != mine)

@@ -1,0 +1,80 @@
+"""Transport that forwards the operations of a Python client to a worker process."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Awaitable, Callable, Sequence
+from typing import Any
+
+from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
+from planc_runtime.engine.usercode.worker_client import WorkerClient
+from planc_runtime.interfaces.backend import HOST
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
+
+_numbers = itertools.count(1)
+_OUTCOMES = {outcome.value: outcome for outcome in Outcome}
+
+
+class RemoteTransport:
+    """A `Transport` whose client objects live in a worker, where `clients.python` applies its
+    rules.
+    """
+
+    def __init__(
+        self,
+        spec: ClientSpec,
+        reference: str,
+        folders: Sequence[str],
+        door: Callable[[], Awaitable[WorkerClient]],
+    ) -> None:
+        self._spec = spec
+        self._reference = reference
+        self._folders = folders
+        self._enter = door
+        self._door: WorkerClient | None = None
+        self._number = next(_numbers)
+        self.sent = False
+
+    async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
+        self.sent = False
+        door = self._door or await self._begin()
+        self.sent = True
+        arguments = [scope[name] for name in operation.parameters]
+        outcome, value, error = await door.ask(
+            "ask",
+            self._number,
+            _plain(endpoint),
+            operation.name,
+            arguments,
+            doing=f"{self._spec.name}.{operation.name}",
+        )
+        return Reply(_OUTCOMES[outcome], value, error)
+
+    async def prepare(self, endpoint: Endpoint) -> None:
+        """Create the client object for a node ahead of its first operation."""
+        door = self._door or await self._begin()
+        await door.ask("prepare", self._number, _plain(endpoint), doing=self._spec.name)
+
+    async def drop(self, endpoint: Endpoint) -> None:
+        if self._door is not None:
+            await self._door.ask("drop", self._number, _plain(endpoint))
+
+    async def close(self) -> None:
+        door, self._door = self._door, None
+        if door is not None and door.lost is None:
+            await door.ask("close", self._number, doing=f"the close of {self._spec.name}")
+
+    async def _begin(self) -> WorkerClient:
+        """Register this client with the worker, on the host of the current context."""
+        door = await self._enter()
+        shapes = {name: shape.parameters for name, shape in self._spec.operations.items()}
+        where = (HOST.get(), self._reference, self._folders)
+        await door.ask("client", self._number, self._spec.name, *where, shapes)
+        self._door = door
+        return door
+
+
+def _plain(endpoint: Endpoint) -> tuple[Any, ...]:
+    six = endpoint.address6 if isinstance(endpoint.address6, str) else None
+    return endpoint.node, endpoint.address, endpoint.port, six, None, endpoint.tls

@@ -1,0 +1,153 @@
+"""Serialization between the engine and a worker: pickled messages with a length prefix.
+
+A worker accepts any class of planc. It returns only plain data, so that the engine never imports
+user code. Other objects stay in the worker and are represented by a `RemoteObject`.
+"""
+
+from __future__ import annotations
+
+import io
+import pickle
+import struct
+from collections.abc import Callable, Mapping, Set
+from enum import Enum
+from types import FunctionType
+from typing import Any
+
+_LENGTH = struct.Struct("!I")
+_DATA = frozenset(
+    {
+        *(
+            ("builtins", name)
+            for name in (
+                "str", "int", "float", "bytes", "tuple", "list", "dict", "set", "frozenset",
+                "bytearray", "complex", "range", "slice",
+            )
+        ),
+        ("collections", "OrderedDict"),
+        ("datetime", "date"),
+        ("datetime", "datetime"),
+        ("datetime", "time"),
+        ("datetime", "timedelta"),
+        ("datetime", "timezone"),
+        ("decimal", "Decimal"),
+        ("fractions", "Fraction"),
+        ("pathlib", "PosixPath"),
+        ("pathlib._local", "PosixPath"),
+        ("uuid", "UUID"),
+        ("uuid", "SafeUUID"),
+    }
+)  # fmt: skip
+"""The standard library classes that count as plain data."""
+_OWN_PACKAGES = ("planc_runtime.", "planc_vocabulary.")
+
+
+Reduce = Callable[[Any], Any]
+"""A function with the contract of `Pickler.reducer_override`."""
+
+
+class _Pickler(pickle.Pickler):
+    def __init__(self, file: io.BytesIO, reduce: Reduce) -> None:
+        super().__init__(file, pickle.HIGHEST_PROTOCOL)
+        self._reduce = reduce
+
+    def reducer_override(self, thing: Any) -> Any:
+        return self._reduce(thing)
+
+
+class _Unpickler(pickle.Unpickler):
+    def __init__(self, data: bytes, names: Mapping[str, Any]) -> None:
+        super().__init__(io.BytesIO(data))
+        self._names = names
+
+    def find_class(self, module: str, name: str) -> Any:
+        if name in self._names:
+            return self._names[name]
+        if _is_known(module, name):
+            return super().find_class(module, name)
+        raise pickle.UnpicklingError(f"{module}.{name} is not plain data")
+
+
+def pack(message: Any, reduce: Reduce) -> bytes:
+    """Return a framed message. Raises pickle's errors for objects that cannot be sent."""
+    file = io.BytesIO()
+    file.write(bytes(_LENGTH.size))
+    _Pickler(file, reduce).dump(message)
+    with file.getbuffer() as whole:
+        _LENGTH.pack_into(whole, 0, len(whole) - _LENGTH.size)
+    return file.getvalue()
+
+
+def unpack(data: bytes, names: Mapping[str, Any]) -> Any:
+    """Decode a message. `names` resolves the placeholders that the sender's `reduce` used."""
+    return _Unpickler(data, names).load()
+
+
+class Frames:
+    """Splitter of a byte stream into messages."""
+
+    def __init__(self) -> None:
+        self._rest = bytearray()
+
+    def feed(self, chunk: bytes) -> list[bytes]:
+        self._rest += chunk
+        found, at = [], 0
+        while len(self._rest) - at >= _LENGTH.size:
+            (size,) = _LENGTH.unpack_from(self._rest, at)
+            if len(self._rest) - at - _LENGTH.size < size:
+                break
+            at += _LENGTH.size
+            found.append(bytes(self._rest[at : at + size]))
+            at += size
+        del self._rest[:at]
+        return found
+
+
+def _is_known(module: str, name: str) -> bool:
+    return (module, name) in _DATA or module.startswith(_OWN_PACKAGES)
+
+
+def is_data(thing: Any) -> bool:
+    """Return whether the other process can reconstruct this object or import this class."""
+    made = thing if isinstance(thing, type | FunctionType) else type(thing)
+    return _is_known(made.__module__, made.__qualname__)
+
+
+def reduce_data(thing: Any) -> Any:
+    """Return pickle's default reduction, except for enum members.
+
+    Python 3.11.2, which Debian 12 ships, pickles them through `getattr`, which is not allowed here.
+    """
+    return (type(thing), (thing.value,)) if isinstance(thing, Enum) else NotImplemented
+
+
+def identity(thing: Any) -> Any:
+    """Return the substitute that was sent in place of an object."""
+    return thing
+
+
+def reduce_to_builtin(thing: Any) -> Any:
+    """Return a reduction to a built-in type for an object that behaves like one, or None.
+
+    The rows, records and enums of libraries become dicts, lists, strings or numbers.
+    """
+    match thing:
+        case str():
+            return str, (str.__str__(thing),)
+        case int():
+            return int, (int(thing),)
+        case float():
+            return float, (float(thing),)
+        case bytes():
+            return bytes, (bytes(thing),)
+        case tuple():
+            return tuple, (list(thing),)
+        case list():
+            return list, (list(thing),)
+        case Mapping():
+            return dict, (list(thing.items()),)
+        case Set():
+            return set, (list(thing),)
+        case _ if not isinstance(thing, type) and callable(getattr(thing, "tolist", None)):
+            return identity, (thing.tolist(),)
+    return None

@@ -1,0 +1,23 @@
+"""The user functions that a service's probes call, which are imported before any node starts."""
+
+from __future__ import annotations
+
+from planc_runtime.plan.needs import Needs, needs_of
+from planc_runtime.plan.nouns import Service
+from planc_runtime.plan.requests import Python
+from planc_runtime.plan.scenario import ScenarioDeclaration
+
+
+def named_by(declaration: ScenarioDeclaration) -> Needs:
+    """Return the clients over python and the functions that the scenario itself uses."""
+    return needs_of(declaration.body)
+
+
+def probe_functions(service: Service) -> list[str]:
+    """Return the references of a service's readiness, status and metrics functions."""
+    questions = (
+        service.ready and service.ready.probe,
+        service.status and service.status.request,
+        service.metrics and service.metrics.request,
+    )
+    return [question.reference for question in questions if isinstance(question, Python)]

@@ -1,0 +1,232 @@
+"""The worker process that runs user code.
+
+It is placed on a host of the test network before any user module is imported. Async calls share one
+event loop, and blocking calls run in threads. The process exits as soon as its connection closes,
+and its supervisor kills it otherwise.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import socket
+import sys
+import traceback
+from collections.abc import Mapping, Sequence
+from concurrent.futures import Executor
+from contextvars import Context, copy_context
+from pathlib import Path
+from random import Random
+from typing import Any, NamedTuple
+
+from planc_runtime.clients.outcome import NotSent
+from planc_runtime.clients.python import PythonWire
+from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec
+from planc_runtime.engine.overload.detector import OverloadMonitor, busy_process
+from planc_runtime.engine.usercode import serialization
+from planc_runtime.engine.usercode.host_contexts import HostContexts
+from planc_runtime.engine.usercode.loader import error_for, load_client, load_reference
+from planc_runtime.engine.usercode.object_store import ObjectStore
+from planc_runtime.errors import CannotRun, NotInstalled, PlancError
+from planc_runtime.history.history import History
+from planc_runtime.history.verdict import Verdict
+
+_MAX_THREADS = 256
+"""The maximum number of concurrent blocking calls, including those that never return."""
+
+
+class HostedClient(NamedTuple):
+    """A client that runs in this worker, with the context of its host."""
+
+    operations: Mapping[str, OperationSpec]
+    wire: PythonWire
+    context: Context
+
+
+class HostExecutor(NamedTuple):
+    """The context and thread pool for the functions that run on one host."""
+
+    context: Context
+    threads: Executor
+
+
+class Worker(asyncio.Protocol):
+    def __init__(self, places: HostContexts) -> None:
+        self._places = places
+        self._shelf = ObjectStore()
+        self._frames = serialization.Frames()
+        self._hands: dict[int, HostedClient] = {}
+        self._tasks: dict[int, asyncio.Task[None]] = {}
+        self._rooms: dict[str, HostExecutor] = {}
+        self._transport: asyncio.Transport | None = None
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        assert isinstance(transport, asyncio.Transport)
+        self._transport = transport
+
+    def connection_lost(self, trouble: Exception | None) -> None:
+        os._exit(0)
+
+    def data_received(self, data: bytes) -> None:
+        for frame in self._frames.feed(data):
+            number, what, *arguments = serialization.unpack(frame, self._shelf.names)
+            if what == "cancel":
+                if (task := self._tasks.get(number)) is not None:
+                    task.cancel()
+            elif what == "history":
+                self._shelf.learn(*arguments)
+            else:
+                self._begin(number, what, arguments)
+
+    def _begin(self, number: int, what: str, arguments: Sequence[Any]) -> None:
+        context = None
+        if what in ("ask", "prepare", "drop", "close"):
+            context = self._hands[arguments[0]].context
+        elif what == "call":
+            context = self._room(arguments[0]).context
+        work = getattr(self, f"_{what}")(*arguments)
+        task = asyncio.get_running_loop().create_task(self._answer(number, work), context=context)
+        self._tasks[number] = task
+
+    async def _answer(self, number: int, work: Any) -> None:
+        try:
+            answer = ("done", await work)
+        except asyncio.CancelledError:
+            answer = ("cancelled", None)
+        except NotSent as refusal:
+            answer = ("not sent", (str(refusal), refusal.word))
+        except TimeoutError:
+            answer = ("timeout", None)
+        except PlancError as trouble:
+            kinds = {CannotRun: "cannot", NotInstalled: "skip"}
+            kind = kinds.get(type(trouble), "failed")
+            answer = (kind, (trouble.message, trouble.help))
+        except Exception:
+            answer = ("broken", traceback.format_exc())
+        finally:
+            self._tasks.pop(number, None)
+        self._say(number, *answer)
+
+    def tell_strain(self, start: float, end: float) -> None:
+        """Report an overload of this process, which matters only if it runs clients."""
+        if self._hands:
+            self._say(0, "strain", (start, end))
+
+    def _say(self, number: int, kind: str, value: Any) -> None:
+        assert self._transport is not None
+        try:
+            data = serialization.pack((number, kind, value), self._shelf.reduce)
+        except Exception as trouble:
+            said = f"its result cannot be sent to planc: {type(trouble).__name__}: {trouble}"
+            data = serialization.pack((number, "failed", (said, "")), self._shelf.reduce)
+        self._transport.write(data)
+
+    # --- request handlers
+
+    async def _find(
+        self, reference: str, folders: Sequence[str], operations: Sequence[str] | None
+    ) -> None:
+        """Import a reference, to verify that it exists."""
+        places = list(map(Path, folders))
+        if operations is None:
+            load_reference(reference, places)
+        else:
+            load_client(reference, places, operations)
+
+    def _room(self, host: str) -> HostExecutor:
+        if host not in self._rooms:
+            place = self._places.of(host)
+            self._rooms[host] = HostExecutor(place.context, place.threads(_MAX_THREADS))
+        return self._rooms[host]
+
+    async def _call(
+        self, host: str, reference: str, arguments: Sequence[Any], folders: Sequence[str]
+    ) -> Any:
+        function = load_reference(reference, list(map(Path, folders)))
+        try:
+            if asyncio.iscoroutinefunction(function):
+                return await function(*arguments)
+            run = copy_context().run
+            loop = asyncio.get_running_loop()
+            result = await loop.run_in_executor(self._room(host).threads, run, function, *arguments)
+            return await result if asyncio.iscoroutine(result) else result
+        except Exception as trouble:
+            raise error_for(reference, trouble) from trouble
+
+    async def _judge(
+        self, prop: str, history: History, reference: str, folders: Sequence[str], chance: int
+    ) -> Verdict:
+        """Check a history with a user-defined model, and analyze the power of the check."""
+        from planc_runtime.checkers import HISTORY_CHECKS
+        from planc_runtime.checkers.budget import Budget
+        from planc_runtime.power import with_power
+
+        options = {"model": load_reference(reference, list(map(Path, folders)))}
+
+        def check() -> Verdict:
+            verdict = HISTORY_CHECKS[prop](history, options=options, budget=Budget())
+            return with_power(prop, verdict, history, options=options, rng=Random(chance))
+
+        return await asyncio.get_running_loop().run_in_executor(None, check)
+
+    async def _client(
+        self,
+        number: int,
+        name: str,
+        host: str,
+        reference: str,
+        folders: Sequence[str],
+        operations: dict[str, tuple[str, ...]],
+    ) -> None:
+        """Register a client. It opens no connection before its first operation."""
+        shapes = {op: OperationSpec(op, parameters) for op, parameters in operations.items()}
+        made = load_client(reference, list(map(Path, folders)), shapes)
+        spec = ClientSpec(name, "python", shapes, python=made)
+        place = self._places.of(host)
+        self._hands[number] = HostedClient(
+            shapes,
+            PythonWire(spec, place.thread, lambda said: self._say(0, "trouble", said)),
+            place.context,
+        )
+
+    async def _ask(
+        self, client: int, node: tuple[Any, ...], operation: str, arguments: Sequence[Any]
+    ) -> tuple[str, Any, str | None]:
+        hand = self._hands[client]
+        shape = hand.operations[operation]
+        scope = dict(zip(shape.parameters, arguments, strict=True))
+        reply = await hand.wire.ask(Endpoint(*node), shape, scope)
+        return reply.outcome.value, reply.value, reply.error
+
+    async def _prepare(self, client: int, node: tuple[Any, ...]) -> None:
+        await self._hands[client].wire.prepare(Endpoint(*node))
+
+    async def _drop(self, client: int, node: tuple[Any, ...]) -> None:
+        await self._hands[client].wire.drop(Endpoint(*node))
+
+    async def _close(self, client: int) -> None:
+        await self._hands[client].wire.close()
+        del self._hands[client]
+
+
+async def _serve(line: socket.socket, places: HostContexts) -> None:
+    loop = asyncio.get_running_loop()
+    _, workshop = await loop.connect_accepted_socket(lambda: Worker(places), line)
+    strain = OverloadMonitor(loop.time, busy_process)
+    strain.told = workshop.tell_strain
+    strain.begin()
+    await asyncio.Event().wait()
+
+
+def main() -> None:
+    folder, _, name = sys.argv[1].rpartition("/")
+    here = os.getcwd()
+    # A socket address is limited to 107 bytes, so connect by a relative name.
+    os.chdir(folder)
+    line = socket.socket(socket.AF_UNIX)
+    line.connect(name)
+    os.chdir(here)
+    _, passed, _, _ = socket.recv_fds(line, 1, 1)
+    asyncio.run(
+        _serve(line, HostContexts(name.removesuffix(".sock"), passed[0] if passed else None))
+    )

@@ -1,0 +1,320 @@
+"""RPC client for the worker process that runs user code."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import itertools
+import os
+import pickle
+import socket
+from collections.abc import Awaitable, Callable, Iterator, Sequence
+from pathlib import Path
+from typing import Any, NoReturn, Protocol, runtime_checkable
+
+from planc_runtime.clients.outcome import NoAnswer, NotSent
+from planc_runtime.engine.nodes.snapshots import RemoteObject
+from planc_runtime.engine.usercode import serialization
+from planc_runtime.engine.usercode.pickle_references import (
+    history_ref,
+    node_ref,
+    object_ref,
+    operation_ref,
+)
+from planc_runtime.errors import CannotRun, NotInstalled, StepFailed
+from planc_runtime.history.history import History
+from planc_runtime.history.operation import Operation
+
+_CONNECT_TIMEOUT = 60.0
+"""Seconds that the worker has to connect. It needs a fraction of a second on an idle host."""
+
+_TIMEOUTS = {"find": 60.0, "drop": 5.0, "close": 5.0}
+"""The timeouts of some requests in seconds, after which the worker's liveness is checked."""
+_STUCK = (
+    "the plan's Python blocks its worker process: a call holds the interpreter lock, or an async "
+    "function blocks"
+)
+_SHOWN = 10
+_CRASH = "Current thread 0x"
+"""The line with which faulthandler begins the stack of the crashed thread."""
+
+
+class WorkerProcess(Protocol):
+    """A running worker process."""
+
+    async def wait(self) -> int: ...
+
+    async def kill(self) -> None: ...
+
+
+@runtime_checkable
+class HasSnapshot(Protocol):
+    """An object that is sent as a snapshot of its current state."""
+
+    def seen(self) -> Any: ...
+
+
+StartProcess = Callable[[str], Awaitable[WorkerProcess]]
+
+
+class HistorySync:
+    """Tracker of the part of the history that a worker has received."""
+
+    def __init__(self, history: History) -> None:
+        self.history = history
+        self._known = 0
+        self._open: list[int] = []
+        self._last: Operation | None = None
+
+    def news(self) -> list[tuple[Any, ...]]:
+        """Return the fields of the operations that have started or completed since the last
+        call.
+        """
+        operations = self.history.operations
+        if self._last is not None and self._last.index != self._known - 1:
+            # Operations of other processes have been merged in, so send everything again.
+            self._known, self._open = 0, []
+        self._last = operations[-1] if operations else None
+        found = [i for i in self._open if operations[i].ended >= 0]
+        fresh = range(self._known, len(operations))
+        self._open = [i for i in [*self._open, *fresh] if operations[i].ended < 0]
+        self._known = len(operations)
+        return [_fields(operations[i]) for i in [*found, *fresh]]
+
+
+class WorkerClient(asyncio.Protocol):
+    """Connection to one worker. Responses may arrive in any order, and cancellation is
+    forwarded.
+    """
+
+    def __init__(self, host: str, log: Path, history: History, node: Callable[[str], Any]) -> None:
+        self._host = host
+        self._log = log
+        self._told = HistorySync(history)
+        self._names = {
+            node_ref.__name__: node,
+            operation_ref.__name__: history.operations.__getitem__,
+            history_ref.__name__: lambda: history,
+        }
+        self._frames = serialization.Frames()
+        self._numbers = itertools.count(1)
+        self._answers: dict[int, asyncio.Future[Any]] = {}
+        self._doing: dict[int, str] = {}
+        self._spoken_of_history = False
+        self._transport: asyncio.Transport | None = None
+        self._process: WorkerProcess | None = None
+        self._ended: asyncio.Task[None] | None = None
+        self.lost: str | None = None
+        """The reason why the worker is gone."""
+        self.troubles: Callable[[str], None] = lambda said: None
+        """Told what went wrong in the author's code where nobody waited for it."""
+        self.strained: Callable[[float, float], None] = lambda start, end: None
+        """Told when clients there had no time to spare, on the clock of the event loop."""
+
+    async def open(self, folder: Path, begin: StartProcess, seats: int | None) -> None:
+        """Start the worker, which connects to a socket in `folder`. Raises CannotRun.
+
+        `begin` starts the process with the socket's path as an argument. The optional descriptor is
+        passed to the worker, and lets it open sockets on the clients' hosts.
+        """
+        with _listening(folder, self._host) as (listener, path):
+            self._process = await begin(path)
+            ended = asyncio.ensure_future(self._process.wait())
+            accepted = asyncio.ensure_future(asyncio.get_running_loop().sock_accept(listener))
+            try:
+                await asyncio.wait(
+                    {ended, accepted}, timeout=_CONNECT_TIMEOUT, return_when=asyncio.FIRST_COMPLETED
+                )
+                if not accepted.done():
+                    raise CannotRun(
+                        "the worker process for the plan's Python did not start", help=self._words()
+                    )
+                line, _ = accepted.result()
+            finally:
+                accepted.cancel()
+                ended.cancel()
+        socket.send_fds(line, [b"!"], [] if seats is None else [seats])
+        await asyncio.get_running_loop().connect_accepted_socket(lambda: self, line)
+        self._ended = asyncio.create_task(self._watch(self._process))
+
+    async def ask(self, what: str, *arguments: Any, doing: str = "") -> Any:
+        """Send a request and wait for its response. `doing` names the request in a crash report.
+
+        Raises CannotRun, StepFailed, NotSent or TimeoutError, as the user code would in this
+        process.
+        """
+        try:
+            async with asyncio.timeout(_TIMEOUTS.get(what)) as limit:
+                return await self._ask(what, arguments, doing)
+        except TimeoutError:
+            if not limit.expired():
+                raise
+        if what == "find":
+            await self._give_up(f"the import of {doing} did not end within {_TIMEOUTS[what]:g} s")
+        # A client object may block on the network while closing, which need not delay others.
+        return None if await self._answers_still() else await self._give_up(_STUCK)
+
+    async def _ask(self, what: str, arguments: Sequence[Any], doing: str) -> Any:
+        if self.lost is not None:
+            raise CannotRun(self.lost, help=self._words())
+        number = next(self._numbers)
+        self._send(number, what, arguments)
+        answer = self._answers[number] = asyncio.get_running_loop().create_future()
+        self._doing[number] = doing
+        try:
+            kind, value = await answer
+        except asyncio.CancelledError:
+            if self.lost is None:
+                self._send(number, "cancel", ())
+            raise
+        finally:
+            del self._answers[number], self._doing[number]
+        return value if kind == "done" else _raise(kind, value)
+
+    async def _answers_still(self) -> bool:
+        """Return whether the worker still responds, by looking up a standard library function."""
+        try:
+            async with asyncio.timeout(_TIMEOUTS["drop"]):
+                await self._ask("find", ("json:loads", [], None), "")
+        except TimeoutError:
+            return False
+        return True
+
+    async def _give_up(self, why: str) -> NoReturn:
+        """Kill the worker. The next request starts a new one."""
+        assert self._process is not None
+        self.lost = why
+        await self._process.kill()
+        raise CannotRun(why, help=self._words())
+
+    async def close(self) -> None:
+        """Kill the worker, whatever it is doing."""
+        if self._transport is not None:
+            self._transport.close()
+        if self._process is not None:
+            await self._process.kill()
+        if self._ended is not None:
+            await self._ended
+
+    # --- the connection
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        assert isinstance(transport, asyncio.Transport)
+        self._transport = transport
+
+    def data_received(self, data: bytes) -> None:
+        for frame in self._frames.feed(data):
+            number, kind, value = serialization.unpack(frame, self._names)
+            if kind == "trouble":
+                self.troubles(value)
+            elif kind == "strain":
+                self.strained(*value)
+            elif (answer := self._answers.get(number)) is not None and not answer.done():
+                answer.set_result((kind, value))
+
+    def _send(self, number: int, what: str, arguments: Sequence[Any]) -> None:
+        assert self._transport is not None
+        self._spoken_of_history = False
+        try:
+            data = serialization.pack((number, what, *arguments), self._reduce)
+            if self._spoken_of_history:
+                self._transport.write(
+                    serialization.pack((0, "history", self._told.news()), self._reduce)
+                )
+        except (pickle.PicklingError, TypeError, AttributeError) as trouble:
+            raise StepFailed(f"this cannot be passed to the plan's Python: {trouble}") from None
+        self._transport.write(data)
+
+    def _reduce(self, thing: Any) -> Any:
+        """Return how an object is pickled for the worker. See `Pickler.reducer_override`."""
+        history = self._told.history
+        if thing is history:
+            self._spoken_of_history = True
+            return history_ref, ()
+        if isinstance(thing, Operation) and _is_in(history, thing):
+            self._spoken_of_history = True
+            return operation_ref, (thing.index,)
+        if isinstance(thing, RemoteObject):
+            return object_ref, (thing.number,)
+        if isinstance(thing, HasSnapshot):
+            return serialization.identity, (thing.seen(),)
+        if serialization.is_data(thing):
+            return serialization.reduce_data(thing)
+        if (same := serialization.reduce_to_builtin(thing)) is not None:
+            return same
+        raise pickle.PicklingError(f"a {type(thing).__name__} is not plain data")
+
+    async def _watch(self, process: WorkerProcess) -> None:
+        """Fail all pending requests when the worker exits, naming the calls that were in
+        progress.
+        """
+        status = await process.wait()
+        busy = ", ".join(dict.fromkeys(filter(None, self._doing.values())))
+        how = f"signal {-status}" if status < 0 else f"status {status}"
+        self.lost = self.lost or f"the plan's Python ended its process with {how}" + (
+            f" during {busy}" if busy else ""
+        )
+        for answer in self._answers.values():
+            if not answer.done():
+                answer.set_result(("cannot", (self.lost, self._words())))
+
+    def _words(self) -> str:
+        """Return the path of the worker's log, with its crash trace or its last lines."""
+        try:
+            lines = self._log.read_text(encoding="utf-8", errors="replace").splitlines()
+        except OSError:
+            lines = []
+        # The innermost call comes first.
+        crash = next((n for n, line in enumerate(lines) if line.startswith(_CRASH)), None)
+        told = lines[-_SHOWN:] if crash is None else lines[crash:][:_SHOWN]
+        shown = "".join(f"\n    {line}" for line in told)
+        return f"its output is in {self._log}{':' if shown else ''}{shown}" if lines else ""
+
+
+def _raise(kind: str, value: Any) -> NoReturn:
+    """Raise the exception that the worker reported."""
+    match kind:
+        case "not sent":
+            reason, word = value
+            refusal = NotSent(reason)
+            refusal.word = word
+            raise refusal
+        case "timeout":
+            raise TimeoutError
+        case "cancelled":
+            raise NoAnswer("it cancelled itself")
+        case "failed":
+            raise StepFailed(value[0], help=value[1])
+        case "skip":
+            raise NotInstalled(value[0], help=value[1])
+        case "cannot":
+            raise CannotRun(value[0], help=value[1])
+    raise RuntimeError(value)
+
+
+def _fields(operation: Operation) -> tuple[Any, ...]:
+    values = {name: getattr(operation, name) for name in Operation.__slots__}
+    return tuple({**values, "outcome": operation.outcome.value}.values())
+
+
+def _is_in(history: History, operation: Operation) -> bool:
+    known = 0 <= operation.index < len(history)
+    return known and history[operation.index] is operation
+
+
+@contextlib.contextmanager
+def _listening(folder: Path, name: str) -> Iterator[tuple[socket.socket, str]]:
+    """Listen on a Unix socket in a folder whose path may exceed the address limit of 107 bytes."""
+    descriptor = os.open(folder, os.O_PATH | os.O_DIRECTORY)
+    listener = socket.socket(socket.AF_UNIX)
+    path = folder / f"{name}.sock"
+    try:
+        path.unlink(missing_ok=True)
+        listener.bind(f"/proc/self/fd/{descriptor}/{path.name}")
+        listener.listen(1)
+        listener.setblocking(False)
+        yield listener, str(path)
+    finally:
+        listener.close()
+        os.close(descriptor)
+        path.unlink(missing_ok=True)

@@ -1,0 +1,132 @@
+"""Store of baseline runs, for measures whose own run has no fault-free part to compare with.
+
+Each expectation has a file in `.planc/baselines`, which is valid only for the CPUs, memory and
+kernel that produced it. The first runs stay the baseline until `planc run --new-baseline`. A moving
+baseline would let a system get slower without limit, in steps below the threshold.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import json
+import os
+import platform
+from collections.abc import Sequence
+from dataclasses import dataclass
+from math import nan
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from planc_vocabulary.formats import BASELINE, TooNew, require_known
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+FOLDER = Path(".planc", "baselines")
+NEEDED = 3
+"""The number of runs in a baseline."""
+
+
+@dataclass(frozen=True, slots=True)
+class Runs:
+    length: float = nan
+    """The length of a block in seconds."""
+    values: tuple[Sequence[float], ...] = ()
+    """The measure of each block, for each run."""
+    needed: int = NEEDED
+
+    @property
+    def enough(self) -> bool:
+        return len(self.values) >= self.needed
+
+
+class BaselineStore:
+    """The baseline file of one expectation."""
+
+    def __init__(self, path: Path, machine: str, *, renew: bool, may_keep: bool) -> None:
+        self.path = path
+        self._machine = machine
+        self._renew = renew
+        self._not_kept = "" if may_keep else ", because a bug is planted or a control is applied"
+        """The reason why this run must not be stored. Empty if it may be."""
+
+    @classmethod
+    def of(cls, stage: Stage, text: str) -> BaselineStore:
+        summary, options = stage.summary, stage.options
+        backend = stage.world.name
+        # Simulated time is the same everywhere.
+        machine = backend if backend == "sim" else fingerprint()
+        name = "\n".join((summary.plan, summary.test, text, backend, f"{options.stretch:g}"))
+        file = hashlib.sha256(name.encode()).hexdigest()[:24]
+        return cls(
+            stage.root / FOLDER / f"{file}.json",
+            machine,
+            # Only the first of several repetitions resets the baseline.
+            renew=options.new_baseline and summary.repeat == 0,
+            # A deliberately broken system must not become the baseline.
+            may_keep=options.plant is None and options.control is None,
+        )
+
+    def read(self) -> Runs:
+        """Return the stored runs, or none if the file is from another host or is invalid."""
+        if self._renew:
+            return Runs()
+        try:
+            data = json.loads(self.path.read_text(encoding="utf-8"))
+            require_known(self.path.name, data, BASELINE)
+            if data["machine"] != self._machine:
+                return Runs()
+            values = tuple(tuple(float(each) for each in run) for run in data["values"])
+            return Runs(float(data["length"]), values) if all(values) else Runs()
+        except TooNew as newer:
+            self._not_kept = f": {newer}"
+            return Runs()
+        except (OSError, ValueError, KeyError, TypeError):
+            return Runs()
+
+    def keep(self, runs: Runs) -> str:
+        """Write the runs atomically, and return a phrase that says whether this run was stored."""
+        if self._not_kept:
+            return f"not kept as a baseline{self._not_kept}"
+        data = {
+            "version": BASELINE,
+            "machine": self._machine,
+            "length": runs.length,
+            "values": runs.values,
+        }
+        aside = self.path.with_suffix(f".{os.getpid()}")
+        try:
+            self.path.parent.mkdir(parents=True, exist_ok=True)
+            aside.write_text(json.dumps(data), encoding="utf-8")
+            aside.replace(self.path)
+        except OSError as trouble:
+            with contextlib.suppress(OSError):
+                aside.unlink(missing_ok=True)
+            return f"not kept as a baseline: {trouble.strerror}"
+        return "kept as a baseline"
+
+
+def fingerprint() -> str:
+    """Identify this host by the properties that determine its speed."""
+    parts = (
+        _read("/etc/machine-id"),
+        _processor(),
+        str(len(os.sched_getaffinity(0))),
+        str(os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") >> 30),
+        platform.release(),
+        ".".join(platform.python_version_tuple()[:2]),
+    )
+    return hashlib.sha256("\n".join(parts).encode()).hexdigest()[:24]
+
+
+def _processor() -> str:
+    lines = _read("/proc/cpuinfo").splitlines()
+    return next((line for line in lines if line.startswith("model name")), platform.machine())
+
+
+def _read(path: str) -> str:
+    try:
+        return Path(path).read_text(encoding="utf-8", errors="replace").strip()
+    except OSError:
+        return ""

@@ -1,0 +1,111 @@
+"""Classification of expectations as safety properties or service levels.
+
+A planted bug that violates an invariant should be caught by that invariant. If only availability
+dropped, the bug was detected by luck, and a changed timeout may hide it. The mutation matrix uses
+this classification to distinguish the two cases.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from planc_runtime.errors import StepFailed
+from planc_runtime.history.judged import judged_operation
+from planc_runtime.history.operation import Operation
+from planc_runtime.history.verdict import Concern
+from planc_runtime.plan.answers import CommonAnswer, DataAnswer
+from planc_runtime.plan.endings import Ends
+from planc_runtime.plan.expectations import (
+    AcknowledgedWrites,
+    HistoryIs,
+    HistoryOf,
+    IllegalRefused,
+    Measure,
+    Near,
+    NoLogLine,
+    NotSlower,
+)
+from planc_runtime.plan.expr import Binary, Expr, Var
+
+SERVED = frozenset(
+    {"availability", "availability over time", "goodput", "throughput", "throughput in bytes"}
+)
+"""Measures that grow with the amount of service."""
+OF_NODES = frozenset({"metric", "memory growth", "open files", "open files growth"})
+"""Measures of a node's own resources and counters. Exceeding their bound indicates a leak."""
+MIRRORED = {"<": ">", "<=": ">=", ">": "<", ">=": "<="}
+
+
+class WaitTimedOut(StepFailed):
+    """The condition that a step waited for did not become true in time."""
+
+
+def concern_of(expectation: Any) -> Concern:
+    """Return SERVICE for an expectation on a performance measure, and SAFETY otherwise."""
+    match expectation:
+        case Measure(name=name) if name in OF_NODES:
+            return Concern.SAFETY
+        case Binary() if refuses_service(expectation):
+            return Concern.SAFETY
+        case Near(measure=measure):
+            return concern_of(measure)
+        case Measure() | NotSlower():
+            return Concern.SERVICE
+        case Expr() if any(concern_of(p) is Concern.SERVICE for p in expectation.parts()):
+            return Concern.SERVICE
+    return Concern.SAFETY
+
+
+def is_invariant(expectation: Any) -> bool:
+    """Return whether a failure of an expectation is a safety violation at any load or size.
+
+    Measures and plain conditions are thresholds instead: `find largest` looks for where they fail.
+    """
+    match expectation:
+        case HistoryIs(holds=holds):
+            return holds
+        case AcknowledgedWrites(lost=lost):
+            return not lost
+        case HistoryOf() | NoLogLine() | IllegalRefused():
+            return True
+        case Binary(symbol="==") if refuses_service(expectation):
+            return True
+    return isinstance(expectation, Expr) and any(map(is_invariant, expectation.parts()))
+
+
+def compares_data(expectation: Any, calls: Sequence[Operation]) -> bool:
+    """Return whether an expectation tests the value of a read for equality.
+
+    An overloaded service may fail a read or evict a key, but a wrong value is a safety violation.
+    `calls` are the operations that the expectation itself has sent.
+    """
+    match expectation:
+        case Ends(has=Binary(symbol="==") as has) if any(map(_is_value, has.parts())):
+            sent = map(judged_operation, calls)
+            return bool(calls) and all(o.f == "read" and o.value is not None for o in sent)
+        case Binary(symbol="=="):
+            return any(map(_is_data, expectation.parts()))
+    return False
+
+
+def _is_value(side: Expr) -> bool:
+    return isinstance(side, Var) and side.name == "value"
+
+
+def _is_data(side: Expr) -> bool:
+    if isinstance(side, CommonAnswer):
+        return all(map(_is_data, side.parts()))
+    return isinstance(side, DataAnswer)
+
+
+def refuses_service(wanted: Binary) -> bool:
+    """Return whether an upper bound is set on service, as in "a minority acknowledges nothing"."""
+    left, symbol, right = wanted.left, wanted.symbol, wanted.right
+    if not isinstance(left, Measure):
+        left, symbol, right = right, MIRRORED.get(symbol, symbol), left
+    if not isinstance(left, Measure) or left.name not in SERVED:
+        return False
+    return symbol in ("<", "<=") or (
+        symbol == "==" and isinstance(right, int | float) and not right
+    )

@@ -1,0 +1,113 @@
+"""Checks that the evidence of a pass spans the run's faults. Otherwise the pass is inconclusive."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from planc_runtime.checkers.fencing import is_accepted
+from planc_runtime.checkers.spans import Evidence, Fault
+from planc_runtime.faults.active import HEALED_BY_START
+from planc_runtime.history.history import History
+from planc_runtime.history.judged import judged_form
+from planc_runtime.history.operation import READS
+from planc_runtime.history.verdict import Result, Verdict
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.results.summary import FaultSummary
+
+OF_MESSAGES = frozenset({"at-least-once", "exactly-once", "queue-total"})
+_OF_DATA = OF_MESSAGES | {"linearizable", "set-total", "counter-total"}
+"""Properties that a system breaks if it forgets its data."""
+_OF_SEQUENCES = {"unique-ids": "id", "fenced": "token"}
+"""Properties that a system breaks if it resets a counter."""
+
+
+def faults_of(records: Sequence[FaultSummary], nodes: int) -> list[Fault]:
+    """Return the injected faults of a scenario that has this number of nodes."""
+    return [
+        Fault(
+            each.name,
+            each.start,
+            each.end,
+            tuple(each.targets),
+            restarts=each.kind in HEALED_BY_START,
+            alone=nodes == 1,
+            line=each.line,
+        )
+        for each in records
+        if each.hold is not InjectionStatus.SKIPPED and each.kind != "start"
+    ]
+
+
+def _restarts(faults: Sequence[Fault]) -> list[Fault]:
+    return [fault for fault in faults if fault.restarts and fault.end is not None]
+
+
+def durable_across(
+    verdict: Verdict, histories: Sequence[History], faults: Sequence[Fault]
+) -> Verdict:
+    """Return a verdict on durability if data from before each fault was read after it."""
+    if verdict.result is not Result.PASSED or not faults:
+        return verdict
+    evidence = Evidence(map(judged_form, histories))
+    if unspanned := evidence.unspanned(faults):
+        return _inconclusive(verdict, _not_read_back(unspanned[0], evidence))
+    if early := evidence.premature(faults):
+        reason = f"no write had been acknowledged before {early}, so it had nothing to lose"
+        return _inconclusive(verdict, f"{reason}: inject it later, or write first")
+    return verdict
+
+
+def lacks_survivors(history: History, faults: Sequence[Fault]) -> bool:
+    """Return whether some restart is not followed by a read of data from before it."""
+    restarts = _restarts(faults)
+    return bool(restarts) and bool(Evidence([judged_form(history)]).unspanned(restarts))
+
+
+def holds_across(prop: str, verdict: Verdict, history: History, faults: Sequence[Fault]) -> Verdict:
+    """Return the verdict on a property if the run could have shown data loss in a restart.
+
+    One restart per statement is enough.
+    """
+    restarts = _restarts(faults)
+    if verdict.result is not Result.PASSED or not restarts:
+        return verdict
+    if prop in _OF_DATA:
+        evidence = Evidence([judged_form(history)])
+        threats = [fault for fault in restarts if evidence.threatens(fault)]
+        tested = {fault.line for fault in threats if evidence.spans(fault, healed=False)}
+        untested = [fault for fault in threats if fault.line not in tested]
+        return (
+            _inconclusive(verdict, _not_read_back(untested[0], evidence)) if untested else verdict
+        )
+    if noun := _OF_SEQUENCES.get(prop):
+        issued = [
+            o.invoked
+            for o in judged_form(history)
+            if is_accepted(o) and o.value is not None and o.f not in READS
+            if prop != "fenced" or o.f == "acquire"
+        ]
+        threats = [fault for fault in restarts if min(issued) < fault.start] if issued else []
+        tested = {fault.line for fault in threats if max(issued) >= fault.start}
+        if untested := [fault for fault in threats if fault.line not in tested]:
+            reason = f"no {noun} was given out after {untested[0]}, so none could be repeated"
+            return _inconclusive(verdict, f"{reason}: let the load go on after the restart")
+    return verdict
+
+
+def _not_read_back(fault: Fault, evidence: Evidence) -> str:
+    verbs = {operation.f for operation in evidence.changes}
+    if verbs <= {"enqueue", "push"}:
+        return (
+            f"no message that was acknowledged before {fault} came out after it, so a loss could "
+            "not be seen: let a backlog build up, with more producers than consumers"
+        )
+    if verbs <= {"increment", "decrement"}:
+        fix = "count more before the fault, and read after it"
+    else:
+        fix = "write a key before the fault, do not overwrite it, and read it afterwards"
+    return f"nothing that was acknowledged before {fault} was read back after it: {fix}"
+
+
+def _inconclusive(verdict: Verdict, reason: str) -> Verdict:
+    """Return an inconclusive verdict, without the power analysis of the pass that it replaces."""
+    return Verdict(Result.INCONCLUSIVE, reason, verdict.wanted)

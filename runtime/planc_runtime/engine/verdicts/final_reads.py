@@ -1,0 +1,353 @@
+"""The final reads, which read every written key after all faults have been healed.
+
+An unreadable key is not a lost write. A probe write must therefore be acknowledged and read back
+first: a cluster that does not serve at all is unavailable, and its data is not checked. A cluster
+that acknowledges the probe but never returns it does serve, and is losing writes.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Collection, Hashable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from planc_runtime.checkers.final_reads import NO_NEW_KEYS
+from planc_runtime.checkers.order import changed_nothing
+from planc_runtime.checkers.tally import COUNTS
+from planc_runtime.checkers.values import canonical
+from planc_runtime.clients.connect import connect
+from planc_runtime.clients.spec import Endpoint
+from planc_runtime.engine.clients.absent_keys import is_not_found
+from planc_runtime.engine.clients.call_recording import complete_operation
+from planc_runtime.engine.clients.factory import client_spec, endpoints, served_by
+from planc_runtime.engine.loads.reserved_keys import (
+    first_reserved,
+    has_fixed_keys,
+    is_reserved,
+    operation_of,
+    reader_of,
+)
+from planc_runtime.history.absent import NOT_THERE
+from planc_runtime.history.history import History
+from planc_runtime.history.judged import judged_operation
+from planc_runtime.history.operation import Operation as Recorded
+from planc_runtime.interfaces.client import Connection
+from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.plan.nouns import Client, Operation, Workload
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+RECOVERY_TIMEOUT = 15.0
+"""Seconds in which a healed cluster must serve again."""
+_SILENCE = 5.0
+"""Further seconds without an answer after which the remaining keys stay unread."""
+PAUSE = 0.1
+PROBE = "planc-probe"
+_STORES = frozenset({"write", "cas", "append"})
+_VERIFIABLE = _STORES | COUNTS | {"delete", "add", "remove"}
+"""The changes whose persistence a final read can verify."""
+_Arguments = tuple[Any, ...]
+
+
+async def read_finals(stage: Stage, *, each_node: bool = False) -> str | None:
+    """Read every written key, optionally from each node. Return why that was impossible, or None.
+
+    Keys that could not be read are recorded as unread, and the checker leaves them undecided.
+    """
+    reasons = [] if stage.workloads else ["no workload was run"]
+    for workload in _driven(stage):
+        reader = _reader(workload, stage)
+        if reader is None:
+            reasons.append(_unreadable(workload.client))
+            continue
+        probe = _Probe() if has_fixed_keys(workload, stage) else await reader.probe()
+        if probe.error:
+            reasons.append(f"the cluster {workload.on.name} did not serve again {probe.error}")
+            continue
+        written = _written(workload, stage)
+        for node in [each.node for each in reader.endpoints] if each_node else [None]:
+            await reader.beginning_at(probe.node).read(written, node)
+        if not probe.read_back:
+            _excuse_reserved(workload, stage)
+    return reasons[0] if reasons else None
+
+
+async def read_finals_of_calls(stage: Stage, *, each_node: bool) -> None:
+    """In a scenario without a load, read every key that calls changed into its history."""
+    for reader, written in _of_calls_alone(stage):
+        for node in [each.node for each in reader.endpoints] if each_node else [None]:
+            await reader.read(written, node)
+
+
+async def read_survivors(stage: Stage, patience: float) -> None:
+    """Read the data that should have survived the faults: a load's reserved keys, or else all
+    keys.
+    """
+    for workload in _driven(stage):
+        if (reader := _reader(workload, stage)) is None:
+            continue
+        written, first = _written(workload, stage), first_reserved(workload, stage)
+        reserved = [args for args in written if args and is_reserved(args[0], first)]
+        found = await reader.read(reserved or written, patience=patience)
+        if reserved and not found and not (await reader.probe(patience)).read_back:
+            _excuse_reserved(workload, stage)
+
+
+async def read_again(stage: Stage, keys: Collection[Hashable] | None) -> None:
+    """Repeat the final reads of some keys or of all, each at the node that answered it."""
+    answered = [o for o in stage.history if o.f == "final_read" and o.outcome is Outcome.OK]
+    nodes = dict.fromkeys(o.node for o in answered)
+    asked = {(canonical(o.key), o.node) for o in answered}
+    of_loads = [(_reader(each, stage), _written(each, stage)) for each in _driven(stage)]
+    for reader, arguments in (*of_loads, *_of_calls_alone(stage)):
+        if reader is None:
+            continue
+        written = {canonical(args[0] if args else None): args for args in arguments}
+        for node in nodes:
+            wanted = [
+                args
+                for key, args in written.items()
+                if (key, node) in asked and (keys is None or key is None or key in keys)
+            ]
+            await reader.read(wanted, node, patience=0.0)
+
+
+class _Probe(NamedTuple):
+    read_back: bool = True
+    error: str = ""
+    """The reason why the cluster does not serve. Empty if it does."""
+    node: str | None = None
+    """The node that answered last."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Reader:
+    """Reader that makes final reads with one client on one cluster and records them in a
+    history.
+    """
+
+    stage: Stage
+    client: Client
+    endpoints: Sequence[Endpoint]
+    history: History
+    stream: tuple[Any, ...]
+    """The name of its random stream."""
+
+    def beginning_at(self, node: str | None) -> _Reader:
+        """Return a reader that tries a given node first."""
+        return replace(self, endpoints=sorted(self.endpoints, key=lambda each: each.node != node))
+
+    def _connect(self, node: str | None = None) -> Connection:
+        where = [each for each in self.endpoints if each.node == node] or self.endpoints
+        spec, rng = client_spec(self.client, self.stage), self.stage.rng(*self.stream)
+        return connect(spec, where, clock=self.stage.world.now, rng=rng)
+
+    async def probe(self, patience: float = RECOVERY_TIMEOUT) -> _Probe:
+        """Wait until the cluster acknowledges a write and returns it."""
+        write, read = operation_of(self.client, "write"), _keyed_read(self.client)
+        if write is None or read is None or len(write.parameters) != 2:
+            return _Probe()
+        now, absences = self.stage.world.now, self.stage.absences
+        deadline, number, error, node = now() + patience, 0, "", None
+        connection = self._connect()
+        try:
+            while now() < deadline:
+                number += 1
+                # An interface may accept only strings or only numbers, so the probe alternates.
+                value = f"probe-{number}" if number % 2 else number
+                pair = (PROBE, value) if write.meaning.in_order else (value, PROBE)
+                asked, reply = write, await connection.invoke(write.name, pair)
+                if reply.succeeded:
+                    asked, reply = read, await connection.invoke(read.name, (PROBE,))
+                    reply = absences.interpreted(self.client, read.name, reply)
+                    if reply.outcome is Outcome.OK and canonical(reply.value) == canonical(value):
+                        return _Probe(node=reply.node)
+                node = reply.node
+                ending = f"`{asked.name}` ended with {reply.error or 'a refusal'}"
+                error = "" if reply.succeeded else f"within {patience:g} s: {ending}"
+                await asyncio.sleep(PAUSE)
+        finally:
+            await connection.close()
+        return _Probe(False, error, node)
+
+    async def read(
+        self,
+        keys: Sequence[_Arguments],
+        node: str | None = None,
+        patience: float = RECOVERY_TIMEOUT,
+    ) -> bool:
+        """Read keys from one node or from any, and return whether any key had a value.
+
+        After one failed key the remaining keys are tried without retries, and only for a limited
+        time.
+        """
+        if not keys:
+            return False
+        process, found, wait = next(self.stage.processes), False, patience
+        connection, now = self._connect(node), self.stage.world.now
+        answered = now()
+        try:
+            for args in keys:
+                last = await self._read(connection, args, process, wait, node)
+                wait, answered = (
+                    (patience, now()) if last.outcome is Outcome.OK else (0.0, answered)
+                )
+                if now() - answered > patience + _SILENCE:
+                    break
+                found = found or last.value is not None
+        finally:
+            await connection.close()
+        return found
+
+    async def _read(
+        self, connection: Connection, args: _Arguments, process: int, wait: float, node: str | None
+    ) -> Recorded:
+        """Read one key until it succeeds or time runs out. Record each attempt and return the
+        last.
+        """
+        stage, read = self.stage, operation_of(self.client, "read")
+        assert read is not None
+        deadline = stage.world.now() + wait
+        while True:
+            now = stage.world.now()
+            operation = self.history.begin(Recorded(-1, process, "final_read", args, now, now))
+            reply = await connection.invoke(read.name, args)
+            absent = is_not_found(self.client, read.name, reply)
+            reply = stage.absences.interpreted(self.client, read.name, reply)
+            complete_operation(operation, reply, stage, self.history)
+            operation.node = operation.node or node
+            if absent or operation.outcome is Outcome.OK or stage.world.now() >= deadline:
+                return operation
+            await asyncio.sleep(PAUSE)
+
+
+def _reader(workload: Workload, stage: Stage) -> _Reader | None:
+    client = reader_of(workload, stage)
+    if client is None:
+        return None
+    where = endpoints_of(client, workload.on.name, stage)
+    return _Reader(stage, client, where, stage.history, ("final reads", workload.name))
+
+
+def _of_calls_alone(stage: Stage) -> Iterator[tuple[_Reader, list[_Arguments]]]:
+    """In a scenario without a load, yield a reader for each client and the keys that it changed."""
+    for cluster, called in () if stage.workloads else stage.called.items():
+        written: dict[Client, dict[Hashable, _Arguments]] = {}
+        for call, client in zip(map(judged_operation, called.history), called.clients, strict=True):
+            if call.f in _VERIFIABLE and _keyed_read(client):
+                written.setdefault(client, {})[canonical(call.key)] = (call.key,)
+        for client, keys in written.items():
+            where, stream = endpoints_of(client, cluster, stage), ("final reads", client.name)
+            yield _Reader(stage, client, where, stage.history, stream), list(keys.values())
+
+
+def endpoints_of(client: Client, cluster: str, stage: Stage) -> list[Endpoint]:
+    """Return the endpoints of a client in one cluster."""
+    nodes = stage.nodes_of(cluster)
+    return endpoints(client, served_by(client, nodes) or nodes, stage)
+
+
+def _unreadable(client: Client) -> str:
+    read = operation_of(client, "read")
+    if read is None:
+        return f"client {client.name} has no `read`, so nothing can be read back"
+    return f"`{read.name}` takes more than a key, so nothing can be read back"
+
+
+def _excuse_reserved(workload: Workload, stage: Stage) -> None:
+    """Void the final reads of reserved keys where the store has never held any undeclared key.
+
+    An `update` of a row that does not exist is acknowledged, and is no lost write.
+    """
+    first = first_reserved(workload, stage)
+    finals = stage.history.of_workload(workload.name).of_operation("final_read")
+    reads = [o for o in finals if is_reserved(o.key, first)]
+    if not any(_was_written(read, stage) for read in reads):
+        for read in reads:
+            read.outcome, read.error = Outcome.FAIL, NO_NEW_KEYS
+
+
+def _was_written(read: Recorded, stage: Stage) -> bool:
+    found = canonical(read.value)
+    writes = (o for o in stage.history if o.workload and o.key == read.key)
+    return found is not None and any(found in map(canonical, o.args) for o in writes)
+
+
+def _keyed_read(client: Client) -> Operation | None:
+    read = operation_of(client, "read")
+    return read if read is not None and len(read.parameters) == 1 else None
+
+
+def _driven(stage: Stage) -> list[Workload]:
+    return list({w.name: w for w in stage.workloads}.values())
+
+
+def _written(workload: Workload, stage: Stage) -> list[_Arguments]:
+    """Return the arguments of one read for each key that was written, in order of first writing."""
+    client = reader_of(workload, stage)
+    if client is None or _keyed_read(client) is None:
+        return [()]
+    reads = {name for name, o in workload.client.operations.items() if o.meaning.verb == "read"}
+    writes = (o for o in stage.history if o.workload == workload.name and o.f not in reads)
+    return list(dict.fromkeys((operation.key,) for operation in writes if operation.args))
+
+
+async def read_called(stage: Stage) -> list[History]:
+    """Read back the keys that only calls wrote; return their history, one for each cluster."""
+    found = []
+    for cluster, called in list(stage.called.items()):
+        loads = [each for each in _driven(stage) if each.on.name == cluster]
+        calls = [judged_operation(each) for each in called.history]
+        others = {
+            canonical(key) for each in loads for args in _written(each, stage) for key in args
+        }
+        # Other properties check the final state of queues and locks.
+        others |= {canonical(o.key) for o in calls if o.f not in _VERIFIABLE | {"watch", "read"}}
+        readers = {
+            canonical(o.key): client
+            for o, client in zip(calls, called.clients, strict=True)
+            if o.f != "read" and _keyed_read(client)
+        }
+        # Members and users are added and deleted too, by clients that read nothing.
+        data = readers.keys() | {canonical(o.key) for o in calls if o.f in _STORES}
+        judged = data - others
+        last = {
+            canonical(o.key): o
+            for o in calls
+            if o.outcome is Outcome.OK
+            and o.f in _VERIFIABLE - {"remove"}
+            and not changed_nothing(o)
+            and canonical(o.key) in judged
+        }
+        # Another client may read another thing under the same key.
+        history = History(
+            [
+                replace(o)
+                for o, client in zip(calls, called.clients, strict=True)
+                if canonical(o.key) in last
+                and (o.f != "read" or readers.get(canonical(o.key)) is client)
+            ]
+        )
+        for index, operation in enumerate(history):
+            operation.index = index
+        history.columns.events = called.history.columns.events
+        deadline = stage.world.now() + RECOVERY_TIMEOUT
+        probed: set[Client] = set()
+        for key, write in last.items():
+            if key in readers:
+                where = endpoints_of(readers[key], cluster, stage)
+                stream = ("final reads of calls", write.index)
+                reader = _Reader(stage, readers[key], where, history, stream).beginning_at(
+                    write.node
+                )
+                await reader.read([(write.key,)], patience=deadline - stage.world.now())
+                # A 404 shows a loss only if the read can find a key at all, which the probe tests.
+                unproven = history.operations[-1].error in NOT_THERE and reader.client not in probed
+                if unproven:
+                    probed.add(reader.client)
+                    await reader.probe(_SILENCE)
+                    await reader.read([(write.key,)], patience=0.0)
+        found += [history] if last else []
+    return found

@@ -1,0 +1,195 @@
+"""Correction of measures for the time in which planc was overloaded or the nodes lacked CPU time.
+
+A measure is computed twice: as recorded, and on a clock that almost stops while planc is overloaded
+(`engine.overload.detector`). On that clock, responses are not late because planc was slow to read
+them, and operations do not time out because it was slow to send them. If the two verdicts differ,
+the result is inconclusive.
+
+A failure is computed a third time, without the time in which the nodes waited for a CPU
+(`engine.overload.cpu_waits`). It stands only if it is still a failure.
+"""
+
+from __future__ import annotations
+
+import itertools
+from bisect import bisect_right
+from collections.abc import Callable, Iterable
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from planc_runtime.engine.overload.cpu_waits import CpuWaits
+from planc_runtime.engine.overload.detector import OVERLOAD_SHARE
+from planc_runtime.engine.verdicts.load_timeline import timeline_of
+from planc_runtime.history.history import History
+from planc_runtime.history.operation import Operation
+from planc_runtime.history.verdict import Result, Verdict
+from planc_runtime.history.windows import Intervals, Timeline, Window
+from planc_runtime.workloads import Load
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.stage import Stage
+
+DISCOUNT = 0.999
+"""The fraction of overloaded time that is discounted. It is below 1 so that rates stay finite."""
+TIMEOUT_ERRORS = ("timeout", "never sent", "no connection")
+"""The prefixes of errors that only mean that time ran out."""
+REACHED = 0.95
+"""The fraction of the requested rate that counts as reaching it."""
+
+
+CATCH_UP = 0.01
+"""Seconds after an overload in which planc is still catching up."""
+
+
+class OverloadCorrection:
+    """A view of a run with some time spans discounted. Without spans it is the run as recorded."""
+
+    def __init__(self, breathless: Iterable[tuple[float, float]] = ()) -> None:
+        self.breathless = Intervals.union(breathless)
+        self._starts = [start for start, _ in self.breathless.spans]
+        lengths = (end - start for start, end in self.breathless.spans)
+        self._lost = list(itertools.accumulate(lengths, initial=0.0))
+
+    def history(self, history: History) -> History:
+        if not self._starts:
+            return history
+        return History([self._seen(each) for each in history if not self.is_ours(each)])
+
+    def timeline(self, timeline: Timeline) -> Timeline:
+        if not self._starts:
+            return timeline
+        return replace(
+            timeline,
+            start=self._moment(timeline.start),
+            end=self._moment(timeline.end),
+            faults=[
+                replace(each, start=self._moment(each.start), end=self._end(each.end))
+                for each in timeline.faults
+            ],
+            marks={name: self._moment(at) for name, at in timeline.marks.items()},
+            loads=None if timeline.loads is None else self._spans(timeline.loads),
+        )
+
+    def _spans(self, intervals: Intervals) -> Intervals:
+        return Intervals(tuple((self._moment(a), self._moment(b)) for a, b in intervals.spans))
+
+    def _moment(self, at: float) -> float:
+        """Convert a recorded time to the corrected clock."""
+        place = bisect_right(self._starts, at) - 1
+        if place < 0:
+            return at
+        start, end = self.breathless.spans[place]
+        return at - DISCOUNT * (self._lost[place] + min(at, end) - start)
+
+    def _end(self, at: float | None) -> float | None:
+        return None if at is None else self._moment(at)
+
+    def _seen(self, operation: Operation) -> Operation:
+        return replace(
+            operation,
+            intended=self._moment(operation.intended),
+            invoked=self._moment(operation.invoked),
+            completed=self._end(operation.completed),
+        )
+
+    def is_ours(self, operation: Operation) -> bool:
+        """Return whether an operation timed out while planc was overloaded."""
+        if operation.completed is None or not (operation.error or "").startswith(TIMEOUT_ERRORS):
+            return False
+        return self.breathless.touches(operation.completed - CATCH_UP, operation.completed)
+
+
+class _ContentionCorrection(OverloadCorrection):
+    """The best case of a run if the nodes had never waited for a CPU."""
+
+    def __init__(self, discounted: Iterable[tuple[float, float]], waits: CpuWaits) -> None:
+        self._overloaded = OverloadCorrection(discounted)
+        self._waits = waits
+        lost = ((end - waited, end) for _, end, waited in waits.periods)
+        super().__init__([*self._overloaded.breathless.spans, *lost])
+
+    def is_ours(self, operation: Operation) -> bool:
+        return self._overloaded.is_ours(operation)
+
+    def _seen(self, operation: Operation) -> Operation:
+        seen = super()._seen(operation)
+        if operation.completed is not None and seen.completed is not None:
+            # The timing of waits within a period is unknown, so all of them may have delayed this
+            # request.
+            waited = self._waits.around(operation.intended, operation.completed)
+            best = seen.intended + operation.completed - operation.intended - DISCOUNT * waited
+            seen.completed = min(seen.completed, best)
+            seen.invoked = min(seen.invoked, seen.completed)
+        return seen
+
+
+AS_RECORDED = OverloadCorrection()
+
+
+def check_with_correction(judge: Callable[[OverloadCorrection], Verdict], stage: Stage) -> Verdict:
+    """Return the verdict on a measure, or inconclusive if overload or CPU contention may explain
+    it.
+    """
+    verdict, waits = _unless_overloaded(judge, stage), stage.strain.nodes
+    if verdict.result is not Result.FAILED or not waits.periods:
+        return verdict
+    load = timeline_of(None, stage)
+    ends = (o.completed for o in stage.measured_history if o.workload and o.completed)
+    starved = waits.starved(load.start, max(load.end, max(ends, default=0.0)))
+    if judge(_ContentionCorrection([*stage.strain.spans, *starved], waits)).result is Result.FAILED:
+        return verdict
+    measured = f"{verdict.measured}, but {waits.report(load.start, load.end)}"
+    return replace(verdict, result=Result.INCONCLUSIVE, measured=measured)
+
+
+def _unless_overloaded(judge: Callable[[OverloadCorrection], Verdict], stage: Stage) -> Verdict:
+    """Return the verdict, unless it changes without the time in which planc was overloaded."""
+    first = judge(AS_RECORDED)
+    if first.result is Result.INCONCLUSIVE or not stage.strain.spans:
+        return first
+    lens = OverloadCorrection(stage.strain.spans)
+    is_rate = str(first.data.get("unit")).endswith("/s")
+    if first.result is Result.PASSED and is_rate and _kept_their_schedule(lens, stage):
+        return first
+    second = judge(lens).result
+    if second is first.result or (first.result, second) == (Result.PASSED, Result.INCONCLUSIVE):
+        return first
+    told = f"inconclusive: {first.measured}, but {_describe_overload(stage)}"
+    return replace(first, result=Result.INCONCLUSIVE, measured=told)
+
+
+def _kept_their_schedule(lens: OverloadCorrection, stage: Stage) -> bool:
+    """Return whether all loads sent every operation on time, so that overload cost no requests."""
+    loads = [load for block in stage.measured_blocks for load in block.loads]
+    return (
+        all(load.open_loop and not load.given_up and not rate_shortfall(load) for load in loads)
+        and overloaded_share(None, stage) <= OVERLOAD_SHARE
+        and not any(map(lens.is_ours, stage.measured_history))
+    )
+
+
+def _describe_overload(stage: Stage) -> str:
+    """Describe for how much of the load planc was overloaded, and the rates that it reached."""
+    told = (
+        f"{stage.strain.whose} was overloaded for {overloaded_share(None, stage):.0%} of that time"
+    )
+    loads = [load for block in stage.measured_blocks for load in block.loads]
+    return "; ".join(
+        (told, *(f"{each.name} {rate}" for each in loads if (rate := rate_shortfall(each))))
+    )
+
+
+def overloaded_share(workload: str | None, stage: Stage) -> float:
+    """Return the fraction of a load's time, or of all loads', in which planc was overloaded."""
+    loads = timeline_of(workload, stage).intervals(Window())
+    return loads.shared(Intervals.union(stage.strain.spans)).duration / (loads.duration or 1.0)
+
+
+def rate_shortfall(load: Load) -> str:
+    """Describe the requested and the achieved rate of a load that fell short. Otherwise return
+    "".
+    """
+    if not load.open_loop or load.sent >= REACHED * load.offered or not load.seconds:
+        return ""
+    asked, reached = load.offered / load.seconds, load.sent / load.seconds
+    return f"reached {reached:,.0f}/s of the requested {asked:,.0f}/s"

@@ -1,0 +1,86 @@
+"""Dispatch from each kind of fault to the function that applies it."""
+
+from __future__ import annotations
+
+from functools import partial
+from random import Random
+
+from planc_runtime.errors import NotSupported
+from planc_runtime.faults import host_faults, link_faults, process_faults
+from planc_runtime.faults.capabilities import require
+from planc_runtime.faults.handle import CallbackHandle
+from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
+from planc_runtime.faults.targets import Targets
+from planc_runtime.interfaces.backend import FaultHandle
+from planc_runtime.interfaces.fault_evidence import Evidence, skipped
+from planc_runtime.plan.actions import Fault
+
+LINK_FAULTS = frozenset(
+    {
+        "partition", "partition_one_way", "bridge", "isolate", "slow", "drop", "duplicate",
+        "reorder", "corrupt", "limit", "flap", "refuse", "cut",
+    }
+)  # fmt: skip
+HOOKS = frozenset({"lie", "equivocate", "replay", "silence", "corrupt_messages"})
+ON_LINKS_WITHOUT_HOOK = {"silence": "partition", "corrupt_messages": "corrupt"}
+"""The link fault that replaces a Byzantine fault if the service has no hook for it."""
+
+
+async def apply_fault(
+    fault: Fault, victims: Targets, site: FaultTopology, rng: Random
+) -> list[FaultHandle]:
+    """Apply a fault to its targets. Each returned handle carries its evidence."""
+    require(fault.kind, site.world)
+    patients = victims.sides[0]
+    match fault.kind:
+        case "crash":
+            return await process_faults.on_each(patients, process_faults.crash)
+        case "stop" | "restart":
+            return await process_faults.on_each(patients, process_faults.stop)
+        case "pause":
+            return await process_faults.on_each(patients, partial(process_faults.pause, site=site))
+        case "signal":
+            name = str(victims.amounts["signal"])
+            return await process_faults.on_each(
+                patients, partial(process_faults.signal, site=site, name=name)
+            )
+        case "lose_unsynced":
+            return await process_faults.on_each(
+                patients, partial(process_faults.lose_unsynced, site=site)
+            )
+        case kind if kind in LINK_FAULTS:
+            return await link_faults.impair(fault, victims, site, rng)
+        case kind if kind in HOOKS:
+            return await _misbehave(fault, victims, site, rng)
+    return [
+        await host_faults.apply_host_fault(fault.kind, patient, victims.amounts, site, rng)
+        for patient in patients
+    ]
+
+
+async def _misbehave(
+    fault: Fault, victims: Targets, site: FaultTopology, rng: Random
+) -> list[FaultHandle]:
+    kind = fault.kind
+    if all(kind in patient.hooks for patient in victims.all):
+        return [await _hooked(patient, kind) for patient in victims.all]
+    ability = ON_LINKS_WITHOUT_HOOK.get(kind)
+    if ability is None or ability not in site.world.capabilities:
+        lacking = next(p for p in victims.all if kind not in p.hooks)
+        raise NotSupported(
+            site.world.name,
+            f"make {lacking.name} {kind.replace('_', ' ')}",
+            help=f"declare `hook {kind.replace('_', '-')} REQUEST` in its service",
+        )
+    return await link_faults.impair(fault, victims, site, rng)
+
+
+async def _hooked(patient: FaultTarget, kind: str) -> FaultHandle:
+    evidence = await patient.call_hook(kind, True)
+
+    async def mend() -> Evidence:
+        if not patient.running:
+            return skipped(f"{patient.name} is not running any more")
+        return await patient.call_hook(kind, False)
+
+    return CallbackHandle(evidence, mend)

@@ -1,0 +1,36 @@
+"""The backend capability that each kind of fault requires."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+from planc_runtime.errors import NotSupported
+from planc_runtime.interfaces.backend import ReportsMissing, World
+from planc_runtime.plan.needs import needs_of
+from planc_vocabulary.faults import FAULTS, HOOKS
+
+CAPABILITIES = {kind: word.ability for kind, word in FAULTS.items() if word.ability != HOOKS}
+"""Byzantine faults, such as `lie`, are missing here because they use hooks of the service."""
+
+
+def require(kind: str, world: World) -> None:
+    """Raise NotSupported unless a world can inject this kind of fault, with the reason if known."""
+    ability = CAPABILITIES.get(kind)
+    if ability is None or ability in world.capabilities:
+        return
+    words = kind.replace("_", " ")
+    reason = world.missing.get(ability) if isinstance(world, ReportsMissing) else None
+    raise NotSupported(
+        world.name,
+        f"{words} here: {reason}" if reason else words,
+        help=f"`{words}` needs a backend with the capability {ability!r}",
+    )
+
+
+def fault_kinds_in(body: Callable[..., Any]) -> list[str]:
+    """Return the kinds of fault that a scenario uses, directly or through fault declarations.
+
+    They allow an unsupported scenario to be skipped before anything starts.
+    """
+    return [word for word in needs_of(body).words if word in CAPABILITIES]

@@ -1,0 +1,26 @@
+"""A fault handle that is built from evidence and a healing callback."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+
+from planc_runtime.interfaces.fault_evidence import Evidence, skipped
+
+
+class CallbackHandle:
+    """A `FaultHandle` that calls its healing function at most once."""
+
+    def __init__(
+        self, evidence: Evidence, mend: Callable[[], Awaitable[Evidence]] | None = None
+    ) -> None:
+        self._evidence = evidence
+        self._mend = mend
+
+    @property
+    def evidence(self) -> Evidence:
+        return self._evidence
+
+    async def heal(self) -> Evidence:
+        """Heal the fault. A second call does nothing."""
+        mend, self._mend = self._mend, None
+        return await mend() if mend is not None else skipped("there was nothing to heal")

@@ -1,0 +1,381 @@
+"""The fault injector (Jepsen's nemesis), which executes faults and the actions that combine
+them.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import math
+from collections import Counter
+from collections.abc import Callable, Coroutine, Sequence
+from contextvars import ContextVar
+from functools import partial
+from random import Random
+from typing import Any
+
+from planc_runtime.errors import PlancError, StepFailed
+from planc_runtime.faults.active import HEALED_BY_START, ActiveFault, ActiveFaults, uninterruptible
+from planc_runtime.faults.apply import apply_fault
+from planc_runtime.faults.handle import CallbackHandle
+from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
+from planc_runtime.faults.pending_statements import Entry, lasted_enough
+from planc_runtime.faults.process_faults import UP, on_each, start
+from planc_runtime.faults.targets import (
+    Targets,
+    check_counts,
+    drawn,
+    resolve_nodes,
+    resolve_targets,
+    seconds_of,
+    targets_of,
+)
+from planc_runtime.interfaces.backend import FaultHandle
+from planc_runtime.interfaces.fault_evidence import installed
+from planc_runtime.plan.actions import (
+    Action,
+    Fault,
+    ForEach,
+    Heal,
+    Pick,
+    Repeat,
+    RepeatEvery,
+    Sequence_,
+    Step,
+    Together,
+    Weighted,
+    When,
+)
+from planc_runtime.plan.expr import Expr, Known, evaluate, let, value_of
+from planc_runtime.plan.limits import limited
+from planc_runtime.plan.nodeset import NodeSet
+from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.targets import Several
+from planc_vocabulary import limits
+from planc_vocabulary.faults import FAULTS
+
+Spawn = Callable[[Coroutine[Any, Any, None]], object]
+
+_LATER_ROUND: ContextVar[bool] = ContextVar("planc_later_round", default=False)
+"""True once `repeat every` has finished a round. Its last round is always cut off by the block."""
+
+
+class FaultInjector:
+    """Executor of actions.
+
+    Inside a block, `spawn` runs a lasting fault in the background while the next statement starts.
+    Without `spawn`, a statement blocks for its duration. `until` is the end of the block on the
+    world's clock, after which nothing is repeated.
+    """
+
+    def __init__(
+        self,
+        site: FaultTopology,
+        ledger: ActiveFaults,
+        occurrences: Counter[str],
+        spawn: Spawn | None,
+        until: float = math.inf,
+    ):
+        self._site = site
+        self._ledger = ledger
+        self._occurrences = occurrences
+        self._spawn = spawn
+        self._until = until - 1e-6  # The margin absorbs rounding errors in sums of periods.
+        self.opened: list[ActiveFault] = []
+        self.entries: list[Entry] = []
+        """The statements that became due here. The block reports those that it cuts off."""
+        self.durations: list[Entry] = []
+        """The faults that are to last for a stated time."""
+
+    def plan(self, action: Action) -> Entry:
+        """Register an action as pending."""
+        entry = self._site.agenda.add(action.spot, action.describe(), once=_LATER_ROUND.get())
+        entry.harmless = partial(self._is_redundant, action)
+        if self._spawn is not None:
+            self.entries.append(entry)
+        return entry
+
+    async def perform(self, action: Action, entry: Entry | None = None) -> None:
+        """Execute an action. Raises NotSupported and the errors of its steps."""
+        await _with_location(action, self._perform(action, entry or self.plan(action)))
+
+    async def _perform(self, action: Action, entry: Entry) -> None:
+        complete = partial(self._site.agenda.complete, entry)
+        match action:
+            case Fault():
+                await self._fault(action, entry)
+            case Heal():
+                await self._heal(action)
+                complete()
+            case Step():
+                await self._step(action, entry)
+                complete()
+            case Sequence_():
+                complete()
+                await self._one_by_one(action.actions)
+            case Together():
+                complete()
+                await self._together(action.actions)
+            case Pick():
+                complete()
+                await self._one_by_one(self._pick(action))
+            case Repeat():
+                times = limited(limits.REPEATS, int(value_of(action.times, self._site.scope())))
+                await self._loop(entry, range(times), lambda _: action.actions)
+            case RepeatEvery():
+                self._in_background(_with_location(action, self._repeat(action, entry)))
+            case When():
+                holds = await evaluate(action.condition, self._site.scope())
+                complete()
+                await self._one_by_one(action.then if holds else action.otherwise)
+            case ForEach():
+                await self._for_each(action, entry)
+            case _:
+                raise PlancError(f"planc does not know how to do {action!r}")
+
+    async def _step(self, step: Step, entry: Entry) -> None:
+        entry.progress = "it had begun, but not finished"
+        if step.kind == "stays":
+            wanted = seconds_of(step.options["seconds"], self._site, Random(0)) or 0.0
+            entry.harmless = self._timer(self._site.world.now(), wanted)
+        await self._site.step(step)
+
+    def _timer(self, since: float, wanted: float) -> Callable[[], bool]:
+        return lambda: lasted_enough(self._site.world.now() - since, wanted)
+
+    def _is_redundant(self, action: Action) -> bool:
+        """Return whether the end of the block makes an action unnecessary."""
+        if isinstance(action, Step):
+            return action.kind in ("wait", "mark")
+        if isinstance(action, Heal):
+            targets: tuple[Expr, ...] = () if action.target is None else (action.target,)
+        elif isinstance(action, Fault) and action.kind in ("start", "resume"):
+            targets = action.targets
+        else:
+            return False
+        try:
+            nodes = [n for target in targets for n in resolve_nodes(target, self._site, Random(0))]
+        except Missing:
+            nodes = []
+        active = [each for each in self._ledger.troubles if each.record.end is None]
+        healed = [node for each in active if each in self.opened for node in each.patients]
+        if isinstance(action, Fault) and action.kind == "start":
+            return all(node.state in UP or node in healed for node in nodes)
+        return not any(
+            each not in self.opened and (not targets or any(n in each.patients for n in nodes))
+            for each in active
+        )
+
+    async def heal_opened(self) -> None:
+        """Heal the faults of this injector that are still active."""
+        await self._ledger.heal_where(lambda trouble: trouble in self.opened)
+
+    async def _together(self, actions: Sequence[Action]) -> None:
+        try:
+            async with asyncio.TaskGroup() as group:
+                for action in actions:
+                    group.create_task(self.perform(action, self.plan(action)))
+        except ExceptionGroup as errors:
+            # A failed step has to reach the verdict as itself, not as an internal error.
+            raise errors.exceptions[0] from None
+
+    async def _one_by_one(self, actions: Sequence[Action]) -> None:
+        for action, entry in [(action, self.plan(action)) for action in actions]:
+            await self.perform(action, entry)
+
+    async def _loop(
+        self, entry: Entry, values: Sequence[Any], body: Callable[[Any], Sequence[Action]]
+    ) -> None:
+        """Run a finite loop. Its entry stays open until the last iteration has begun."""
+        agenda = self._site.agenda
+        if not values:
+            agenda.discard(entry)
+            agenda.loop(entry.spot, entry.text, 0)
+        for number, value in enumerate(values, start=1):
+            entry.progress = f"it was in iteration {number} of {len(values)}"
+            if number == len(values):
+                agenda.complete(entry)
+            await self._one_by_one(body(value))
+
+    def _in_background(self, work: Coroutine[Any, Any, None]) -> None:
+        if self._spawn is None:
+            work.close()
+            raise StepFailed("`repeat every` needs a block with an end around it: run or over")
+        self._spawn(work)
+
+    async def _repeat(self, action: RepeatEvery, entry: Entry) -> None:
+        rng = self._stream(action)
+        clock = self._site.world.now
+        # A round that starts as the block ends would have no effect.
+        while (began := clock()) < self._until:
+            period = drawn(value_of(action.period, self._site.scope(rng)), rng)
+            self._site.agenda.complete(entry)
+            await self._one_by_one(action.actions)
+            _LATER_ROUND.set(True)
+            # A period of zero must not starve the event loop.
+            await asyncio.sleep(max(0.001, began + period - clock()))
+
+    def _pick(self, action: Pick) -> list[Action]:
+        rng = self._stream(action)
+        count = int(value_of(action.count, self._site.scope(rng)))
+        left = list(action.choices)
+        picked: list[Action] = []
+        for _ in range(min(count, len(left))):
+            chosen = _by_weight(left, self._site, rng)
+            left.remove(chosen)
+            picked += chosen.actions
+        return picked
+
+    async def _for_each(self, action: ForEach, entry: Entry) -> None:
+        def body(value: Any) -> Sequence[Action]:
+            made = action.body(let(action.name, value))
+            return made if isinstance(made, list | tuple) else [made]
+
+        found = await evaluate(action.values, self._site.scope())
+        values = found.one_by_one() if isinstance(found, NodeSet) else list(found)
+        await self._loop(entry, values, body)
+
+    async def _heal(self, action: Heal) -> None:
+        if action.target is None:
+            await self._ledger.heal_all()
+        else:
+            patients = resolve_nodes(action.target, self._site, self._stream(action))
+            await self._ledger.heal_of(patients)
+
+    async def _fault(self, fault: Fault, entry: Entry) -> None:
+        rng, agenda = self._stream(fault), self._site.agenda
+        entry.progress = "it was waiting for its target"
+        try:
+            victims = await resolve_targets(fault, self._site, rng)
+        except Missing as nobody:
+            self._ledger.miss(fault, nobody.message)
+            agenda.complete(entry)  # A fault without a target is reported through its record.
+            return
+        entry.progress = ""
+        check_counts(fault.spot, entry.text, targets_of(fault), self._site)
+        lasts = None if _is_permanent(fault) else seconds_of(fault.seconds, self._site, rng)
+        if _is_rolling(fault):
+            rolling = self._rolling(fault, victims, lasts, rng, entry)
+            await self._take_time(_with_location(fault, rolling))
+            return
+        if fault.kind == "resume":
+            await self._ledger.heal_of(victims.all, {"pause"})
+            agenda.complete(entry)
+            return
+        trouble = await self._lay(fault, victims, rng)
+        agenda.complete(entry)
+        if (duration := _duration(fault, lasts)) is not None:
+            await self._take_time(_with_location(fault, self._heal_after(fault, trouble, duration)))
+
+    async def _take_time(self, work: Coroutine[Any, Any, None]) -> None:
+        if self._spawn is None:
+            await work
+        else:
+            self._spawn(work)
+
+    async def _rolling(
+        self, fault: Fault, victims: Targets, lasts: float | None, rng: Random, entry: Entry
+    ) -> None:
+        """Inject a fault into one node after another.
+
+        With `every`, the injections start at that interval. Otherwise each starts when the last
+        ends.
+        """
+        every = seconds_of(fault.every, self._site, rng)
+        patients = victims.sides[0]
+        for number, patient in enumerate(patients, start=1):
+            began = self._site.world.now()
+            trouble = await self._lay(fault, Targets(((patient,),), victims.amounts), rng)
+            entry.progress = f"it had reached {number} of {len(patients)} nodes"
+            if number == len(patients):
+                self._site.agenda.complete(entry)
+            duration = _duration(fault, lasts)
+            if duration is not None and (every is None or duration <= every):
+                await self._heal_after(fault, trouble, duration)
+            elif duration is not None and self._spawn is not None:
+                self._spawn(_with_location(fault, self._heal_after(fault, trouble, duration)))
+            if every is not None:
+                await asyncio.sleep(max(0.0, began + every - self._site.world.now()))
+
+    async def _lay(self, fault: Fault, victims: Targets, rng: Random) -> ActiveFault:
+        """Apply a fault and record it, without interruption between the two."""
+        return await uninterruptible(self._laid(fault, victims, rng))
+
+    async def _laid(self, fault: Fault, victims: Targets, rng: Random) -> ActiveFault:
+        since = self._site.world.now()
+        if fault.kind == "start":
+            leases = await self._start(victims)
+        else:
+            leases = await apply_fault(fault, victims, self._site, rng)
+        trouble = self._ledger.enter(fault, _recorded_targets(fault, victims), leases, since)
+        if not _is_permanent(fault):
+            self.opened.append(trouble)
+        # A client may have appeared while the fault was being applied.
+        await self._ledger.reach()
+        if self._ledger.injected is not None:
+            await self._ledger.injected(trouble)
+        if not FAULTS[fault.kind].lasts:
+            await self._ledger.heal(trouble)
+        return trouble
+
+    async def _start(self, victims: Targets) -> list[FaultHandle]:
+        """Start nodes, healing the faults that keep them down."""
+        down = [patient for patient in victims.all if patient.state not in UP]
+        await self._ledger.heal_of(victims.all, HEALED_BY_START)
+        revived = [patient for patient in down if patient.state in UP]
+        rest = tuple(patient for patient in victims.all if patient not in revived)
+        again = [
+            CallbackHandle(installed(f"{patient.name} is running again")) for patient in revived
+        ]
+        return [*again, *await on_each(rest, start)]
+
+    async def _heal_after(self, fault: Fault, trouble: ActiveFault, seconds: float) -> None:
+        """Heal a fault when its duration has elapsed, counted from the time that it was applied."""
+        agenda = self._site.agenda
+        entry = agenda.add(fault.spot, fault.describe(), once=_LATER_ROUND.get())
+        entry.progress = f"it was healed before its {seconds:.3g} s were over"
+        lasted = self._timer(trouble.since, seconds)
+        entry.harmless = lambda: trouble.record.end is not None or lasted()
+        self.durations.append(entry)
+        await asyncio.sleep(max(0.0, trouble.since + seconds - self._site.world.now()))
+        agenda.complete(entry)
+        await self._ledger.heal(trouble)
+
+    def _stream(self, action: Action) -> Random:
+        """Return the statement's own random stream, which other statements cannot disturb."""
+        words = action.describe()
+        self._occurrences[words] += 1
+        return self._site.rng("faults", words, self._occurrences[words])
+
+
+async def _with_location(action: Action, work: Coroutine[Any, Any, None]) -> None:
+    """Run part of an action, and attach the innermost plan location to its errors."""
+    try:
+        await work
+    except PlancError as trouble:
+        trouble.spot = trouble.spot or action.spot
+        raise
+
+
+def _is_rolling(fault: Fault) -> bool:
+    target = fault.targets[0] if fault.targets else None
+    return fault.every is not None or (isinstance(target, Several) and target.how == "each")
+
+
+def _is_permanent(fault: Fault) -> bool:
+    """Return whether a fault is injected `for good`, so that its block does not heal it."""
+    return isinstance(fault.seconds, Known) and fault.seconds.known == math.inf
+
+
+def _duration(fault: Fault, lasts: float | None) -> float | None:
+    """Return a fault's duration. A restart without one is healed immediately."""
+    return 0.0 if fault.kind == "restart" and lasts is None else lasts
+
+
+def _recorded_targets(fault: Fault, victims: Targets) -> Sequence[FaultTarget]:
+    """Return the nodes to record: those that the statement singles out, not `others`."""
+    return victims.sides[0] if fault.links is None and len(victims.sides) > 1 else victims.all
+
+
+def _by_weight(choices: Sequence[Weighted], site: FaultTopology, rng: Random) -> Weighted:
+    weights = [float(value_of(choice.share, site.scope(rng))) for choice in choices]
+    return rng.choices(choices, weights)[0]

@@ -1,0 +1,98 @@
+"""Extension of an active link fault to client hosts that appear after its injection.
+
+A fault of a node's links also affects the clients of a load that starts later.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Collection
+from dataclasses import replace
+
+from planc_runtime.interfaces.backend import FaultHandle
+from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus, combine_evidence
+from planc_runtime.interfaces.fault_rules import Pairs
+from planc_runtime.interfaces.timed_fault_handle import TimedFaultHandle
+
+LinksTo = Callable[[Collection[str]], Pairs]
+"""A function that returns the links of a fault that end at some client hosts."""
+ApplyRule = Callable[[Pairs], Awaitable[FaultHandle]]
+
+
+class ExtendableHandle:
+    """A single handle for a link fault and all of its later extensions."""
+
+    def __init__(
+        self,
+        first: FaultHandle,
+        known: Collection[str],
+        links: LinksTo,
+        lay: ApplyRule,
+        *,
+        linkless: bool = False,
+    ) -> None:
+        """Wrap the first handle. `linkless` means that it covers no link, as on a single node."""
+        self._leases = [first]
+        self._linkless = linkless
+        self._known = set(known)
+        self._links = links
+        self._lay = lay
+        self._over = False
+
+    @property
+    def evidence(self) -> Evidence:
+        """The evidence of the injection and of all extensions."""
+        first, *later = [lease.evidence for lease in self._leases]
+        if not later:
+            return first
+        missed = [found.hold for found in later if found.hold is not InjectionStatus.INSTALLED]
+        proof = "; later: ".join(found.proof for found in (first, *later))
+        return replace(first, hold=missed[-1] if missed else first.hold, proof=proof)
+
+    @property
+    def since(self) -> float | None:
+        first = self._leases[0]
+        return first.since if isinstance(first, TimedFaultHandle) else None
+
+    @property
+    def until(self) -> float | None:
+        ends = [each.until for each in self._leases if isinstance(each, TimedFaultHandle)]
+        return max((end for end in ends if end is not None), default=None)
+
+    async def proven(self) -> Evidence:
+        for lease in self._leases:
+            if isinstance(lease, TimedFaultHandle):
+                await lease.proven()
+        return self.evidence
+
+    def misses(self, machines: Collection[str]) -> bool:
+        """Return whether the fault should affect links to some of these hosts and does not yet."""
+        return bool(self._links_to_new(machines))
+
+    async def reach(self, machines: Collection[str]) -> Evidence | None:
+        """Extend the fault to the links of new hosts. Return None if there are none."""
+        pairs = self._links_to_new(machines)
+        self._known.update(machines)
+        if not pairs:
+            return None
+        lease = await self._lay(pairs)
+        if self._linkless:
+            # The first links that exist verify the fault, so the empty handle is dropped.
+            empty, self._leases, self._linkless = self._leases[0], [lease], False
+            await empty.heal()
+        else:
+            self._leases.append(lease)
+        if self._over:
+            # The fault was healed while this extension was being applied.
+            await lease.heal()
+        return lease.evidence
+
+    def _links_to_new(self, machines: Collection[str]) -> Pairs:
+        new = [machine for machine in machines if machine not in self._known]
+        return self._links(new) if new and not self._over else frozenset()
+
+    async def heal(self) -> Evidence:
+        self._over = True
+        if len(self._leases) == 1:
+            return await self._leases[0].heal()
+        return combine_evidence(await asyncio.gather(*(lease.heal() for lease in self._leases)))

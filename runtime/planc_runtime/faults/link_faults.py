@@ -1,0 +1,186 @@
+"""Link faults: the ordered pairs of hosts that each affects, and the rule that it applies."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Collection, Iterable, Sequence
+from dataclasses import replace
+from functools import partial
+from itertools import combinations
+from random import Random
+
+from planc_runtime.errors import NotSupported
+from planc_runtime.faults.handle import CallbackHandle
+from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
+from planc_runtime.faults.late_hosts import ExtendableHandle
+from planc_runtime.faults.targets import Targets
+from planc_runtime.interfaces.backend import FaultHandle, HasLinks
+from planc_runtime.interfaces.fault_evidence import (
+    Evidence,
+    InjectionStatus,
+    installed,
+    sum_effects,
+)
+from planc_runtime.interfaces.fault_rules import LinkRule, Pairs
+from planc_runtime.plan.actions import Fault
+
+CUT = LinkRule(cut=True)
+
+
+def one_way(sources: Iterable[str], targets: Iterable[str]) -> set[tuple[str, str]]:
+    """Return the links from some hosts to others, excluding those from a host to itself."""
+    reached = list(targets)
+    return {(a, b) for a in sources for b in reached if a != b}
+
+
+def both_ways(a: Iterable[str], b: Iterable[str]) -> set[tuple[str, str]]:
+    left, right = list(a), list(b)
+    return one_way(left, right) | one_way(right, left)
+
+
+def machines(patients: Iterable[FaultTarget]) -> list[str]:
+    return [patient.machine for patient in patients]
+
+
+def pairs_for(fault: Fault, victims: Targets, site: FaultTopology, rng: Random) -> Pairs:
+    """Return the links that a fault affects.
+
+    `links of T` includes the links to every other node and every client, like a faulty cable. A
+    partition separates only the nodes that it names, and clients reach both sides.
+    """
+    if fault.kind == "bridge":
+        return frozenset(both_ways(*_halves(victims.sides[0], site, rng)))
+    return _links(fault, victims, [*machines(site.patients()), *site.load_hosts()])
+
+
+def pairs_to(fault: Fault, victims: Targets, hosts: Collection[str]) -> Pairs:
+    """Return the links of a fault that end at the given client hosts."""
+    if fault.kind == "bridge":
+        return frozenset()
+    links = _links(fault, victims, hosts)
+    return frozenset(pair for pair in links if pair[0] in hosts or pair[1] in hosts)
+
+
+def _links(fault: Fault, victims: Targets, outside: Collection[str]) -> Pairs:
+    sides = [machines(side) for side in victims.sides]
+    match fault.kind:
+        case "partition":
+            return frozenset(p for a, b in combinations(sides, 2) for p in both_ways(a, b))
+        case "partition_one_way":
+            return frozenset(one_way(sides[0], sides[1]))
+        case "isolate":
+            return frozenset(both_ways(sides[0], outside))
+        case "cut":
+            return frozenset(both_ways(sides[0], outside))
+        case "refuse":
+            return frozenset(one_way(sides[1] if len(sides) > 1 else outside, sides[0]))
+        case "silence" | "corrupt_messages":
+            return frozenset(one_way(sides[0], outside))
+    assert fault.links is not None, fault.kind
+    match fault.links.kind:
+        case "to":
+            return frozenset(one_way(sides[0], sides[1]))
+        case "between":
+            return frozenset(both_ways(sides[0], sides[1]))
+        case _:
+            return frozenset(both_ways(sides[0], outside))
+
+
+def _halves(
+    through: Sequence[FaultTarget], site: FaultTopology, rng: Random
+) -> tuple[list[str], list[str]]:
+    """Split the other nodes of the bridge's clusters into two random halves."""
+    clusters = {patient.cluster for patient in through}
+    rest = [p for p in site.patients() if p.cluster in clusters and p not in through]
+    chosen = machines(rest)
+    rng.shuffle(chosen)
+    return chosen[: len(chosen) // 2], chosen[len(chosen) // 2 :]
+
+
+def rule_for(kind: str, amounts: dict[str, float]) -> LinkRule:
+    """Return the link rule for a kind of fault and its parameters."""
+    match kind:
+        case "slow":
+            return LinkRule(delay=amounts["delay"], jitter=amounts.get("jitter") or 0.0)
+        case "drop":
+            return LinkRule(loss=amounts["share"])
+        case "duplicate":
+            return LinkRule(duplicate=amounts["share"])
+        case "reorder":
+            return LinkRule(reorder=amounts["share"])
+        case "corrupt":
+            return LinkRule(corrupt=amounts["share"])
+        case "limit":
+            return LinkRule(rate=amounts["rate"])
+        case "refuse":
+            return LinkRule(refuse=True)
+        case "cut":
+            return LinkRule(reset=True)
+        case "corrupt_messages":
+            return LinkRule(corrupt=1.0)
+        case _:
+            return CUT
+
+
+async def impair(
+    fault: Fault, victims: Targets, site: FaultTopology, rng: Random
+) -> list[FaultHandle]:
+    """Apply a link fault."""
+    world = site.world
+    if not isinstance(world, HasLinks):
+        raise NotSupported(world.name, "impair links")
+    known = site.load_hosts()
+    pairs = pairs_for(fault, victims, site, rng)
+
+    async def lay(pairs: Pairs) -> FaultHandle:
+        if fault.kind == "flap":
+            return await flap(world, pairs, float(victims.amounts["period"]))
+        return await world.impair(pairs, rule_for(fault.kind, victims.amounts))
+
+    lease = await lay(pairs)
+    if fault.kind == "cut":
+        # Connections are reset once, so the fault does not stay active.
+        healed = await lease.heal()
+        return [CallbackHandle(replace(lease.evidence, effect=healed.effect))]
+    return [
+        ExtendableHandle(lease, known, partial(pairs_to, fault, victims), lay, linkless=not pairs)
+    ]
+
+
+async def flap(world: HasLinks, pairs: Pairs, period: float) -> FaultHandle:
+    """Alternately cut and heal links, each for half of a period, until the fault is healed."""
+    clock = asyncio.get_running_loop().time
+    began, first = clock(), await world.impair(pairs, CUT)
+    cuts = 1
+    healed: list[Evidence] = []
+
+    async def go_on() -> None:
+        nonlocal cuts
+        lease = first
+        try:
+            while True:
+                # Absolute deadlines avoid drift, because verifying a cut and a heal takes time.
+                await asyncio.sleep(began + (cuts - 0.5) * period - clock())
+                healed.append(await lease.heal())
+                await asyncio.sleep(began + cuts * period - clock())
+                lease = await world.impair(pairs, CUT)
+                cuts += 1
+        finally:
+            if len(healed) < cuts:
+                healed.append(await lease.heal())
+
+    task = asyncio.create_task(go_on(), name="flap")
+
+    async def mend() -> Evidence:
+        task.cancel()
+        with contextlib.suppress(asyncio.CancelledError):
+            await task
+        effect = sum_effects([evidence.effect for evidence in healed])
+        if first.evidence.hold is not InjectionStatus.INSTALLED:
+            return replace(first.evidence, effect=effect)
+        times = f"{cuts} time{'s' if cuts > 1 else ''}"
+        whole = installed(f"{len(pairs)} links were cut {times}, and are healed")
+        return replace(whole, effect=effect)
+
+    return CallbackHandle(first.evidence, mend)
