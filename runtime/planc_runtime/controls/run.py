@@ -13,7 +13,7 @@ from planc_runtime.history.history import History
 from planc_runtime.history.windows import Timeline
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.interfaces.node import Launch, Placement
+from planc_runtime.interfaces.node import Launch, NodeFiles
 from planc_runtime.plan.nouns import Workload
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.scope import Scope
@@ -32,7 +32,7 @@ class ControlledNode(FaultTarget, Protocol):
     held_down: bool
 
     @property
-    def placement(self) -> Placement: ...
+    def files(self) -> NodeFiles: ...
 
 
 class Run(Protocol):

@@ -19,7 +19,7 @@ from typing import Any, Protocol, TypeVar, runtime_checkable
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, LinkRule, Pairs, ResourceRule
-from planc_runtime.interfaces.node import Launch, Node, Placement
+from planc_runtime.interfaces.node import Launch, Node
 from planc_vocabulary.simulator import CURRENT
 
 T = TypeVar("T")
@@ -73,16 +73,21 @@ class World(Protocol):
     name: str
     """The backend's name: "sim", "local"."""
     capabilities: frozenset[str]
+    real_time: bool
+    """True if time passes while planc itself works, so that an overloaded host can distort the
+    measurements. False in a simulation."""
 
     def now(self) -> float:
         """Return the seconds since the world started, on the controller's clock (virtual in a
         simulation).
         """
 
-    def place(self, name: str, ports: dict[str, int]) -> Placement:
-        """Reserve address, ports and directories. `ports` are the wanted numbers by name."""
+    async def create_node(self, name: str, ports: dict[str, int]) -> Node:
+        """Allocate an address, ports and a data directory, and return a node that is not started.
 
-    def node(self, placement: Placement) -> Node: ...
+        `ports` holds the requested port numbers by name, and 0 requests any free port. Raises
+        CannotRun if the resources are not available.
+        """
 
     def host(self, name: str) -> contextvars.Context:
         """Return a context in which code runs as a separate host with its own address.

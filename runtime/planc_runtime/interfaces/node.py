@@ -33,9 +33,10 @@ class Placement:
     """An IP address that only this node binds, in every backend."""
     ports: Mapping[str, int]
     data: Path
-    """The node's own directory: its working directory and the place of its files."""
-    log: Path
-    """Standard output and error of every incarnation, appended."""
+    """The node's working directory, as the node sees it. It may be on another host, so the engine
+    accesses it only through `Node.files`."""
+    log: Path | None = None
+    """The log file, if the backend keeps it on this host. The engine uses only `Node.log`."""
     address6: str | None = None
     """An additional IPv6 address. None if the world lacks the capability `ipv6`."""
 
@@ -129,12 +130,64 @@ class Launch:
     """
 
 
+class NodeLog(Protocol):
+    """The standard output and standard error of all incarnations of a node, in one stream.
+
+    The methods are synchronous because plan expressions call them. A backend with remote nodes
+    should stream the log in the background and serve these calls from its copy.
+    """
+
+    def exists(self) -> bool:
+        """Return whether there is a log. There may be none before the first start."""
+
+    def size(self) -> int:
+        """Return the length in bytes, or 0 if there is no log."""
+
+    def read(self, start: int = 0, size: int | None = None) -> bytes:
+        """Return at most `size` bytes from the offset `start`, or b"" if there is no log."""
+
+    def save(self, target: Path) -> None:
+        """Copy the log so far to a local file, and create its directory. No log makes no file."""
+
+
+class NodeFiles(Protocol):
+    """The data directory of a node. Paths are relative to it, and errors are OSErrors.
+
+    The methods are synchronous because plan expressions call them. They block the event loop, so
+    a backend with remote nodes must give them a timeout. They also work while the node is down.
+    """
+
+    def read(self, path: str) -> bytes:
+        """Return the content of a file. Raises FileNotFoundError if there is none."""
+
+    def write(self, path: str, text: str, mode: int | None = None) -> None:
+        """Write a file in the same way as an entry of `Launch.files`."""
+
+    def glob(self, pattern: str) -> list[str]:
+        """Return the sorted paths of the files that match a pattern, as in `Path.glob`."""
+
+    def set_owner(self, uid: int, gid: int) -> None:
+        """Give the directory to the user that the node runs as."""
+
+    def download(self, target: Path) -> None:
+        """Copy all regular files to a local directory, with their permissions and owners."""
+
+    def upload(self, source: Path) -> None:
+        """Copy the files that `download` saved back to the node."""
+
+
 @runtime_checkable
 class Node(Protocol):
     """The required node interface. All other operations on a node are capabilities of its world."""
 
     @property
     def placement(self) -> Placement: ...
+
+    @property
+    def log(self) -> NodeLog: ...
+
+    @property
+    def files(self) -> NodeFiles: ...
 
     @property
     def state(self) -> NodeState: ...

@@ -66,24 +66,24 @@ def _whole(value: Any) -> int:
     return int(float(value)) if isinstance(value, str) and "." in value else int(value)
 
 
+def _file_text(content: bytes) -> str:
+    """Decode the content of a file as `Path.read_text` does, with universal newlines."""
+    return content.decode(errors="replace").replace("\r\n", "\n").replace("\r", "\n")
+
+
 def _read_log(node: NodeView) -> str:
-    try:
-        return node.placement.log.read_text(encoding="utf-8", errors="replace")
-    except FileNotFoundError:
-        return ""
+    return _file_text(node.log.read())
 
 
 def _read_file(node: NodeView, path: str) -> str:
     try:
-        return (node.placement.data / path).read_text(encoding="utf-8", errors="replace")
+        return _file_text(node.files.read(path))
     except FileNotFoundError:
         raise Missing(f"{node.name} has no file {path!r}") from None
 
 
 def _list_files(node: NodeView, pattern: str) -> list[str]:
-    root = node.placement.data
-    found = root.glob(pattern) if root.is_dir() else ()
-    return sorted(str(path.relative_to(root)) for path in found if path.is_file())
+    return node.files.glob(pattern)
 
 
 def endpoint_of(node: NodeView, port: str | None) -> str:

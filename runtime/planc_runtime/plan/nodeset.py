@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, Protocol
 
-from planc_runtime.interfaces.node import Placement
+from planc_runtime.interfaces.node import NodeFiles, NodeLog, Placement
 from planc_runtime.interfaces.sql_row import NO_COLUMN, Row
 from planc_runtime.plan.scope import Missing, NoColumn
 
@@ -30,6 +30,10 @@ class NodeView(Protocol):
     def role(self) -> str | None: ...
     @property
     def placement(self) -> Placement: ...
+    @property
+    def log(self) -> NodeLog: ...
+    @property
+    def files(self) -> NodeFiles: ...
     @property
     def host(self) -> str:
         """The address at which it is asked: IPv6 where its service speaks nothing else."""

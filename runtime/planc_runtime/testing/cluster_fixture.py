@@ -8,6 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, TypeVar
 
+from planc_runtime.backends.legacy import adapt_world, place_node
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.interfaces.node import Launch, Node, NodeInfo, Peer, Placement
@@ -28,30 +29,43 @@ class NoResponse(Exception):
 class ClusterFixture:
     """Use `await scene.start("n1", "n2")`, then `await scene.ask("n1", "echo hello")`."""
 
-    def __init__(self, world: World) -> None:
-        self.world = world
+    def __init__(self, world: World, directory: Path = Path()) -> None:
+        self.directory = directory
+        """A local directory for the files of the test itself."""
+        self.world = adapt_world(world)
         self._client = world.host("client")
         self._launches: dict[str, Launch] = {}
-        self._placements: dict[str, Placement] = {}
+        self._nodes: dict[str, Node] = {}
 
     async def start(self, *names: str, **launch: Any) -> dict[str, Evidence]:
         """Place and start nodes that know each other; return once all of them answer.
 
         `launch` replaces fields of their Launch.
         """
-        self.place(*names, **launch)
+        await self.create(*names, **launch)
         evidence = {name: await self.node(name).start(self._launches[name]) for name in names}
         for name in names:
             await self.ready(name)
         return evidence
 
-    def place(self, *names: str, **launch: Any) -> None:
+    async def create(self, *names: str, **launch: Any) -> None:
+        """Create nodes without starting them."""
         for name in names:
-            self._placements[name] = self.world.place(name, dict(PORTS))
+            self._nodes[name] = await self.world.create_node(name, dict(PORTS))
+        self._prepare_launches(launch)
+
+    def place(self, *names: str, **launch: Any) -> None:
+        """Create nodes synchronously, which only worlds with a `place` method support."""
+        for name in names:
+            self._nodes[name] = place_node(self.world, name, dict(PORTS))
+        self._prepare_launches(launch)
+
+    def _prepare_launches(self, launch: dict[str, Any]) -> None:
+        placements = {name: node.placement for name, node in self._nodes.items()}
         peers = tuple(
-            Peer(p.name, p.address, p.ports, address6=p.address6) for p in self._placements.values()
+            Peer(p.name, p.address, p.ports, address6=p.address6) for p in placements.values()
         )
-        for index, (name, place) in enumerate(self._placements.items(), 1):
+        for index, (name, place) in enumerate(placements.items(), 1):
             info = NodeInfo(
                 name, place.address, place.ports, place.data, "cluster", index, peers,
                 address6=place.address6,
@@ -68,10 +82,10 @@ class ClusterFixture:
         return self._launches[name]
 
     def node(self, name: str) -> Node:
-        return self.world.node(self._placements[name])
+        return self._nodes[name]
 
     def data(self, name: str) -> Path:
-        return self._placements[name].data
+        return self._nodes[name].placement.data
 
     async def ready(self, name: str) -> None:
         """Wait until the node answers; ends early, with the log, when the node has ended."""
@@ -84,8 +98,7 @@ class ClusterFixture:
                 await asyncio.sleep(0.02)
             if self.node(name).exit_status is not None:
                 break
-        log = self._placements[name].log
-        words = log.read_text(errors="replace") if log.exists() else "no log"
+        words = self.node(name).log.read().decode(errors="replace") or "no log"
         raise AssertionError(f"{name} did not come up; it is {self.node(name).state}:\n{words}")
 
     async def ask(self, name: str, request: str, *, within: float = READY_WITHIN) -> str:
@@ -93,7 +106,7 @@ class ClusterFixture:
 
         Raises NoAnswer when none came within so many seconds of the world's clock.
         """
-        place = self._placements[name]
+        place = self._nodes[name].placement
         try:
             async with asyncio.timeout(within):
                 return await self.as_client(_converse(place, request))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 from pathlib import Path
 
@@ -13,17 +14,24 @@ def write_files(launch: Launch, placement: Placement) -> None:
     """Write the launch's files below the data directory; raises CannotRun when that fails."""
     data = placement.data.resolve()
     for name, text in launch.files.items():
-        target = (data / name).resolve()
-        if not target.is_relative_to(data):
+        if not (data / name).resolve().is_relative_to(data):
             raise CannotRun(f"file {name!r} of node {placement.name!r} lies outside its folder")
         try:
-            target.parent.mkdir(parents=True, exist_ok=True)
-            _write(str(target), text, launch.modes.get(name))
-            _hand_over(target, data)
+            write_file(data, name, text, launch.modes.get(name))
         except OSError as trouble:
             raise CannotRun(
                 f"cannot write file {name!r} of node {placement.name!r}: {trouble.strerror}"
             ) from None
+
+
+def write_file(data: Path, name: str, text: str, mode: int | None) -> None:
+    """Write one file in a data directory, whose path must be resolved. Raises OSError."""
+    target = (data / name).resolve()
+    if not target.is_relative_to(data):
+        raise PermissionError(errno.EACCES, "the path is outside the data directory", name)
+    target.parent.mkdir(parents=True, exist_ok=True)
+    _write(str(target), text, mode)
+    _hand_over(target, data)
 
 
 def _hand_over(file: Path, data: Path) -> None:

@@ -9,6 +9,7 @@ from collections.abc import Awaitable, Callable, Hashable
 from typing import NamedTuple
 
 from planc_runtime.backend_support.launch.config_files import write_files
+from planc_runtime.backend_support.local_storage import LocalFiles, LocalLog
 from planc_runtime.backends.docker.container import Container, status_of
 from planc_runtime.backends.docker.container_spec import Recipes
 from planc_runtime.backends.docker.engine_client import Engine
@@ -54,6 +55,8 @@ class DockerNode:
         hands: Hands,
     ) -> None:
         self._placement = placement
+        self.log = LocalLog(placement)
+        self.files = LocalFiles(placement)
         self._engine = engine
         self._recipes = recipes
         self._holders = holders
@@ -123,7 +126,7 @@ class DockerNode:
             self.container = await Container.make(self._engine, recipe)
         before, self._life = self._life, Incarnation()
         try:
-            self._life.pid = await self.container.start(self._placement.log)
+            self._life.pid = await self.container.start(self.log.path)
         except BaseException:
             self._life = before
             raise

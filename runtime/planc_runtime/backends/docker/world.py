@@ -42,6 +42,7 @@ class DockerWorld:
     """Containers; see `World` for the contract. Use `open()`."""
 
     name = "docker"
+    real_time = True
 
     def __init__(
         self, settings: Settings, engine: Engine, reaper: Reaper, options: Options
@@ -98,6 +99,9 @@ class DockerWorld:
 
     def now(self) -> float:
         return self._loop.time() - self._began
+
+    async def create_node(self, name: str, ports: dict[str, int]) -> DockerNode:
+        return self.node(self.place(name, ports))
 
     def place(self, name: str, ports: dict[str, int]) -> Placement:
         """Reserve address, ports and directories; port 0 asks for any."""

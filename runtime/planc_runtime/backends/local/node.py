@@ -11,6 +11,7 @@ from typing import Any
 
 from planc_runtime.backend_support.launch import command_line
 from planc_runtime.backend_support.launch.config_files import write_files
+from planc_runtime.backend_support.local_storage import LocalFiles, LocalLog
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
 from planc_runtime.interfaces.node import Launch, NodeState, Placement, StopPolicy
@@ -32,6 +33,8 @@ class LocalNode:
         led: dict[str, str] | None = None,
     ) -> None:
         self._placement = placement
+        self.log = LocalLog(placement)
+        self.files = LocalFiles(placement)
         self._control = control
         self._directory = directory
         self._require_free = require_free
@@ -107,7 +110,7 @@ class LocalNode:
                 argv,
                 env,
                 folder,
-                place.log,
+                self.log.path,
                 launch.coverage,
                 self.machine.states(),
                 self._files,

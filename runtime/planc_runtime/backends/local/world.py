@@ -61,6 +61,7 @@ class LocalWorld:
     """Real processes; see `World` for the contract. Use `open()`."""
 
     name = "local"
+    real_time = True
 
     def __init__(self, settings: Settings, network: Network, control: Control) -> None:
         self.capabilities = ON_ANY_NETWORK | network.capabilities | control.capabilities
@@ -96,6 +97,9 @@ class LocalWorld:
                 f"the warden of the nodes (pid {self._control.warden_pid}) was ended from outside"
             )
         return self._network.broken
+
+    async def create_node(self, name: str, ports: dict[str, int]) -> LocalNode:
+        return self.node(self.place(name, ports))
 
     def place(self, name: str, ports: dict[str, int]) -> Placement:
         """Reserve address, ports and directories; port 0 asks for any that is free."""

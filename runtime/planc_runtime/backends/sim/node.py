@@ -8,6 +8,7 @@ import traceback
 from typing import TYPE_CHECKING
 
 from planc_runtime.backend_support.launch.config_files import write_files
+from planc_runtime.backend_support.local_storage import LocalFiles, LocalLog
 from planc_runtime.backends.sim.life import Life, Main
 from planc_runtime.backends.sim.machine import Machine
 from planc_runtime.backends.sim.modules import resolve
@@ -23,6 +24,8 @@ class SimNode:
     def __init__(self, world: SimWorld, placement: Placement, machine: Machine) -> None:
         self._world = world
         self._placement = placement
+        self.log = LocalLog(placement)
+        self.files = LocalFiles(placement)
         self.machine = machine
         self.life: Life | None = None
         """The last incarnation, dead or alive."""

@@ -31,6 +31,7 @@ class SimWorld(Troubles):
     """See `World` for the contract."""
 
     name = "sim"
+    real_time = False
     capabilities = ABILITIES
 
     def __init__(self, settings: Settings, loop: SimLoop) -> None:
@@ -70,6 +71,9 @@ class SimWorld(Troubles):
     def now(self) -> float:
         return self.loop.now
 
+    async def create_node(self, name: str, ports: dict[str, int]) -> SimNode:
+        return self.node(self.place(name, ports))
+
     def place(self, name: str, ports: dict[str, int]) -> Placement:
         """Reserve address, ports and directories; port 0 asks for any that is free."""
         if name in self.network.machines:
@@ -86,7 +90,7 @@ class SimWorld(Troubles):
         )
         placement.data.mkdir(parents=True, exist_ok=True)
         machine.disk.mount(placement.data)
-        placement.log.parent.mkdir(parents=True, exist_ok=True)
+        (directory / "logs").mkdir(parents=True, exist_ok=True)
         self._nodes[name] = SimNode(self, placement, machine)
         self.network.messages.nodes.add(name)
         return placement
@@ -133,13 +137,13 @@ class SimWorld(Troubles):
         placement = node.placement
         placement.data.mkdir(parents=True, exist_ok=True)
         node.machine.disk.node_starts()
-        log = placement.log.open("ab", buffering=0)
+        log = node.log.path.open("ab", buffering=0)
         seed = f"{self.seed}/{placement.name}/{number}"
         life = Life(placement.name, node.machine, self.loop, seed, self._next_pid(), log)
         if (told := self.on_output) is not None:
             # Not as the node: what is opened then would be the node's, and close with it.
             outside = self.loop.kernel.context
-            life.wrote = lambda size, now: outside.copy().run(told, placement.log.name, size, now)
+            life.wrote = lambda size, now: outside.copy().run(told, node.log.path.name, size, now)
         life.space = PrivateState(launch.path, launch.env)
         self.lives.append(life)
         self.loop.processes.append(life)

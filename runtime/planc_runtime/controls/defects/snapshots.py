@@ -6,14 +6,9 @@ An empty directory would not do: a database needs the files that its setup comma
 
 from __future__ import annotations
 
-import os
 import shutil
 from collections.abc import Sequence
-from contextlib import suppress
-from pathlib import Path
 
-from planc_runtime.backend_support.file_damage import matching
-from planc_runtime.backend_support.launch.config_files import write_files
 from planc_runtime.controls.run import ControlledNode, Run
 from planc_runtime.errors import NotSupported
 from planc_runtime.faults.file_damage import delete
@@ -28,7 +23,7 @@ class Snapshots:
     def take(self, nodes: Sequence[ControlledNode]) -> None:
         """Copy the files of nodes that have just become ready. Raises OSError."""
         for node in nodes:
-            _copy_files(node.placement.data, self._folder / node.machine)
+            node.files.download(self._folder / node.machine)
 
     async def restore(self) -> None:
         """Replace the files of all nodes, which must be down. Raises OSError and NotSupported."""
@@ -39,21 +34,9 @@ class Snapshots:
             if node.starts and node.launch is not None:
                 # The backend deletes them, so that a simulated disk forgets them as well.
                 await world.damage_files(node.machine, "*", delete, self._run.rng("snapshots"))
-                write_files(node.launch, node.placement)
-                _copy_files(self._folder / node.machine, node.placement.data)
+                for name, text in node.launch.files.items():
+                    node.files.write(name, text, node.launch.modes.get(name))
+                node.files.upload(self._folder / node.machine)
 
     def discard(self) -> None:
         shutil.rmtree(self._folder, ignore_errors=True)
-
-
-def _copy_files(source: Path, target: Path) -> None:
-    for name in matching(source, "*"):
-        (target / name).parent.mkdir(parents=True, exist_ok=True)
-        (target / name).unlink(missing_ok=True)
-        # A running node may remove a temporary file at any time.
-        with suppress(FileNotFoundError):
-            shutil.copy2(source / name, target / name)
-            if os.geteuid() == 0:
-                # Under root, a service may run as a user of its own.
-                owner = (source / name).stat()
-                os.chown(target / name, owner.st_uid, owner.st_gid)

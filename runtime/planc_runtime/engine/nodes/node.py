@@ -21,7 +21,7 @@ from planc_runtime.interfaces.fault_evidence import (
     installed,
     skipped,
 )
-from planc_runtime.interfaces.node import Launch, Node, NodeState, Placement
+from planc_runtime.interfaces.node import Launch, Node, NodeFiles, NodeLog, NodeState, Placement
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.functions import host_and_port, speaks_tls
 from planc_runtime.plan.nouns import Service
@@ -101,6 +101,14 @@ class ClusterNode:
     @property
     def placement(self) -> Placement:
         return self.node.placement
+
+    @property
+    def log(self) -> NodeLog:
+        return self.node.log
+
+    @property
+    def files(self) -> NodeFiles:
+        return self.node.files
 
     @property
     def state(self) -> NodeState:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from importlib import import_module
 from importlib.metadata import EntryPoint, entry_points
 
+from planc_runtime.backends.legacy import adapt
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import Backend
 from planc_vocabulary.platforms import WAY_OUT, lacking
@@ -30,7 +31,7 @@ def find_backend(name: str) -> Backend:
     if name not in points:
         known = ", ".join(sorted({*BUILT_IN, *points}))
         raise CannotRun(f"there is no backend {name!r}", help=f"there are: {known}")
-    return _load_plugin(points[name])
+    return adapt(_load_plugin(points[name]))
 
 
 def _load_plugin(point: EntryPoint) -> Backend:

@@ -95,9 +95,9 @@ class TestDisks:
         await scene.node("n1").kill()
         evidence = await _disks(scene).flip_bits("n1", "wal-*", 3)
         assert evidence.hold is InjectionStatus.INSTALLED
-        content = (scene.data("n1") / "wal-1").read_bytes()
+        content = scene.node("n1").files.read("wal-1")
         assert sum((byte ^ ord("x")).bit_count() for byte in content) == 3
-        assert (scene.data("n1") / "other").read_bytes() == b"x" * 100
+        assert scene.node("n1").files.read("other") == b"x" * 100
 
     @scenario("flip_bits")
     async def test_files_lose_their_end_or_themselves(self, scene: ClusterFixture) -> None:
@@ -113,5 +113,5 @@ class TestDisks:
         await scene.node("n1").kill()
         await scene.again("n1")
         assert len(await scene.ask("n1", "read wal-1")) < 100
-        assert not (scene.data("n1") / "wal-2").exists()
+        assert scene.node("n1").files.glob("wal-2") == []
         assert await scene.ask("n1", "read other") == "x" * 100

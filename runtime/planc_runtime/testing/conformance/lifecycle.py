@@ -41,16 +41,16 @@ class TestLife:
     async def test_each_node_has_an_address_and_a_folder_of_its_own(
         self, scene: ClusterFixture
     ) -> None:
-        scene.place("n1", "n2", "n3")
+        await scene.create("n1", "n2", "n3")
         places = [scene.node(name).placement for name in ("n1", "n2", "n3")]
         assert len({place.address for place in places}) == 3
         assert len({place.data for place in places}) == 3
         assert all(place.ports == PORTS for place in places)
-        assert all(list(place.data.iterdir()) == [] for place in places)
+        assert all(scene.node(place.name).files.glob("**/*") == [] for place in places)
 
     @scenario()
     async def test_a_started_node_runs_and_serves(self, scene: ClusterFixture) -> None:
-        scene.place("n1")
+        await scene.create("n1")
         assert scene.node("n1").state is NodeState.CREATED
         evidence = await scene.again("n1")
         assert evidence.hold is InjectionStatus.INSTALLED
@@ -66,9 +66,9 @@ class TestLife:
     @scenario()
     async def test_what_a_node_prints_is_in_its_log(self, scene: ClusterFixture) -> None:
         await scene.start("n1")
-        log = scene.node("n1").placement.log
+        log = scene.node("n1").log
         async with asyncio.timeout(READY_WITHIN):
-            while "n1 serves" not in log.read_text():  # noqa: ASYNC110
+            while b"n1 serves" not in log.read():  # noqa: ASYNC110
                 await asyncio.sleep(0.02)
 
     @scenario()
@@ -90,7 +90,7 @@ class TestLife:
         assert scene.node("n1").state is NodeState.CRASHED
         assert scene.node("n1").exit_status == -9
         assert await scene.silent("n1")
-        assert not (scene.data("n1") / "farewell").exists()
+        assert scene.node("n1").files.glob("farewell") == []
         assert await scene.ask("n2", "echo here") == "here"
 
     @scenario(required="crash")
@@ -107,7 +107,7 @@ class TestLife:
         assert evidence.hold is InjectionStatus.INSTALLED
         assert scene.node("n1").state is NodeState.STOPPED
         assert await scene.silent("n1")
-        assert (scene.data("n1") / "farewell").exists()
+        assert scene.node("n1").files.glob("farewell") == ["farewell"]
         assert await scene.ask("n2", "echo here") == "here"
 
     @scenario(required="restart")
@@ -144,8 +144,8 @@ class TestLife:
     @scenario()
     async def test_nodes_of_one_service_share_no_variables(self, scene: ClusterFixture) -> None:
         """The module lies beside the plan, as services of users do."""
-        scene.place("n1", "n2")
-        folder = scene.data("n1").parents[1] / "systems"
+        await scene.create("n1", "n2")
+        folder = scene.directory / "systems"
         _write_module(folder)
         for name in ("n1", "n2"):
             await scene.again(name, entry="conformance_service:main", path=(folder,))
@@ -158,7 +158,7 @@ class TestLife:
 
     @scenario()
     async def test_parameters_and_planted_bugs_reach_the_node(self, scene: ClusterFixture) -> None:
-        scene.place("n1")
+        await scene.create("n1")
         info = scene.launch("n1").info
         given = replace(info, params={"size": 3}, planted=frozenset({"stale_read", "lost_vote"}))
         await scene.again("n1", info=given)
@@ -207,6 +207,41 @@ class TestLife:
         await asyncio.sleep(0.25)
         assert scene.world.now() - before >= 0.2499
 
+    @scenario()
+    async def test_a_log_can_be_read_in_parts_and_saved(self, scene: ClusterFixture) -> None:
+        await scene.create("n1")
+        log, copy = scene.node("n1").log, scene.directory / "saved" / "n1.log"
+        assert (log.size(), log.read()) == (0, b"")
+        await scene.again("n1")
+        await scene.node("n1").stop()
+        whole = log.read()
+        assert log.exists()
+        assert log.size() == len(whole) > 5
+        assert (log.read(2), log.read(2, 3)) == (whole[2:], whole[2:5])
+        log.save(copy)
+        assert copy.read_bytes() == whole
+
+    @scenario()
+    async def test_files_can_be_read_written_and_restored(self, scene: ClusterFixture) -> None:
+        await scene.start("n1")
+        files, copy = scene.node("n1").files, scene.directory / "saved"
+        await scene.ask("n1", "write f first")
+        assert files.read("f") == b"first"
+        with pytest.raises(FileNotFoundError):
+            files.read("absent")
+        files.download(copy)
+        await scene.node("n1").kill()
+        files.write("f", "second")
+        files.write("etc/g", "other")
+        assert (files.read("f"), files.glob("etc/*")) == (b"second", ["etc/g"])
+        files.upload(copy)
+        await scene.again("n1")
+        assert await scene.ask("n1", "read f") == "first"
+
+    @scenario()
+    async def test_the_world_declares_whether_time_is_real(self, scene: ClusterFixture) -> None:
+        assert isinstance(scene.world.real_time, bool)
+
     def test_the_result_of_the_scenario_comes_back(self, backend: Backend, tmp_path: Path) -> None:
         async def main(world: World) -> str:
             return world.name
@@ -230,7 +265,7 @@ class TestLife:
     async def test_a_program_that_does_not_exist_is_told_apart(self, scene: ClusterFixture) -> None:
         from planc_runtime.errors import PlancError
 
-        scene.place("n1")
+        await scene.create("n1")
         launch = replace(scene.launch("n1"), entry=None, argv=("planc-no-such-program",))
         with pytest.raises(PlancError):
             await scene.node("n1").start(launch)

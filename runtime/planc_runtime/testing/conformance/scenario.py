@@ -10,6 +10,7 @@ from typing import Any
 
 import pytest
 
+from planc_runtime.backends.legacy import adapt
 from planc_runtime.interfaces.backend import Backend, Settings, World
 from planc_runtime.testing.cluster_fixture import ClusterFixture
 
@@ -35,17 +36,17 @@ def scenario(
                 missing = frozenset(capabilities) - world.capabilities
                 if not missing:
                     async with asyncio.timeout(_LIMIT):
-                        await method(self, ClusterFixture(world))
+                        await method(self, ClusterFixture(world, tmp_path))
                 return missing
 
             settings = Settings(seed=7, directory=tmp_path, faults=frozenset(capabilities))
-            missing = backend.execute(settings, main)
+            missing = adapt(backend).execute(settings, main)
             if missing:
                 pytest.skip(f"backend {backend.name!r} cannot {', '.join(sorted(missing))}")
 
         # pytest reads the fixtures off the signature, and must not look behind the wrapper.
         del test.__wrapped__
-        test.capabilities = {*capabilities, *([required] if required else [])}  # type: ignore[attr-defined]
+        vars(test)["capabilities"] = {*capabilities, *([required] if required else [])}
         return test
 
     return decorate
