@@ -1,5 +1,7 @@
-"""What a plan says, as values: nothing in this package runs, waits or opens anything.
+"""Immutable values that represent a plan at run time. Nothing in this package runs, waits or opens
+anything.
 
-A generated module builds these values through `planc_runtime.api`; the engine reads them. Importing
-the package is cheap on purpose: pytest imports hundreds of generated modules to collect them.
+A generated module builds these values through `planc_runtime.api`, and the engine reads them. The
+package must stay cheap to import, because pytest imports hundreds of generated modules during
+collection.
 """

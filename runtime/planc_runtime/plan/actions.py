@@ -1,7 +1,7 @@
-"""What a scenario can do to its world, as values: troubles, and steps that stand among them.
+"""Scenario actions as values: faults, steps, and the combinators that compose them.
 
-An action is carried out by the engine when its moment comes; until then it only says what is
-meant, so that it can stand in a timeline, be drawn by `pick`, or be repeated.
+An action only describes what to do. The engine executes it later, so it can be placed on a
+timeline, chosen by `pick` or repeated.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from planc_runtime.plan.troubles import trouble_text
 
 
 class Action:
-    """Anything that can be done at a moment of a scenario."""
+    """Base class of everything that a scenario can execute at a point in time."""
 
     __slots__ = ()
     spot: Spot | None
@@ -28,7 +28,7 @@ class Action:
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Links:
-    """Which links a trouble is laid on: `of T`, `to A -> B`, `between A and B`."""
+    """The network links that a fault affects: `of T`, `to A -> B` or `between A and B`."""
 
     kind: str
     first: Expr
@@ -46,7 +46,7 @@ class Links:
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Fault(Action):
-    """One trouble. `kind` is its word in planc's vocabulary; `seconds` None: until healed."""
+    """One fault. `kind` is its vocabulary name. With `seconds=None` it lasts until it is healed."""
 
     kind: str
     targets: tuple[Expr, ...] = ()
@@ -62,7 +62,7 @@ class Fault(Action):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Heal(Action):
-    """Mend what is broken, of some nodes or of all."""
+    """An action that heals the active faults of some nodes, or of all nodes."""
 
     target: Expr | None = None
     spot: Spot | None = None
@@ -73,7 +73,7 @@ class Heal(Action):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Sequence_(Action):
-    """One after the other; also a named fault of the plan."""
+    """Actions that run in order. A named fault of the plan is also a sequence."""
 
     actions: tuple[Action, ...]
     name: str = ""
@@ -85,7 +85,7 @@ class Sequence_(Action):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Together(Action):
-    """All at the same time."""
+    """Actions that run concurrently."""
 
     actions: tuple[Action, ...]
     spot: Spot | None = None
@@ -102,7 +102,7 @@ class Weighted:
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Pick(Action):
-    """Some of several choices, drawn from the seed."""
+    """A weighted random choice of actions, deterministic for a given seed."""
 
     count: Any
     choices: tuple[Weighted, ...]
@@ -115,7 +115,7 @@ class Pick(Action):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class RepeatEvery(Action):
-    """Again and again until the block around it ends; a range is drawn anew each time."""
+    """Actions that repeat until the enclosing block ends. A range is sampled for each period."""
 
     period: Any
     actions: tuple[Action, ...]
@@ -153,7 +153,7 @@ class ForEach(Action):
     name: str
     values: Any
     body: Callable[[Any], Any]
-    """Gives the action, or actions, for one value."""
+    """Returns the action or actions for one value."""
     spot: Spot | None = None
 
     def describe(self) -> str:
@@ -162,7 +162,7 @@ class ForEach(Action):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Step(Action):
-    """A step of a scenario where an action is wanted: call, http, exec, wait, expect, ..."""
+    """A scenario step (call, http, exec, wait, expect, ...) in the position of an action."""
 
     kind: str
     arguments: tuple[Any, ...] = ()
@@ -179,17 +179,17 @@ class Step(Action):
 
 
 def fault(name: str, *actions: Action) -> Action:
-    """Name a trouble that is made of others."""
+    """Define a named fault that is composed of other actions."""
     return Sequence_(actions, name, here())
 
 
 def sequence(*actions: Action) -> Action:
-    """Do one after the other."""
+    """Run actions in order."""
     return Sequence_(actions, "", here())
 
 
 def together(*actions: Action) -> Action:
-    """Do all at the same time."""
+    """Run actions concurrently."""
     return Together(actions, here())
 
 
@@ -199,34 +199,34 @@ def weight(share: Any, *actions: Action) -> Weighted:
 
 
 def pick(n: Any, *choices: Weighted) -> Action:
-    """Do some of several choices, drawn by weight from the seed."""
+    """Run `n` of the choices, selected randomly by weight."""
     return Pick(n, choices, here())
 
 
 def repeat_every(period: float | Expr | Between, *actions: Action) -> Action:
-    """Do it again and again, so many seconds from start to start."""
+    """Repeat actions. `period` is the time in seconds between two starts."""
     return RepeatEvery(period, actions, here())
 
 
 def repeat(times: Any, *actions: Action) -> Action:
-    """Do it several times, one after the other."""
+    """Repeat actions a fixed number of times."""
     return Repeat(times, actions, here())
 
 
 def when(
     condition: Any, then: Sequence[Action], otherwise: Sequence[Action] | None = None
 ) -> Action:
-    """Do it if a condition holds when its moment comes."""
+    """Run `then` if the condition holds at execution time, and `otherwise` if it does not."""
     return When(condition, tuple(then), tuple(otherwise or ()), here())
 
 
 def for_each(name: str, values: Any, body: Callable[[Any], Any]) -> Action:
-    """Do it for each value of a list, one after the other."""
+    """Run the body for each value of a list, in order."""
     return ForEach(name, values, body, here())
 
 
 def heal(t: Expr | None = None) -> Action:
-    """Mend what is broken."""
+    """Heal the faults of a target, or all faults."""
     return Heal(t, here())
 
 
@@ -246,7 +246,7 @@ def do_exec(text: Any, on: Any = None) -> Action:
 
 
 def do_python(reference: str, *args: Any) -> Action:
-    """Call a function of the plan's author, as an action."""
+    """Call a user function, as an action."""
     return Step("python", (reference, *args), {}, here())
 
 
@@ -261,12 +261,12 @@ def do_wait_until(condition: Any, within: Any) -> Action:
 
 
 def do_mark(name: Any) -> Action:
-    """Name this moment, as an action."""
+    """Record a named mark at the current time, as an action."""
     return Step("mark", (name,), {}, here())
 
 
 def do_eventually(condition: Any, within: Any) -> Action:
-    """Expect a condition to come true, as an action."""
+    """Expect a condition to become true, as an action."""
     return Step("eventually", (condition,), {"within": within}, here())
 
 
@@ -276,5 +276,5 @@ def do_stays(condition: Any, seconds: Any) -> Action:
 
 
 def do_expect(expectation: Any, window: Any = None) -> Action:
-    """Expect something now, as an action."""
+    """Check an expectation, as an action."""
     return Step("expect", (expectation,), {"window": window}, here())

@@ -1,8 +1,8 @@
-"""Paths and URLs with their values put in: what a value brings along stays one part of the address.
+"""Percent-encoding of the values that are interpolated into paths and URLs.
 
-A key such as `a#1` or `50%` would otherwise end the path, or begin an escape, and two keys would be
-one. Characters that mean nothing where the value stands, and escapes that are complete, are kept:
-a value may be a path of several parts, or one that somebody has encoded already.
+Without it, a key such as `a#1` or `50%` would end the path or begin an escape, and two keys could
+collide. Complete escapes and characters that have no special meaning at the value's position are
+preserved, because a value may be a multi-segment path or may be encoded already.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ _ANYWHERE = _IN_PATH + "?#[]"
 
 
 class Address(Text):
-    """A text that is a path or a URL: its values are percent-encoded."""
+    """A string template for a path or URL, whose interpolated values are percent-encoded."""
 
     __slots__ = ()
 
@@ -39,7 +39,7 @@ class Address(Text):
 
 
 def address(thing: Any) -> Any:
-    """Return a path or a URL of the plan so that its values keep to their places."""
+    """Convert a string template into one that percent-encodes its values."""
     return Address(thing.pieces) if isinstance(thing, Text) else thing
 
 
@@ -48,11 +48,11 @@ def encoded(text: str, safe: str) -> str:
 
 
 def _safe_after(before: str, text: str) -> str:
-    """Return what a value may hold as it is, by what stands before it."""
+    """Return the characters that need no encoding in a value, given the URL before it."""
     authority = before.partition("://")[2] if "://" in before else before
     if "/" not in authority and "?" not in authority:
         return _ANYWHERE
     if "?" in before:
         return _ANYWHERE if before[-1] in "?&" and "=" in text else _IN_QUERY
-    # `/items{query}`, `/shop{path}`: the value is the address's next part, and says so itself.
+    # In `/items{query}` or `/shop{path}`, the value starts the next URL component.
     return _ANYWHERE if text[:1] in ("/", "?") and not before.endswith("/") else _IN_PATH

@@ -1,4 +1,4 @@
-"""Results of `let x = call ...` that need more than a plain `Answer`."""
+"""Special results of `let x = call ...`: unsent, absent, and collected from several nodes."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ _PER_NODE_HELP = (
 
 @dataclass(frozen=True, eq=False, slots=True)
 class UnsentAnswer(Answer):
-    """The result of a call that was never sent. A plan that reads its `error` expects that."""
+    """The result of a call that was never sent. Reading `error` acknowledges that failure."""
 
     acknowledge: Callable[[], None] = field(kw_only=True)
 
@@ -85,7 +85,7 @@ class CommonAnswer(Known):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class OnEachNode(Expr):
-    """A condition that has to hold for the result of each node."""
+    """A condition that must hold for the result of each node."""
 
     condition: Expr
     nodes: tuple[str, ...]
@@ -100,7 +100,9 @@ class OnEachNode(Expr):
         return (self.condition,)
 
     def witness(self, scope: Scope) -> Iterator[str]:
-        """Yield the values of the nodes on which the condition fails, or else those of all."""
+        """Yield the values of the nodes on which the condition fails, or of all nodes if none
+        fails.
+        """
         seen: dict[str, list[str]] = {}
         failed = []
         for node in self.nodes:
@@ -117,7 +119,7 @@ class OnEachNode(Expr):
 
 
 def per_node(condition: Any) -> Any:
-    """Apply a condition to each node's result, if it reads the result of a step on several."""
+    """Apply a condition to each node's result, if it reads the result of a multi-node step."""
     if not isinstance(condition, Expr) or isinstance(condition, Ends):
         return condition
     nodes = dict.fromkeys(_responders(condition))

@@ -1,4 +1,4 @@
-"""The declarations of a plan, as a generated module writes them: each returns a frozen noun."""
+"""Builder functions for a plan's declarations. Each returns an immutable entity."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ def plan(
     simulator: int | None = None,
     version: int = 1,
 ) -> Plan:
-    """Declare the plan that a module was generated from, and in which form it is written."""
+    """Declare the plan that a module was generated from, and the module's format version."""
     require_known(f"the module of {source}", {"version": version}, MODULE)
     return Plan(
         title, source, owner, tuple(tags), severity, about, seed, here(), version, simulator
@@ -67,32 +67,32 @@ def plan(
 def binary(
     name: str, wheel: str | None = None, package: str | None = None, path: str | None = None
 ) -> BinaryNeed:
-    """Say which program a service needs and where it comes from."""
+    """Declare a program that a service needs, and its source."""
     return BinaryNeed(name, wheel, package, path)
 
 
 def module(name: str, wheel: str | None = None) -> ModuleNeed:
-    """Say which Python module a service needs and which wheel brings it."""
+    """Declare a Python module that a service needs, and the wheel that provides it."""
     return ModuleNeed(name, wheel)
 
 
 def ready(probe: Request, has: Any = None, within: Any = 10.0) -> Ready:
-    """Say how to tell that a node is ready, and how long that may take (seconds)."""
+    """Declare a readiness probe and its deadline in seconds."""
     return Ready(probe, has, within)
 
 
 def status(request: Request, returns: Any = None) -> Status:
-    """Say how a node's status is read."""
+    """Declare the request that reads a node's status."""
     return Status(request, returns)
 
 
 def metrics(request: Request, every: Any = 1.0) -> Metrics:
-    """Say where a node shows its Prometheus metrics, and the seconds between two readings."""
+    """Declare a node's Prometheus endpoint and the scrape interval in seconds."""
     return Metrics(request, every)
 
 
 def stop(signal: str = "SIGTERM", kill_after: Any = 5.0) -> Stop:
-    """Say how a node is asked to end, and after how many seconds it is made to."""
+    """Declare the signal that stops a node, and the grace period in seconds before it is killed."""
     return Stop(signal, kill_after)
 
 
@@ -102,7 +102,7 @@ def plant(
     args: Any = None,
     params: Mapping[str, Any] | None = None,
 ) -> Plant:
-    """Declare a planted bug and how it is switched on."""
+    """Declare a planted bug and the settings that enable it."""
     return Plant(sentence, env or {}, args, params or {})
 
 
@@ -133,7 +133,7 @@ def service(
     mortal: bool = False,
     after_ready: Callable[[Expr], Any] | None = None,
 ) -> Service:
-    """Declare how one node runs; `folder` is where the file stands that declares it."""
+    """Declare how one node runs. `folder` is the directory of the declaring file."""
     return Service(
         name,
         folder,
@@ -175,7 +175,7 @@ def nodes(
 
 
 def links(delay: Any = 0.0, jitter: Any = 0.0, loss: Any = 0.0, rate: Any = None) -> NormalLinks:
-    """Declare a cluster's normal network: seconds, a share, bits per second."""
+    """Declare a cluster's fault-free network. Units are seconds, a ratio and bits per second."""
     return NormalLinks(delay, jitter, loss, rate)
 
 
@@ -187,7 +187,7 @@ def cluster(
     retransmit: Any = None,
     after_ready: Callable[[Expr], Any] | None = None,
 ) -> Cluster:
-    """Declare which nodes there are; `set` overrides parameters of their services."""
+    """Declare the nodes of a cluster. `set` overrides parameters of their services."""
     return Cluster(name, members, set or {}, links, retransmit, after_ready)
 
 
@@ -202,7 +202,8 @@ def operation(
 ) -> Operation:
     """Declare one operation of a client.
 
-    `means` says what its names do not: "write(key, value)" of a `book(seat, guest)`.
+    `means` gives the semantics where the names do not imply them, such as "write(key, value)" for
+    `book(seat, guest)`.
     """
     meant = None if means is None else read_meaning(means)
     return Operation(name, tuple(parameters), action, returns, fails_when, unknown_when, meant)
@@ -230,7 +231,7 @@ def client(
     absent_when: Any = None,
     lease: float | None = None,
 ) -> Client:
-    """Declare how to talk to a cluster."""
+    """Declare a client of a cluster."""
     for status in absent_on:
         has_status = Var("code") == int(status)
         absent_when = has_status if absent_when is None else Either(has_status, absent_when)
@@ -258,24 +259,24 @@ def client(
 
 
 def tls(name: Any = None, version: str | None = None, shows: str | None = None) -> ClientTls:
-    """Say how a client shakes hands: the certificate that it shows, and its version of TLS."""
+    """Declare a client's TLS settings: its certificate and its protocol version."""
     return ClientTls(name, version, shows)
 
 
 def token(client: Client, operation: str, *arguments: Any) -> Token:
-    """Say which operation returns the token of another client."""
+    """Declare the operation that returns an authentication token for another client."""
     return Token(client, operation, arguments)
 
 
 def ramp(start: Any, end: Any, over: Any) -> Ramp:
-    """Change a rate evenly, in so many seconds."""
+    """Change a rate linearly over a number of seconds."""
     return Ramp(start, end, over)
 
 
 def keys(
     n: Any, distribution: str = "uniform", parameter: Any = None, name: str | None = None
 ) -> Keys:
-    """Declare the keys of a workload; it shares them with others that give them the same name."""
+    """Declare the keys of a workload. Workloads that use the same name share their keys."""
     return Keys(n, distribution, parameter, name)
 
 
@@ -295,7 +296,7 @@ def sized(low: Any, high: Any = None) -> Values:
 
 
 def generated(*, like: Any = None, unlike: Any = None, python: str | None = None) -> Values:
-    """Write values that a schema accepts, or refuses, or that Python describes."""
+    """Write values that a schema accepts or rejects, or that a Python generator produces."""
     return Values(described=described(like, unlike, python))
 
 
@@ -322,7 +323,7 @@ def workload(
     nodes: Any = None,
     processes: Any = 1,
 ) -> Workload:
-    """Declare a load; with a rate it is open loop."""
+    """Declare a workload. It is open-loop if it has a rate."""
     return Workload(
         name,
         on,
@@ -351,22 +352,22 @@ def reply(
     probability: Any = None,
     cut: float | None = None,
 ) -> MockReply:
-    """Declare an answer of a mock."""
+    """Declare a response of a mock."""
     return MockReply(status, json, text, headers or {}, after, probability, cut)
 
 
 def route(method: str, path: str, *replies: MockReply) -> MockRoute:
-    """Declare what a mock answers to a request."""
+    """Declare the responses of a mock to one method and path."""
     return MockRoute(method, path, replies)
 
 
 def mock(name: str, routes: Sequence[MockRoute], port: int | None = None) -> Mock:
-    """Declare a stand-in for a service."""
+    """Declare a mock service."""
     return Mock(name, tuple(routes), port)
 
 
 def transition(sources: str | Sequence[str], target: str, by: str) -> Transition:
-    """Declare which event leads from which states to which."""
+    """Declare a state transition and the event that triggers it."""
     found = (sources,) if isinstance(sources, str) else tuple(sources)
     return Transition(found, target, by)
 
@@ -391,10 +392,10 @@ def turn(session: str, query: Any, returns: Any = None) -> Turn:
 
 
 def interleaving(title: str, *turns: Turn, given: Sequence[Any] = ()) -> Interleaving:
-    """Declare the steps that show one anomaly; `given` are queries that come before them."""
+    """Declare the steps that show one anomaly. The `given` queries run first."""
     return Interleaving(title, turns, tuple(given))
 
 
 def schedule(name: str, *interleavings: Interleaving) -> Schedule:
-    """Declare what `play` plays."""
+    """Declare the interleavings that `play` runs."""
     return Schedule(name, interleavings)

@@ -1,4 +1,7 @@
-"""Where compared values differ: long ones are cut in evidence, and their beginnings may agree."""
+"""Descriptions of the first difference between two compared values.
+
+Evidence truncates long values, which would otherwise hide a difference near the end.
+"""
 
 from __future__ import annotations
 
@@ -16,16 +19,16 @@ from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.show import show
 
 _SHORT = 60
-"""Characters of a value that are taken in at a glance."""
+"""Length in characters up to which a value is shown whole instead of as a difference."""
 _NAMED = 5
-"""Elements that are named, of those that only one side has."""
+"""Maximum number of listed elements that only one side has."""
 _BEFORE = 10
-"""Characters of a text that are shown before its first difference."""
+"""Number of characters of a string that are shown before its first difference."""
 _ABSENT = object()
 
 
 def witnessed(condition: Expr, scope: Scope) -> Iterator[str]:
-    """Yield what the parts of a condition were; of long values that it compares, what differs."""
+    """Yield the values of a condition's operands. For long values, yield only their difference."""
     if isinstance(condition, Both | Negate):
         for part in condition.parts():
             yield from witnessed(part, scope)
@@ -64,7 +67,7 @@ def _of_all(listed: Any, scope: Scope) -> str | None:
 
 
 def _names_in(listed: Any, values: Sequence[Any], scope: Scope) -> list[str]:
-    """Return a name for each value of a list: `n2.status.log` for that of a node."""
+    """Return a name for each value of a list, such as `n2.status.log` for a node's value."""
     root = listed
     while isinstance(root, Field):
         root = root.owner
@@ -76,12 +79,12 @@ def _names_in(listed: Any, values: Sequence[Any], scope: Scope) -> list[str]:
 
 
 def _of_node(path: Expr, name: str) -> Expr:
-    """Return a path into several nodes as that into one of them."""
+    """Rewrite a field path on a node set into the same path on one node."""
     return replace(path, owner=_of_node(path.owner, name)) if isinstance(path, Field) else Var(name)
 
 
 def _name(side: Any, otherwise: str) -> str:
-    """Return what the plan calls a value, unless it writes the value out."""
+    """Return the plan's name for a value, or `otherwise` if the value is a literal."""
     words = describe(side)
     return otherwise if words.startswith(("[", "{", '"')) else words
 
@@ -96,10 +99,10 @@ def _of_one_form(left: Any, right: Any) -> bool:
 
 
 def _difference(one: str, left: Any, other: str, right: Any) -> str:
-    """Say where two unequal values differ first, and what only one of them has around there."""
+    """Describe the first difference of two unequal values, and the elements unique to each."""
     notes: list[str] = []
     while found := next((each for each in _pairs(left, right) if each[1] != each[2]), None):
-        # What an outer list lacks is why all that follows in it differs.
+        # An element missing from an outer list explains all later differences.
         notes = notes or _notes(one, left, other, right)
         key, left, right = found
         step = f".{key}" if isinstance(key, str) and key.isidentifier() else f"[{show(key)}]"
@@ -117,7 +120,7 @@ def _difference(one: str, left: Any, other: str, right: Any) -> str:
 
 
 def _pairs(left: Any, right: Any) -> Iterator[tuple[Any, Any, Any]]:
-    """Yield each key or index of two records or lists, with what both have there."""
+    """Yield each key or index of two records or lists, with the value on both sides."""
     if isinstance(left, Mapping) and isinstance(right, Mapping):
         for key in {**left, **right}:
             yield key, left.get(key, _ABSENT), right.get(key, _ABSENT)
@@ -127,7 +130,7 @@ def _pairs(left: Any, right: Any) -> Iterator[tuple[Any, Any, Any]]:
 
 
 def _notes(one: str, left: Any, other: str, right: Any) -> list[str]:
-    """Return lengths; where more than one place differs, the elements or keys of only one."""
+    """Describe unequal lengths and, if several positions differ, the elements unique to a side."""
     lists, notes = not isinstance(left, Mapping), []
     if lists and len(left) != len(right):
         notes.append(f"{one} had a length of {len(left):,} and {other} of {len(right):,}")
@@ -141,7 +144,7 @@ def _notes(one: str, left: Any, other: str, right: Any) -> list[str]:
 
 
 def _surplus(values: Any, others: Any) -> str:
-    """Name what is among some values more often than among others."""
+    """List the elements that occur more often in `values` than in `others`."""
     left = Counter(map(_frozen, others))
     found = []
     for value in values:
@@ -165,7 +168,7 @@ def _frozen(value: Any) -> Hashable:
 
 
 def _from(text: str, at: int) -> str:
-    """Leave out what two texts begin with; the end of a message often says why."""
+    """Drop the common prefix of two strings. The end of a message often contains the cause."""
     start = max(0, at - _BEFORE)
     return ("…" if start else "") + text[start:]
 

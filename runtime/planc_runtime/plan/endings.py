@@ -1,4 +1,4 @@
-"""Conditions about the end of a call: it is made each time that they are looked at."""
+"""Conditions on the outcome of a call. Each evaluation makes the call again."""
 
 from __future__ import annotations
 
@@ -16,33 +16,33 @@ UNSENT_HELP = "remove that cause, or check the call's `error` if it is what you 
 
 @dataclass(frozen=True, slots=True)
 class Ending:
-    """How a call has ended."""
+    """The outcome of a call, with the details that conditions and evidence need."""
 
     ok: bool
     told: str
-    """In words: `ended ok`, `answered 503`."""
+    """A description for evidence, such as `ended ok` or `answered 503`."""
     late: bool = False
-    """Whether nobody answered in time."""
+    """True if no response arrived in time."""
     names: Mapping[str, Any] = field(default_factory=dict)
-    """What may be asked of the answer."""
+    """The response fields that a condition can use."""
     help: str = ""
-    """What to do about it, where it was to succeed."""
+    """A suggested fix, shown if the call was expected to succeed."""
     mistaken: bool = False
-    """Whether what was asked makes no sense, so that the system has refused nothing."""
+    """True if the request itself was invalid, so the failure is not a rejection by the system."""
     assume_absent: Callable[[], None] | None = None
-    """Set where a read got 404: its `value` is none. Called when a condition relies on that."""
+    """Set if a read got 404, so its `value` is none. Called when a condition relies on that."""
     unsent: str = ""
-    """Why the call never reached the system, where the cause is on the side of the test."""
+    """The reason why the call never reached the system, if the test caused that."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Ends(Reading):
-    """Whether a call ends as it is wanted."""
+    """A condition that holds if a call has the expected outcome."""
 
     step: Step
     wanted: Wanted
     has: Any = None
-    """With "has": what must hold of the answer, however the call ended."""
+    """With "has", the condition on the response. It applies to any outcome."""
 
     @property
     def question(self) -> tuple[str, tuple[Any, ...]]:
@@ -107,22 +107,22 @@ def _uses(condition: Any, name: str) -> bool:
 
 
 def succeeds(call: Action) -> Expr:
-    """Ask whether a call ends ok."""
+    """Build the condition that a call ends ok."""
     return _ends(call, "ok")
 
 
 def fails(call: Action) -> Expr:
-    """Ask whether a call ends in any other way."""
+    """Build the condition that a call does not end ok."""
     return _ends(call, "fails")
 
 
 def times_out(call: Action) -> Expr:
-    """Ask whether a call gets no answer in time."""
+    """Build the condition that a call times out."""
     return _ends(call, "late")
 
 
 def answers(call: Action, has: Any) -> Expr:
-    """Ask whether something holds of the answer to a call."""
+    """Build a condition on the response to a call."""
     return _ends(call, "has", has)
 
 

@@ -1,4 +1,4 @@
-"""What a plan expects of a run as a whole: its history, its numbers, and parts of it."""
+"""Expectations about a whole run: history properties, measures and time windows."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from planc_runtime.plan.scope import Missing, Scope
 
 
 class Judged(Expr):
-    """An expectation that has no value of its own: the engine judges it when the run is over."""
+    """An expectation without a value of its own. The engine checks it after the run."""
 
     __slots__ = ()
 
     def value(self, scope: Scope) -> Any:
-        raise Missing(f"`{self.describe()}` is judged, it has no value")
+        raise Missing(f"`{self.describe()}` is an expectation and has no value")
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -63,7 +63,7 @@ class HistoryIs(Judged):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class AcknowledgedWrites(Judged):
-    """`no acknowledged write is lost`, or the weakness that some is."""
+    """`no acknowledged write is lost`, or the known weakness that some write is lost."""
 
     lost: bool = False
 
@@ -73,10 +73,10 @@ class AcknowledgedWrites(Judged):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Measure(Judged):
-    """A number read off the history; compared by operators."""
+    """A number that is computed from the history and compared with operators."""
 
     name: str
-    """As the checkers call it: "latency", "error rate", ..."""
+    """The name that the checkers use, such as "latency" or "error rate"."""
     stat: str | None = None
     of: Any = None
     """An operation's name."""
@@ -130,7 +130,7 @@ class NoLogLine(Judged):
 
     pattern: Any
     target: Any = None
-    """None: all nodes."""
+    """None means all nodes."""
     ignoring_case: bool = False
     window: Window | None = None
     excepted: tuple[Window, ...] = ()
@@ -145,11 +145,11 @@ class NoLogLine(Judged):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Reached(Judged):
-    """`reached S of T`: a node must have told of a state."""
+    """`reached S of T`: a node must have logged that it reached a state."""
 
     name: Any
     target: Any = None
-    """None: any node."""
+    """None means any node."""
     window: Window | None = None
 
     def describe(self) -> str:
@@ -168,7 +168,7 @@ class IllegalRefused(Judged):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class MatchesSchema(Expr):
-    """`EXPR matches schema EXPR`: the subset of JSON Schema that plans need."""
+    """`EXPR matches schema EXPR`: validation against a JSON Schema."""
 
     subject: Any
     schema: Any
@@ -190,17 +190,17 @@ class MatchesSchema(Expr):
 
 
 def history(workload: Workload | None = None) -> HistoryOf:
-    """Name the history of all workloads, or of one."""
+    """Refer to the history of one workload, or of all workloads."""
     return HistoryOf(workload)
 
 
 def no_acknowledged_write_is_lost() -> Expr:
-    """Expect every acknowledged write to be there in the end."""
+    """Expect every acknowledged write to be present at the end."""
     return AcknowledgedWrites()
 
 
 def some_acknowledged_write_is_lost() -> Expr:
-    """Expect the known weakness to show."""
+    """Expect at least one acknowledged write to be lost, as a known weakness."""
     return AcknowledgedWrites(lost=True)
 
 
@@ -214,7 +214,7 @@ def latency(
 def staleness(
     stat: str, of: Any = None, on: Workload | None = None, window: Window | None = None
 ) -> Expr:
-    """Measure for how long what was read had been replaced, in seconds: "p99", "mean", "max"."""
+    """Measure how long ago a read value was overwritten, in seconds: "p99", "mean", "max"."""
     return Measure("staleness", stat, of, on, window)
 
 
@@ -226,7 +226,7 @@ def throughput(of: Any = None, on: Workload | None = None, window: Window | None
 def throughput_in_bytes(
     of: Any = None, on: Workload | None = None, window: Window | None = None
 ) -> Expr:
-    """Measure what operations wrote and read, in bytes per second."""
+    """Measure the bytes per second that operations wrote and read."""
     return Measure("throughput in bytes", None, of, on, window)
 
 
@@ -248,7 +248,7 @@ def availability(of: Any = None, on: Workload | None = None, window: Window | No
 def availability_over_time(
     of: Any = None, on: Workload | None = None, window: Window | None = None
 ) -> Expr:
-    """Measure the share of time in which nobody waited in vain."""
+    """Measure the share of time in which no client waited for an operation that was not served."""
     return Measure("availability over time", None, of, on, window)
 
 
@@ -258,7 +258,7 @@ def downtime(of: Any = None, on: Workload | None = None, window: Window | None =
 
 
 def send_lag(of: Any = None, on: Workload | None = None, window: Window | None = None) -> Expr:
-    """Measure how late operations were sent, 99th percentile, in seconds."""
+    """Measure the 99th percentile of the delay before operations were sent, in seconds."""
     return Measure("send lag", None, of, on, window)
 
 
@@ -278,7 +278,7 @@ def memory_growth(t: Expr, window: Window | None = None) -> Expr:
 
 
 def open_files_of(t: Expr, window: Window | None = None) -> Expr:
-    """Measure the most files that a node had open."""
+    """Measure the peak number of open files of a node."""
     return Measure("open files", None, None, None, window, t)
 
 
@@ -301,55 +301,55 @@ def no_log_line_matches(
     window: Window | None = None,
     excepting: Sequence[Window] = (),
 ) -> Expr:
-    """Expect that no node, or none of these, has written a line that matches."""
+    """Expect that no log line of the given nodes (default: all) matches a pattern."""
     return NoLogLine(pattern, of, ignoring_case, window, tuple(excepting))
 
 
 def reached(name: Any, of: Any = None, window: Window | None = None) -> Expr:
-    """Expect that a node, or one of these, has written a line `reached "name"`."""
+    """Expect that one of the given nodes (default: all) has logged `reached "name"`."""
     return Reached(name, of, window)
 
 
 def near(measure: Expr, value: Any, share: Any) -> Expr:
-    """Expect a measure within a share of a value."""
+    """Expect a measure to be within a relative tolerance of a value."""
     return Near(measure, value, share)
 
 
 def not_slower_than_baseline(measure: Expr, by: Any = 0.1) -> Expr:
-    """Expect a measure no worse than before the faults, by more than a share."""
+    """Expect a measure to be at most `by` (a ratio) worse than before the faults."""
     return NotSlower(measure, by)
 
 
 def every_illegal_transition_is_refused() -> Expr:
-    """Expect that the exploration of a machine found no illegal transition that was accepted."""
+    """Expect that the exploration of a state machine found no accepted illegal transition."""
     return IllegalRefused()
 
 
 def matches_schema(value: Any, schema: Any) -> Expr:
-    """Expect a value to have a shape."""
+    """Expect a value to match a JSON Schema."""
     return MatchesSchema(value, schema)
 
 
 def during_faults() -> Window:
-    """Look only at what touched a fault."""
+    """Select the operations that overlapped a fault."""
     return Window(WindowKind.DURING_FAULTS)
 
 
 def outside_faults() -> Window:
-    """Look only at what touched no fault."""
+    """Select the operations that overlapped no fault."""
     return Window(WindowKind.OUTSIDE_FAULTS)
 
 
 def before_faults() -> Window:
-    """Look only at what was over before the first fault."""
+    """Select the operations that completed before the first fault."""
     return Window(WindowKind.BEFORE_FAULTS)
 
 
 def after_heal() -> Window:
-    """Look only at what was due after the last fault was healed."""
+    """Select the operations that were due after the last fault was healed."""
     return Window(WindowKind.AFTER_HEAL)
 
 
 def between_marks(a: str, b: str) -> Window:
-    """Look only at what was due between two marks."""
+    """Select the operations that were due between two marks."""
     return Window(WindowKind.BETWEEN, a, b)

@@ -1,11 +1,11 @@
-"""Expressions of a plan as trees of values.
+"""Expression trees of a plan and their evaluation.
 
-Operators on them build further trees; nothing is computed before a scenario asks for it, and then
-as often as it asks: `eventually` evaluates the same tree again with every observation. A tree can
-say what it is in the plan's words, and of what values its parts were, as evidence.
+Python operators on an expression build a larger tree. A tree is evaluated on demand and may be
+evaluated many times: `eventually` evaluates it for every observation. It can print itself in plan
+syntax and report the values of its operands as evidence.
 
-What has to be waited for (a metric, a memory figure, a function of the plan's author) is read
-before the evaluation proper, which therefore is plain synchronous code.
+Values that must be awaited (a metric, memory usage, a user function) are fetched first, so the
+evaluation itself is synchronous.
 """
 
 from __future__ import annotations
@@ -27,25 +27,25 @@ from planc_runtime.plan.spot import Spot
 
 
 class Expr:
-    """Anything in a plan that has a value once a scenario runs."""
+    """Base class of everything in a plan that has a value while a scenario runs."""
 
     __slots__ = ()
     __hash__ = object.__hash__
 
     def value(self, scope: Scope) -> Any:
-        """Return the value; raises Missing when a part of it is not there."""
+        """Return the value. Raises Missing if an operand has no value."""
         raise NotImplementedError
 
     def describe(self) -> str:
-        """Return the expression in the plan's words."""
+        """Return the expression in plan syntax."""
         raise NotImplementedError
 
     def parts(self) -> Iterable[Expr]:
-        """Return the expressions directly below this one."""
+        """Return the direct subexpressions."""
         return ()
 
     def witness(self, scope: Scope) -> Iterator[str]:
-        """Yield what the telling parts of the expression were: 'count(leaders(store)) was 2'."""
+        """Yield the relevant operand values as evidence: 'count(leaders(store)) was 2'."""
         try:
             yield f"{self.describe()} was {show(self.value(scope))}"
         except Missing as missing:
@@ -110,7 +110,7 @@ Num = float | int | Expr
 
 
 def value_of(thing: Any, scope: Scope) -> Any:
-    """Return the value of an expression; anything else is its own value."""
+    """Evaluate an expression. Any other object is returned unchanged."""
     return thing.value(scope) if isinstance(thing, Expr) else thing
 
 
@@ -119,7 +119,7 @@ def describe(thing: Any) -> str:
 
 
 async def evaluate(thing: Any, scope: Scope) -> Any:
-    """Return the value of an expression after reading what has to be waited for."""
+    """Fetch the asynchronous parts of an expression, then evaluate it."""
     if not isinstance(thing, Expr):
         return thing
     await gather(thing, scope)
@@ -127,7 +127,7 @@ async def evaluate(thing: Any, scope: Scope) -> Any:
 
 
 async def gather(expr: Expr, scope: Scope) -> None:
-    """Read every part that has to be waited for, innermost first, into the scope's readings."""
+    """Fetch every asynchronous subexpression, innermost first, into `scope.readings`."""
     for part in expr.parts():
         await gather(part, scope)
     if isinstance(expr, Reading):
@@ -146,13 +146,13 @@ def only_expressions(*things: Any) -> tuple[Expr, ...]:
 
 
 class Reading(Expr):
-    """Something that only the running system can tell, now: `metric(n1, "heap")`."""
+    """An expression whose value is fetched from the running system: `metric(n1, "heap")`."""
 
     __slots__ = ()
 
     @property
     def question(self) -> tuple[str, tuple[Any, ...]]:
-        """What to ask of the view, and its arguments, not yet evaluated."""
+        """The kind of value to read from the view, and the unevaluated arguments."""
         raise NotImplementedError
 
     async def read(self, scope: Scope) -> Any:
@@ -175,7 +175,7 @@ class Reading(Expr):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Probe(Reading):
-    """A figure of nodes: metric, memory, open_files."""
+    """A measurement of nodes: metric, memory or open_files."""
 
     what: str
     arguments: tuple[Any, ...] = ()
@@ -190,7 +190,7 @@ class Probe(Reading):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Known(Expr):
-    """A value with a name: a `let`, a column of a case, what a call returned."""
+    """A named value: a `let`, a column of a case, or the result of a call."""
 
     known: Any
     name: str | None = None
@@ -209,10 +209,10 @@ class Known(Expr):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Answer(Known):
-    """What a call came to: the value that it returned, and beside it how it ended."""
+    """The result of a call: its return value and its metadata."""
 
     beside: Mapping[str, Any] = field(default_factory=dict)
-    """`outcome`, `error`, and what else came with the answer."""
+    """`outcome`, `error` and the other fields of the response."""
 
     @property
     def _has_value(self) -> bool:
@@ -225,7 +225,7 @@ class Answer(Known):
         return value_of(self.known, scope)
 
     def part(self, key: Any, scope: Scope) -> Any:
-        """Return a field of the value, or else of what stands beside it."""
+        """Return a field of the value, falling back to the metadata."""
         if self._has_value:
             try:
                 return field_of(value_of(self.known, scope), key)
@@ -252,7 +252,7 @@ class Var(Expr):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Field(Expr):
-    """`x.field` and `x[index]`; of a set of nodes, the field of each."""
+    """`x.field` or `x[index]`. On a node set, the result is the field of each node."""
 
     owner: Expr
     key: Any
@@ -278,7 +278,7 @@ class Field(Expr):
 
 
 def _is_shown(expr: Expr, scope: Scope) -> bool:
-    """Say whether a value is what nodes show as their status, or a part of it."""
+    """Return whether an expression is a node's status or a part of it."""
     while isinstance(expr, Field):
         if isinstance(expr.key, str) and expr.key == "status":
             return isinstance(expr.owner.value(scope), NodeSet)
@@ -288,7 +288,7 @@ def _is_shown(expr: Expr, scope: Scope) -> bool:
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Refusal(Expr):
-    """A value that there is not: whoever asks for it is told why."""
+    """A placeholder for an unavailable value. Evaluating it raises `reason`."""
 
     what: str
     reason: PlancError
@@ -301,7 +301,7 @@ class Refusal(Expr):
 
 
 def _plainly_equal(left: Any, right: Any) -> bool:
-    """Nodes are equal when they are the same ones, however they were named."""
+    """Compare two values. Node sets are equal if they contain the same nodes in any order."""
     if isinstance(left, NodeSet) and isinstance(right, NodeSet):
         return sorted(left.names) == sorted(right.names)
     return bool(left == right)
@@ -334,7 +334,7 @@ BINARY: Mapping[str, Callable[[Any, Any], Any]] = {
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Binary(Expr):
-    """Two values and an operator between them."""
+    """A binary operator applied to two operands."""
 
     symbol: str
     left: Any

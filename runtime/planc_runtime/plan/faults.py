@@ -1,7 +1,7 @@
-"""The list of troubles, in the language's words; each returns a value that says what is meant.
+"""Builder functions for the faults of the plan language.
 
-All durations are seconds, shares 0..1, sizes bytes, rates bits per second. `seconds=None` lasts
-until it is healed, at the latest until the block around it ends.
+Durations are in seconds, shares are ratios from 0 to 1, sizes are in bytes, and rates are in bits
+per second. With `seconds=None`, a fault lasts until it is healed or its enclosing block ends.
 """
 
 from __future__ import annotations
@@ -24,12 +24,12 @@ def _on_links(kind: str, on: Links, seconds: Any, **params: Any) -> Action:
 
 
 def crash(t: Expr, seconds: Any = None, every: Any = None) -> Action:
-    """End nodes with SIGKILL; healing starts them again."""
+    """Kill nodes with SIGKILL. Healing restarts them."""
     return _on_nodes("crash", t, seconds, every)
 
 
 def stop_nodes(t: Expr, seconds: Any = None, every: Any = None) -> Action:
-    """End nodes as their service says; healing starts them again."""
+    """Stop nodes as their service declares. Healing restarts them."""
     return _on_nodes("stop", t, seconds, every)
 
 
@@ -39,12 +39,12 @@ def restart(t: Expr, seconds: Any = None, every: Any = None) -> Action:
 
 
 def pause(t: Expr, seconds: Any = None, every: Any = None) -> Action:
-    """Freeze nodes; healing lets them go on."""
+    """Freeze nodes. Healing resumes them."""
     return _on_nodes("pause", t, seconds, every)
 
 
 def resume(t: Expr, seconds: Any = None, every: Any = None) -> Action:
-    """Let paused nodes go on."""
+    """Resume paused nodes."""
     return _on_nodes("resume", t, seconds, every)
 
 
@@ -54,7 +54,7 @@ def start(t: Expr, seconds: Any = None, every: Any = None) -> Action:
 
 
 def for_good() -> Expr:
-    """Let a trouble outlast its block: until it is healed, or the scenario ends."""
+    """Make a fault outlast its block, until it is healed or the scenario ends."""
     return Known(math.inf, "good")
 
 
@@ -64,32 +64,32 @@ def isolate(t: Expr, seconds: Any = None, every: Any = None) -> Action:
 
 
 def partition(a: Expr, b: Expr, *more: Expr, seconds: Any = None) -> Action:
-    """Let no packet pass between the sides."""
+    """Drop all packets between the sides."""
     return Fault("partition", (a, b, *more), None, {}, seconds, None, here())
 
 
 def partition_one_way(a: Expr, b: Expr, seconds: Any = None) -> Action:
-    """Let no packet pass from a to b; the other way stays open."""
+    """Drop all packets from `a` to `b`. The reverse direction stays open."""
     return Fault("partition_one_way", (a, b), None, {}, seconds, None, here())
 
 
 def bridge(through: Expr, seconds: Any = None) -> Action:
-    """Split the others in two halves that both see only the bridge."""
+    """Split the other nodes into two halves that are connected only through the bridge node."""
     return Fault("bridge", (through,), None, {}, seconds, None, here())
 
 
 def links_of(t: Expr) -> Links:
-    """Name the links between nodes and everybody else, clients included, both ways."""
+    """Select the links between nodes and all other hosts, clients included, in both directions."""
     return Links("of", t)
 
 
 def links_to(a: Expr, b: Expr) -> Links:
-    """Name the links from a to b, one way."""
+    """Select the links from `a` to `b`, in one direction."""
     return Links("to", a, b)
 
 
 def links_between(a: Expr, b: Expr) -> Links:
-    """Name the links between a and b, both ways."""
+    """Select the links between `a` and `b`, in both directions."""
     return Links("between", a, b)
 
 
@@ -99,7 +99,7 @@ def slow(links: Links, delay: Any, jitter: Any = 0.0, seconds: Any = None) -> Ac
 
 
 def drop(links: Links, share: Any, seconds: Any = None) -> Action:
-    """Lose a share of the packets."""
+    """Drop a share of the packets."""
     return _on_links("drop", links, seconds, share=share)
 
 
@@ -109,7 +109,7 @@ def duplicate(links: Links, share: Any, seconds: Any = None) -> Action:
 
 
 def reorder(links: Links, share: Any, seconds: Any = None) -> Action:
-    """Let a share of the packets arrive out of order."""
+    """Deliver a share of the packets out of order."""
     return _on_links("reorder", links, seconds, share=share)
 
 
@@ -124,12 +124,12 @@ def limit(links: Links, rate: Any, seconds: Any = None) -> Action:
 
 
 def flap(links: Links, period: Any, seconds: Any = None) -> Action:
-    """Cut and mend links in turn, each for half of the period."""
+    """Take links down and up alternately, each for half of the period."""
     return _on_links("flap", links, seconds, period=period)
 
 
 def refuse(to: Expr, source: Expr | None = None, seconds: Any = None) -> Action:
-    """Refuse new connections to nodes; open ones go on."""
+    """Refuse new connections to nodes. Established connections are unaffected."""
     targets = (to,) if source is None else (to, source)
     return Fault("refuse", targets, None, {}, seconds, None, here())
 
@@ -140,22 +140,22 @@ def cut(t: Expr, seconds: Any = None) -> Action:
 
 
 def skew(t: Expr, by: Any, seconds: Any = None) -> Action:
-    """Let wall clocks be wrong."""
+    """Offset the wall clocks of nodes."""
     return _on_nodes("skew", t, seconds, by=by)
 
 
 def jump(t: Expr, by: Any, seconds: Any = None) -> Action:
-    """Let wall clocks jump while the node runs."""
+    """Step the wall clocks of running nodes."""
     return _on_nodes("jump", t, seconds, by=by)
 
 
 def drift(t: Expr, by: Any, seconds: Any = None) -> Action:
-    """Let clocks run fast (or slow, below 0) by a share."""
+    """Make clocks run fast by a ratio, or slow if it is negative."""
     return _on_nodes("drift", t, seconds, by=by)
 
 
 def fill_disk(t: Expr, seconds: Any = None) -> Action:
-    """Leave no room on disks."""
+    """Fill the disks of nodes."""
     return _on_nodes("fill_disk", t, seconds)
 
 
@@ -165,22 +165,22 @@ def slow_disk(t: Expr, by: Any, jitter: Any = 0.0, seconds: Any = None) -> Actio
 
 
 def fail_fsync(t: Expr, seconds: Any = None) -> Action:
-    """Let fsync fail."""
+    """Make fsync fail."""
     return _on_nodes("fail_fsync", t, seconds)
 
 
 def lose_unsynced(t: Expr, seconds: Any = None) -> Action:
-    """Cut the power: what was not synced is gone; healing starts the nodes again."""
+    """Simulate a power loss, which discards unsynced data. Healing restarts the nodes."""
     return _on_nodes("lose_unsynced", t, seconds)
 
 
 def exhaust_files(t: Expr, seconds: Any = None) -> Action:
-    """Leave no file descriptor to open."""
+    """Exhaust the file descriptors of nodes."""
     return _on_nodes("exhaust_files", t, seconds)
 
 
 def fail_names(t: Expr, seconds: Any = None) -> Action:
-    """Let name resolution fail."""
+    """Make name resolution fail."""
     return _on_nodes("fail_names", t, seconds)
 
 
@@ -192,7 +192,7 @@ def flip_bits(pattern: Any, t: Expr, count: Any = 1) -> Action:
 def inject(
     kind: str, *what: Any, jitter: Any = 0.0, seconds: Any = None, every: Any = None
 ) -> Action:
-    """Inject any fault of the vocabulary: its files, its links, its nodes, then how much."""
+    """Inject any fault of the vocabulary. The arguments are files, links, nodes, then amounts."""
     waiting, slots = list(what), list(FAULTS[kind].slots)
     given: dict[str, Any] = {"jitter": jitter} if jitter else {}
     if "pattern" in slots:
@@ -210,30 +210,30 @@ def limit_memory(t: Expr, size: Any, seconds: Any = None) -> Action:
 
 
 def throttle_cpu(t: Expr, share: Any, seconds: Any = None) -> Action:
-    """Leave nodes a share of one core."""
+    """Limit nodes to a share of one CPU core."""
     return _on_nodes("throttle_cpu", t, seconds, share=share)
 
 
 def lie(t: Expr, seconds: Any = None) -> Action:
-    """Let nodes answer falsely, through the service's hook."""
+    """Make nodes send false responses, through the service's hook."""
     return _on_nodes("lie", t, seconds)
 
 
 def equivocate(t: Expr, seconds: Any = None) -> Action:
-    """Let nodes tell different peers different things, through the service's hook."""
+    """Make nodes send conflicting messages to different peers, through the service's hook."""
     return _on_nodes("equivocate", t, seconds)
 
 
 def replay(t: Expr, seconds: Any = None) -> Action:
-    """Let nodes send old messages again, through the service's hook."""
+    """Make nodes resend old messages, through the service's hook."""
     return _on_nodes("replay", t, seconds)
 
 
 def silence(t: Expr, seconds: Any = None) -> Action:
-    """Let nodes receive but send nothing."""
+    """Drop everything that nodes send. They still receive."""
     return _on_nodes("silence", t, seconds)
 
 
 def corrupt_messages(t: Expr, seconds: Any = None) -> Action:
-    """Let nodes send broken messages, through the service's hook or on their links."""
+    """Make nodes send corrupt messages, through the service's hook or on their links."""
     return _on_nodes("corrupt_messages", t, seconds)

@@ -1,4 +1,4 @@
-"""The forms of expressions beside operators: texts, logic, records, ranges, function calls."""
+"""Compound expressions: string templates, logic, records, lists, ranges and function calls."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from planc_runtime.plan.show import as_text, show
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Text(Expr):
-    """A text with values in it; the pieces that are strings stand for themselves."""
+    """A string template. Pieces that are strings are literal, and the others are interpolated."""
 
     pieces: tuple[Any, ...]
 
@@ -30,7 +30,7 @@ class Text(Expr):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Both(Expr):
-    """`a and b`: b is not looked at when a does not hold."""
+    """`a and b`, with short-circuit evaluation."""
 
     left: Any
     right: Any
@@ -82,7 +82,7 @@ class Negate(Expr):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class OrNone(Expr):
-    """`x or none`: none where x is not there."""
+    """`x or none`: evaluates to none if `x` is missing."""
 
     inner: Any
 
@@ -156,7 +156,7 @@ class Items(Expr):
 
 @dataclass(frozen=True, slots=True)
 class Range:
-    """A value yet to be drawn, uniform in low..high."""
+    """A range from which a value is sampled uniformly."""
 
     low: float
     high: float
@@ -206,7 +206,7 @@ class Call(Expr):
         return only_expressions(*self.arguments)
 
     def witness(self, scope: Scope) -> Iterator[str]:
-        """Add what was counted or compared to the result, where that fits on a line."""
+        """Yield the result together with the argument values."""
         try:
             line = f"{self.describe()} was {show(self.value(scope))}"
             inner = [show(value_of(argument, scope)) for argument in self.arguments]
@@ -230,7 +230,7 @@ def deep_value(thing: Any, scope: Scope) -> Any:
 
 
 def text(*parts: Any) -> Expr:
-    """Join texts and values into one text."""
+    """Build a string template from literals and values."""
     return Text(parts)
 
 
@@ -285,5 +285,5 @@ def items(members: Sequence[Any]) -> Expr:
 
 
 def between(low: Any, high: Any) -> Expr:
-    """Build a range from which a value is drawn."""
+    """Build a range from which a value is sampled."""
     return Between(low, high)

@@ -1,4 +1,4 @@
-"""The builtin functions of the language."""
+"""Builtin functions of the plan language."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from planc_runtime.plan.targets import with_port
 
 
 def _per_node(of_one: Callable[[NodeView], Any], target: Any) -> Any:
-    """Apply a question to one node, or to each of several."""
+    """Apply a function to one node, or to each node of a set."""
     if not isinstance(target, NodeSet):
         raise TypeError(f"{show(target)} is not a node")
     if len(target) == 1:
@@ -53,12 +53,12 @@ def _end(position: int) -> Callable[[Any], Any]:
 
 
 def _encode(value: Any) -> str:
-    """Text to base64. A binary value of Redis keeps its bytes."""
+    """Encode a string as base64. A binary Redis value keeps its bytes."""
     return b64encode(as_text(value).encode(errors="surrogateescape")).decode()
 
 
 def _decode(value: Any) -> Any:
-    """base64 to text; what is nothing stays nothing."""
+    """Decode base64 to a string. None is returned unchanged."""
     return None if value is None else b64decode(value).decode(errors="surrogateescape")
 
 
@@ -87,13 +87,13 @@ def _list_files(node: NodeView, pattern: str) -> list[str]:
 
 
 def endpoint_of(node: NodeView, port: str | None) -> str:
-    """Return `ip:port`, or `[ip]:port` for IPv6; the only port where none is named."""
+    """Return `ip:port`, or `[ip]:port` for IPv6. `port` defaults to the node's only port."""
     host, number = host_and_port(node, port)
     return f"[{host}]:{number}" if ":" in host else f"{host}:{number}"
 
 
 def host_and_port(node: NodeView, port: str | None) -> tuple[str, int]:
-    """Return where a node is asked; the only port where none is named."""
+    """Return the host and port number of a node. `port` defaults to the node's only port."""
     ports = node.placement.ports
     if port is None and len(ports) == 1:
         return node.host, next(iter(ports.values()))
@@ -113,13 +113,13 @@ def _scheme(node: NodeView, port: str | None) -> str:
 
 
 def speaks_tls(node: NodeView, port: str | None) -> bool:
-    """Say whether a port of a node speaks TLS; the only port where none is named."""
+    """Return whether a port of a node uses TLS. `port` defaults to the node's only port."""
     return (port or next(iter(node.placement.ports), None)) in node.tls
 
 
 @dataclass(frozen=True, eq=False, slots=True)
 class CountBy(Expr):
-    """`count(leaders(C) by term)`: the most different nodes ever seen as leader of one term."""
+    """`count(leaders(C) by term)`: the largest number of distinct leaders seen in any one term."""
 
     cluster: Expr
     role: str
@@ -146,7 +146,9 @@ class CountBy(Expr):
 
 
 def count(x: Any, by: str | None = None) -> Expr:
-    """Count nodes or values; with `by`, the most different nodes per value of a status field."""
+    """Count nodes or values. With `by`, return the largest count for one value of a status
+    field.
+    """
     if by is None:
         return Call("count", len, (x,))
     cluster, role = getattr(x, "cluster", None), getattr(x, "role", None)
@@ -161,27 +163,27 @@ def sum_(x: Any) -> Expr:
 
 
 def min_(*x: Any) -> Expr:
-    """Return the least of a list, or of the arguments."""
+    """Return the minimum of a list, or of the arguments."""
     return Call("min", min, x)
 
 
 def max_(*x: Any) -> Expr:
-    """Return the greatest of a list, or of the arguments."""
+    """Return the maximum of a list, or of the arguments."""
     return Call("max", max, x)
 
 
 def len_(x: Any) -> Expr:
-    """Return how many characters, items or nodes there are."""
+    """Return the number of characters, items or nodes."""
     return Call("len", len, (x,))
 
 
 def any_(x: Any) -> Expr:
-    """Say whether any value of a list is true."""
+    """Return whether any value of a list is true."""
     return Call("any", any, (x,))
 
 
 def all_(x: Any) -> Expr:
-    """Say whether every value of a list is true."""
+    """Return whether every value of a list is true."""
     return Call("all", all, (x,))
 
 
@@ -191,27 +193,27 @@ def sorted_(x: Any) -> Expr:
 
 
 def str_(x: Any) -> Expr:
-    """Return the value as text."""
+    """Convert a value to a string."""
     return Call("str", as_text, (x,))
 
 
 def int_(x: Any) -> Expr:
-    """Return the whole number that a text or number stands for."""
+    """Convert a string or number to an integer."""
     return Call("int", _whole, (x,))
 
 
 def float_(x: Any) -> Expr:
-    """Return the number that a text stands for."""
+    """Convert a string to a number."""
     return Call("float", float, (x,))
 
 
 def distinct(x: Any) -> Expr:
-    """Return the values without repetition, in the order they came."""
+    """Return the distinct values in order of first occurrence."""
     return Call("distinct", _distinct, (x,))
 
 
 def same(x: Any) -> Expr:
-    """Say whether all values of a list are equal."""
+    """Return whether all values of a list are equal."""
     return Call("same", _same, (x,))
 
 
@@ -226,42 +228,42 @@ def last(x: Any) -> Expr:
 
 
 def base64(x: Any) -> Expr:
-    """Return the base64 of a text."""
+    """Encode a string as base64."""
     return Call("base64", _encode, (x,))
 
 
 def unbase64(x: Any) -> Expr:
-    """Return the text that base64 stands for."""
+    """Decode base64 to a string."""
     return Call("unbase64", _decode, (x,))
 
 
 def decode(x: Any) -> Expr:
-    """Return the text that base64 stands for; none stays none."""
+    """Decode base64 to a string. None is returned unchanged."""
     return Call("decode", _decode, (x,))
 
 
 def json_(x: Any) -> Expr:
-    """Return the value that a JSON text stands for."""
+    """Parse a JSON string."""
     return Call("json", json.loads, (x,))
 
 
 def text_of(x: Any) -> Expr:
-    """Return the value as text, records and lists as JSON."""
+    """Convert a value to a string. Records and lists become JSON."""
     return Call("text", as_text, (x,))
 
 
 def amount(x: Any, unit: str) -> Expr:
-    """Return a number of a plan as people write it: 80 ms, 10 %, 1 KiB."""
+    """Format a number with its unit: 80 ms, 10 %, 1 KiB."""
     return Call("text", lambda value: show_literal(value, unit), (x,))
 
 
 def lower(x: Any) -> Expr:
-    """Return a text in lower case."""
+    """Convert a string to lower case."""
     return Call("lower", lambda value: as_text(value).lower(), (x,))
 
 
 def upper(x: Any) -> Expr:
-    """Return a text in upper case."""
+    """Convert a string to upper case."""
     return Call("upper", lambda value: as_text(value).upper(), (x,))
 
 
@@ -271,7 +273,7 @@ def role(target: Any) -> Expr:
 
 
 class StatusOf(Field):
-    """`status(n1)`: the same as `n1.status`, and told as it was written."""
+    """`status(n1)`: equivalent to `n1.status`, but printed as it was written."""
 
     __slots__ = ()
 
@@ -285,12 +287,12 @@ def status_of(target: Any) -> Expr:
 
 
 def log_of(target: Any) -> Expr:
-    """Return what a node has printed."""
+    """Return a node's log output."""
     return Call("log", lambda t: _per_node(_read_log, t), (target,))
 
 
 def file(target: Any, path: Any) -> Expr:
-    """Return the text of a file below a node's data directory."""
+    """Return the contents of a file in a node's data directory."""
     return Call("file", lambda t, p: _per_node(lambda n: _read_file(n, p), t), (target, path))
 
 
@@ -300,17 +302,17 @@ def files(target: Any, pattern: Any) -> Expr:
 
 
 def metric(target: Any, name: Any) -> Expr:
-    """Return a figure from a node's /metrics page."""
+    """Return a sample from a node's /metrics page."""
     return Probe("metric", (target, name))
 
 
 def is_ready(target: Any) -> Expr:
-    """Ask whether all of some nodes run, and answer the `ready` of their service now."""
+    """Return whether all given nodes are running and pass their readiness probe now."""
     return Probe("ready", (target,))
 
 
 def memory(target: Any) -> Expr:
-    """Return the bytes of memory that a node holds."""
+    """Return a node's memory usage in bytes."""
     return Probe("memory", (target,))
 
 
@@ -332,7 +334,7 @@ def endpoint(target: Any, port: Any = None) -> Expr:
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Peers(Expr):
-    """`{peers "TEXT" join ","}`: a text for every node of the cluster, joined."""
+    """`{peers "TEXT" join ","}`: a template that is expanded for each node and then joined."""
 
     template: Any
     separator: Any
@@ -342,9 +344,9 @@ class Peers(Expr):
         return as_text(value_of(self.separator, scope)).join(texts)
 
     def scopes(self, scope: Scope) -> list[Scope]:
-        """Return what the text can speak of for each node in turn.
+        """Return one scope per peer, in which the template is evaluated.
 
-        In a cluster of several services, these are the nodes that have the ports of the text.
+        In a cluster of several services, only nodes that have every port in the template count.
         """
         ports = set(_ports_in(self.template))
         peers = [peer for peer in Var("peers").value(scope) if ports <= set(peer.get("port", ()))]
@@ -352,9 +354,9 @@ class Peers(Expr):
 
     @property
     def gives_options(self) -> bool:
-        """Say whether it is options for a command, as `{peers "--join {ip}" join " "}`.
+        """True if the template yields command options, as in `{peers "--join {ip}" join " "}`.
 
-        They are words of their own; any other text is one word, whatever it holds.
+        Options are split into separate arguments. Any other expansion stays a single argument.
         """
         first = self.template.pieces[0] if isinstance(self.template, Text) else self.template
         apart = isinstance(self.separator, str) and self.separator.isspace()
@@ -377,5 +379,5 @@ def _ports_in(thing: Any) -> Iterator[str]:
 
 
 def peers(template: Any, separator: Any = ",") -> Expr:
-    """Build a text per node of the cluster, over name, ip, port and index."""
+    """Expand a template for each node of the cluster. It can use name, ip, port and index."""
     return Peers(template, separator)

@@ -1,4 +1,4 @@
-"""Libraries of plans: modules of declarations that tests load by their place."""
+"""Loader for the generated modules of plan libraries."""
 
 from __future__ import annotations
 
@@ -17,10 +17,10 @@ _NAME = "planc_generated.library_"
 
 
 def library(path: str) -> Any:
-    """Return the module of a library; `path` is relative to the module that asks.
+    """Load a library module. `path` is relative to the calling module.
 
-    It is loaded once, whoever asks, and found without `sys.path`: however pytest imports the
-    tests, and wherever the folder of modules was put.
+    Each library is loaded once. It is located without `sys.path`, so loading does not depend on
+    pytest's import mode or on the location of the generated directory.
     """
     place = os.path.realpath(os.path.join(os.path.dirname(here().file), path))
     try:
@@ -44,17 +44,17 @@ def library(path: str) -> Any:
 
 
 def is_library(module: ModuleType) -> bool:
-    """Say whether a module was loaded by `library`."""
+    """Return whether a module was loaded by `library`."""
     return module.__name__.startswith(_NAME)
 
 
 def folders_of(names: Mapping[str, Any]) -> Iterator[str]:
-    """Yield the folders of what the libraries of a module declare, and of those that they use."""
+    """Yield the folders of the services and clients that a module and its libraries declare."""
     yield from (each.folder for each in declared(names, (Service, Client)))
 
 
 def declared(names: Mapping[str, Any], kind: Any) -> Iterator[Any]:
-    """Yield what a module declares of a kind, and what the libraries that it uses do."""
+    """Yield the declarations of one kind in a module and, transitively, in its libraries."""
     waiting: list[Mapping[str, Any]] = [names]
     seen: set[str] = set()
     while waiting:

@@ -1,4 +1,4 @@
-"""Which values can be compared. A text is never equal to a number, whatever the two look like."""
+"""Run-time type check for comparisons. A string never equals a number, even if they look alike."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ _EQUALITY = frozenset({"==", "!="})
 
 
 def unlike(symbol: str, left: Any, right: Any) -> str | None:
-    """Say what is unlike about two values that an operator is to compare; None where nothing is.
+    """Describe why the operands of a comparison have incomparable types, or return None.
 
-    Nothing (none) is unlike no value: whether there is one is what may be asked.
+    None is comparable with every value, because a plan may test whether a value exists.
     """
     if symbol in _EQUALITY:
         return _difference(left, right)
@@ -34,14 +34,14 @@ def _difference(left: Any, right: Any) -> str | None:
 
 
 def _kind(value: Any) -> str | None:
-    """Return what a value is; None for what may be compared with anything."""
+    """Return the name of a value's type, or None if it is comparable with everything."""
     match value:
         case bool():
             return "true or false"
         case int() | float():
             return "a number"
         case str() | bytes():
-            return "a text"
+            return "a string"
         case Mapping():
             return "a record"
         case list() | tuple() | NodeSet():

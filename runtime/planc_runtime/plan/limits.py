@@ -1,4 +1,4 @@
-"""Checks amounts that only a run knows against the limits that the compiler uses."""
+"""Run-time checks of computed amounts against the limits that the compiler applies to literals."""
 
 from __future__ import annotations
 

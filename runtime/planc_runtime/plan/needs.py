@@ -1,7 +1,7 @@
-"""What must be there before a scenario begins: its faults, its measures, the Python that it runs.
+"""Requirements of a scenario: the faults, measures and user code that it uses.
 
-A generated module says so in its decorators. One that does not, of the first release or written by
-hand, is asked through its compiled body: what it calls of `planc`, and which names it speaks of.
+A generated module declares them in its decorators. For a hand-written module, or one from the first
+release, they are inferred from the bytecode of the scenario's body.
 """
 
 from __future__ import annotations
@@ -20,22 +20,22 @@ _SAID = "planc_needs"
 @dataclass(frozen=True, slots=True)
 class Needs:
     words: tuple[str, ...] = ()
-    """Functions of `planc_runtime.api`: faults, and measures that are read off the nodes."""
+    """Functions of `planc_runtime.api`: faults, and measures that are read from the nodes."""
     functions: tuple[str, ...] = ()
-    """Of the plan's author, as "module:function"."""
+    """User functions, as "module:function"."""
     clients: tuple[Client, ...] = ()
-    """Those over python."""
+    """Clients that are declared `over python`."""
 
 
 def say(body: Callable[..., Any], words: Sequence[str], python: Sequence[str | Client]) -> None:
-    """Note what a generated module says of a scenario."""
+    """Attach the requirements that a generated module declares to a scenario's body."""
     functions = tuple(each for each in python if isinstance(each, str))
     clients = tuple(each for each in python if isinstance(each, Client))
     setattr(body, _SAID, Needs(tuple(words), functions, clients))
 
 
 def needs_of(body: Callable[..., Any]) -> Needs:
-    """Return what a scenario's body needs."""
+    """Return the declared or inferred requirements of a scenario's body."""
     said = getattr(body, _SAID, None)
     return said if isinstance(said, Needs) else _read_off(body)
 
@@ -71,7 +71,7 @@ def _read_off(body: Callable[..., Any]) -> Needs:
 
 
 def _codes(code: CodeType, names: dict[str, Any], seen: set[CodeType]) -> Iterator[CodeType]:
-    """Yield a function's code with what is nested in it, and that of the plan's faults it uses."""
+    """Yield a function's code object, its nested ones, and those of the named faults it uses."""
     if code in seen:
         return
     seen.add(code)
@@ -86,7 +86,7 @@ def _codes(code: CodeType, names: dict[str, Any], seen: set[CodeType]) -> Iterat
 
 
 def _called_of_planc(code: CodeType) -> Iterator[str]:
-    """Yield the attributes of `planc` that are loaded; other things may have the same names."""
+    """Yield the attributes that the code loads from `planc`, ignoring those of other objects."""
     owner = ""
     for instruction in dis.get_instructions(code):
         if owner == "planc" and isinstance(instruction.argval, str):
@@ -95,7 +95,7 @@ def _called_of_planc(code: CodeType) -> Iterator[str]:
 
 
 def _functions(code: CodeType) -> Iterator[str]:
-    """Yield what follows `.python(`: the first text after the name is its first argument."""
+    """Yield the references passed to `.python(`: the first string constant after that name."""
     awaited = False
     for instruction in dis.get_instructions(code):
         if instruction.argval == "python" and "CONST" not in instruction.opname:

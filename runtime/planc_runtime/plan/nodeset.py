@@ -1,4 +1,4 @@
-"""Nodes as expressions see them."""
+"""Node sets and field access, as used by expressions."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from planc_runtime.plan.scope import Missing, NoColumn
 
 
 class NodeView(Protocol):
-    """One node with everything a plan may ask of it."""
+    """Read-only interface of a node for expressions."""
 
     @property
     def name(self) -> str: ...
@@ -36,37 +36,41 @@ class NodeView(Protocol):
     def files(self) -> NodeFiles: ...
     @property
     def host(self) -> str:
-        """The address at which it is asked: IPv6 where its service speaks nothing else."""
+        """The address for requests. It is IPv6 if the service supports only IPv6."""
 
     @property
     def tls(self) -> tuple[str, ...]:
-        """Its ports that speak TLS."""
+        """The names of the ports that use TLS."""
 
     @property
     def status(self) -> Any:
-        """The last status; Missing when it is not known."""
+        """The last observed status. Raises Missing if it is unknown."""
 
     @property
     def changes(self) -> Mapping[str, float]:
-        """When its role, and each field of its status, was last seen to differ from before."""
+        """The time of the last observed change of the role and of each status field."""
 
     def field(self, name: str) -> Any:
-        """name, ip, port, zone, running, ...; Missing for anything else."""
+        """Return name, ip, port, zone, running or another field. Raises Missing if unknown."""
 
 
 class Each(list[Any]):
-    """One value per node: a field of it is again one value per node."""
+    """A list with one value per node. Field access is applied to each element."""
 
 
 @dataclass(frozen=True, slots=True)
 class NodeSet:
-    """Some nodes, in the order of their cluster."""
+    """A set of nodes in cluster order."""
 
     nodes: tuple[NodeView, ...] = ()
     single: bool = False
-    """Said of one node (`n1`, `leader(C)`): its fields are values, not lists."""
+    """True for a single-node target (`n1`, `leader(C)`), whose fields are values instead of
+    lists.
+    """
     how: str = "all"
-    """`each`: one after the other. `cluster`: a whole cluster, which is one service to a call."""
+    """`each` applies an action to one node at a time. `cluster` makes a call treat all as one
+    service.
+    """
 
     def __iter__(self) -> Iterator[NodeView]:
         return iter(self.nodes)
@@ -79,7 +83,7 @@ class NodeSet:
         return tuple(node.name for node in self.nodes)
 
     def field(self, name: str) -> Any:
-        """Return a field of the one node, or of each; nodes that are down have no status."""
+        """Return a field of the single node, or of each node. Stopped nodes have no status."""
         if self.single:
             return self._only().field(name)
         named = [node for node in self.nodes if node.name == name]
@@ -91,7 +95,7 @@ class NodeSet:
         return Each(node.field(name) for node in asked)
 
     def one_by_one(self) -> list[NodeSet]:
-        """Return each node as a target of its own."""
+        """Return one single-node set per node."""
         return [NodeSet((node,), single=True) for node in self.nodes]
 
     def _only(self) -> NodeView:
@@ -101,7 +105,7 @@ class NodeSet:
 
 
 def field_of(value: Any, key: Any) -> Any:
-    """Return `value.key` or `value[key]`; raises Missing where there is nothing."""
+    """Return `value.key` or `value[key]`. Raises Missing if it does not exist."""
     match value:
         case NodeSet():
             return value.nodes[key] if isinstance(key, int) else value.field(str(key))
@@ -128,6 +132,6 @@ def _of_mapping(value: Mapping[Any, Any], key: Any) -> Any:
     if isinstance(value, Row):
         raise NoColumn(f"{NO_COLUMN} {key!r}; there is {', '.join(value)}")
     if {"outcome", "error"} <= value.keys():
-        # What a call is known by that did not end ok: why is what its author wants to know.
+        # This is the result of a failed call, so the cause is more useful than the list of keys.
         raise Missing(f"there is no {key!r}; the call ended {value['outcome']}: {value['error']}")
     raise Missing(f"there is no {key!r}; there is {', '.join(map(str, value)) or 'nothing'}")

@@ -1,4 +1,4 @@
-"""The seven nouns of a plan, as frozen values."""
+"""Immutable entities that a plan declares: services, clusters, clients, workloads and others."""
 
 from __future__ import annotations
 
@@ -26,13 +26,13 @@ class Plan:
     seed: int | None = None
     spot: Spot | None = None
     version: int = 1
-    """Of the form that its module is written in."""
+    """The format version of the generated module."""
     simulator: int | None = None
-    """The version of the simulator's behaviour that the plan names."""
+    """The simulator behaviour version that the plan pins."""
 
     @property
     def key(self) -> str:
-        """Its folder below the reports: the source without the plans' root and the suffix."""
+        """The plan's report folder: its source path without the plans root and the suffix."""
         inner = self.source.partition("/")[2] or self.source
         return inner.removesuffix(".plan").removesuffix(".py")
 
@@ -66,7 +66,7 @@ class Status:
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Metrics:
-    """Where Prometheus metrics are read, and how often."""
+    """The endpoint and scrape interval for Prometheus metrics."""
 
     request: Request
     every: Any = 1.0
@@ -80,7 +80,7 @@ class Stop:
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Plant:
-    """A bug that can be switched on from outside."""
+    """A planted bug that is enabled through the environment, arguments or parameters."""
 
     sentence: str
     env: Mapping[str, Any] = field(default_factory=dict)
@@ -98,15 +98,15 @@ class Service:
     env: Mapping[str, Any] = field(default_factory=dict)
     files: Mapping[str, Any] = field(default_factory=dict)
     copies: Mapping[str, str] = field(default_factory=dict)
-    """Files of the project, by what they are called in a node's folder."""
+    """Project files to copy, keyed by their name in the node's directory."""
     modes: Mapping[str, str] = field(default_factory=dict)
-    """Of files that have one of their own, in octal digits."""
+    """Explicit file modes in octal digits, keyed by file name."""
     ports: Mapping[str, int] = field(default_factory=dict)
     tls: tuple[str, ...] = ()
-    """The ports that speak TLS."""
+    """The names of the ports that use TLS."""
     params: Mapping[str, Any] = field(default_factory=dict)
     needs: tuple[Any, ...] = ()
-    """BinaryNeed, ModuleNeed, or a tuple of which one is enough."""
+    """Each item is a BinaryNeed, a ModuleNeed, or a tuple of alternatives."""
     ready: Ready | None = None
     status: Status | None = None
     metrics: Metrics | None = None
@@ -117,10 +117,10 @@ class Service:
     plants: Mapping[str, Plant] = field(default_factory=dict)
     hooks: Mapping[str, Request] = field(default_factory=dict)
     mortal: bool = False
-    """Whether its nodes may end by themselves."""
+    """True if its nodes are allowed to exit on their own."""
     spot: Spot | None = None
     after_ready: Callable[[Expr], Any] | None = None
-    """Returns the steps that are taken once for a cluster, given its first node."""
+    """Takes the cluster's first node and returns steps that run once per cluster."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -144,7 +144,7 @@ class NormalLinks:
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Cluster(Expr):
-    """Its value, as a target, is all its nodes."""
+    """A cluster declaration. As an expression, it evaluates to all of its nodes."""
 
     name: str
     members: tuple[Nodes, ...]
@@ -169,7 +169,7 @@ class Operation:
     fails_when: Any = None
     unknown_when: Any = None
     means: Meaning | None = None
-    """None in modules that do not say it: then its names do."""
+    """None if the module does not declare semantics. They are then inferred from the names."""
 
     @property
     def meaning(self) -> Meaning:
@@ -178,18 +178,18 @@ class Operation:
 
 @dataclass(frozen=True, eq=False, slots=True)
 class ClientTls:
-    """How a client shakes hands."""
+    """The TLS settings of a client."""
 
     name: Any = None
-    """In the certificate that it shows; None: its own."""
+    """The name in the client certificate. None means the client's own name."""
     version: str | None = None
     shows: str | None = None
-    """A word of `planc_vocabulary.certificates.SHOWN`."""
+    """The kind of certificate to present; see `planc_vocabulary.certificates`."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Token:
-    """What brings a client the token that it sends with every request."""
+    """The operation that fetches the token which a client sends with every request."""
 
     client: Client
     operation: str
@@ -209,7 +209,7 @@ class Client:
     timeout: Any = 5.0
     route: str = "sticky"
     headers: Mapping[str, Any] = field(default_factory=dict)
-    """With a token, their texts may name it: `token`."""
+    """If the client has a token, header values can refer to it as `token`."""
     connect: Mapping[str, Any] = field(default_factory=dict)
     """Arguments of a driver's connect()."""
     isolation: Any = None
@@ -218,9 +218,9 @@ class Client:
     spot: Spot | None = None
     ok_on: tuple[str, ...] = ()
     absent_when: Any = None
-    """The condition that a response meets where the key does not exist."""
+    """The condition on a response that means that the key does not exist."""
     lease: float | None = None
-    """Seconds after which the server ends a lock by itself."""
+    """Seconds after which the server releases a lock automatically."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -236,12 +236,12 @@ class Keys:
     distribution: str = "uniform"
     parameter: Any = None
     name: str | None = None
-    """What workloads that share them call them."""
+    """The name under which workloads share these keys."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Steps:
-    """What transactions are made of; `shares` are of read, append and write."""
+    """The shape of generated transactions. `shares` are the weights of read, append and write."""
 
     low: Any
     high: Any
@@ -250,7 +250,7 @@ class Steps:
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Described:
-    """Values `like` or `unlike` a schema, or those of a `python` name."""
+    """A source of generated values: `like` or `unlike` a schema, or a `python` generator."""
 
     form: str
     by: Any
@@ -258,7 +258,7 @@ class Described:
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Values:
-    """Unique values; of a size in bytes where `low` is given. Or those of a description."""
+    """The values that a workload writes: unique, of a size in bytes (`low`), or generated."""
 
     low: Any = None
     high: Any = None
@@ -281,26 +281,26 @@ class Workload:
     timeout: Any = None
     spot: Spot | None = None
     nodes: Any = None
-    """Those that are asked; None: all."""
+    """The target nodes. None means all nodes."""
     processes: Any = 1
 
     @property
     def key_name(self) -> str:
-        """What its keys begin with; those of another load with the same name are the same ones."""
+        """The prefix of the workload's keys. Workloads with the same prefix share their keys."""
         return (self.keys and self.keys.name) or self.name
 
 
 @dataclass(frozen=True, eq=False, slots=True)
 class MockReply:
     status: Any
-    """None: the connection is reset."""
+    """None resets the connection."""
     json: Any = None
     text: Any = None
     headers: Mapping[str, Any] = field(default_factory=dict)
     after: Any = 0.0
     probability: Any = None
     cut: float | None = None
-    """After which share of the body the connection is closed."""
+    """The share of the body after which the connection is closed."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -312,7 +312,7 @@ class MockRoute:
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Mock(Expr):
-    """A stand-in for a service; its value has `url` and `requests`."""
+    """A mock service. As an expression, it has the fields `url` and `requests`."""
 
     name: str
     routes: tuple[MockRoute, ...]
@@ -334,7 +334,7 @@ class Transition:
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Turn:
-    """What a session says to a database; `returns` is what makes it part of an anomaly."""
+    """One query of a database session. `returns` is the result that indicates the anomaly."""
 
     session: str
     query: Any
@@ -350,7 +350,7 @@ class Interleaving:
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Schedule:
-    """Steps of transactions that get in each other's way."""
+    """Named interleavings of conflicting transactions."""
 
     name: str
     interleavings: tuple[Interleaving, ...]

@@ -1,8 +1,9 @@
-"""Expressions as plain functions, for what is computed with every operation of a load.
+"""Compiler from expression trees to closures, for expressions that run with every operation.
 
-A function made here is right whenever it returns: it knows the usual forms over plain data, and
-raises for everything else (a field that is not there, a value of another type). Then the tree is
-asked, which gives the value or says what is wrong. It may be: nothing here has effects.
+A closure handles common forms on plain data and is correct whenever it returns. In any other case,
+such as a missing field or an unexpected type, it raises. The caller then evaluates the tree, which
+returns the value or a precise error. Evaluating twice is safe because expressions have no side
+effects.
 """
 
 from __future__ import annotations
@@ -21,7 +22,7 @@ from planc_runtime.plan.scope import Scope, View
 from planc_runtime.plan.show import as_text
 
 Names = Any
-"""What maps names to values; or a tuple of values, see `places`."""
+"""A mapping from names to values, or a tuple of values; see `ExprCompiler.positions`."""
 Function = Callable[[Names], Any]
 
 _LEAF = "\ue000-{}-\ue000"
@@ -29,34 +30,34 @@ _LEAVES = re.compile(r'"\\ue000-\d+-\\ue000"')
 
 
 class NotQuick(Exception):
-    """An expression has a form that only the tree knows."""
+    """The expression has a form that only tree evaluation supports."""
 
 
 @dataclass(slots=True)
 class Quick:
-    """Makes functions; `looks` are the names that all of them together look at."""
+    """Compiles expressions to closures, and collects the names that they use."""
 
     looks: set[str] = field(default_factory=set)
     places: Mapping[str, int] | None = None
-    """Where the functions are given a tuple: the place of each name in it."""
+    """The index of each name, if the closures take a tuple instead of a mapping."""
 
     @classmethod
     def of_arguments(cls, parameters: Sequence[str]) -> Quick:
-        """Return what makes functions of an operation's arguments, in their order."""
+        """Return a compiler for closures that take an operation's arguments as a tuple."""
         return cls(places={name: place for place, name in enumerate(parameters)})
 
     def function(self, thing: Any) -> Function:
-        """Return what computes a value; raises NotQuick."""
+        """Compile an expression. Raises NotCompilable for an unsupported form."""
         if not isinstance(thing, Expr):
             return lambda names: thing
-        # By their very type: a class made from one of these may mean something else.
+        # Dispatch on the exact type, because a subclass may have different semantics.
         make = _FORMS.get(type(thing))
         if make is None:
             raise NotQuick
         return make(self, thing)
 
     def json(self, literal: Any) -> Callable[[Names], bytes]:
-        """Return what writes a literal as JSON, with the values of its expressions in it."""
+        """Compile a literal that contains expressions into a function that encodes it as JSON."""
         leaves: list[Function] = []
         pieces = _LEAVES.split(json.dumps(self._marked(literal, leaves)))
         first, *others = pieces
@@ -91,7 +92,7 @@ class Quick:
                 return [self._marked(item, leaves) for item in literal]
         return literal
 
-    # --- the forms -------------------------------------------------------------------------------
+    # One method per supported expression type follows.
 
     def _known(self, expr: Known) -> Function:
         return self.function(expr.known)
@@ -108,7 +109,7 @@ class Quick:
         return get
 
     def _place(self, name: str) -> Any:
-        """Return by what the value of a name is had."""
+        """Return the key or index under which a name's value is found."""
         self.looks.add(name)
         if self.places is None:
             return name
@@ -135,7 +136,7 @@ class Quick:
         return get
 
     def _field_of_name(self, name: str, key: str) -> Function:
-        """Return what reads `json.value` and its like: the most common form, in one step."""
+        """Compile `name.field`, the most common form, into a single closure."""
         place = self._place(name)
 
         def get(names: Names) -> Any:
@@ -183,7 +184,7 @@ class Quick:
 
 
 def _with_one(first: str, leaf: Function, after: str) -> Callable[[Names], bytes]:
-    """Return what writes JSON that has one expression in it: most have."""
+    """Return a JSON encoder for the common case of exactly one embedded expression."""
 
     def write(names: Names) -> bytes:
         value = leaf(names)
@@ -209,7 +210,7 @@ _FORMS: dict[type, Callable[[Quick, Any], Function]] = {
 
 
 def unguarded(expression: Any) -> Function | None:
-    """Return an expression as a function that raises where it is not sure; None: only the tree."""
+    """Compile an expression without the fallback to the tree. Returns None if it is unsupported."""
     try:
         return Quick().function(expression)
     except NotQuick:
@@ -217,9 +218,9 @@ def unguarded(expression: Any) -> Function | None:
 
 
 def bound(expression: Any, view: View | None) -> tuple[Function, frozenset[str] | None]:
-    """Return an expression as a function of its names, and the names that it looks at.
+    """Compile an expression with a fallback to the tree, and return the names that it uses.
 
-    Those are None where only the tree knows.
+    The set of names is None if the expression cannot be compiled.
     """
 
     def slow(names: Names) -> Any:

@@ -1,4 +1,4 @@
-"""Questions to a node: how a client asks, how readiness is probed, how the status is read."""
+"""Request templates for client operations, readiness probes and status reads."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from planc_runtime.plan.expr import Reading, describe
 from planc_runtime.plan.spot import Spot, here
 
 NOTHING: Any = object()
-"""Tells `json none` from no body at all."""
+"""Sentinel that distinguishes an absent body from `json none`."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -27,21 +27,21 @@ class Http:
 
 @dataclass(frozen=True, eq=False, slots=True)
 class TcpOpen:
-    """A probe: somebody accepts connections."""
+    """A probe that succeeds when a port accepts connections."""
 
     port: str | None
 
 
 @dataclass(frozen=True, eq=False, slots=True)
 class LogLine:
-    """A probe: a line of the node's log matches."""
+    """A probe that succeeds when a line of the node's log matches."""
 
     pattern: Any
 
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Command:
-    """A program; its text is split into words first, and each word interpolated then."""
+    """A command line. It is split into arguments before values are interpolated."""
 
     text: Any
     on: Any = None
@@ -54,14 +54,14 @@ class Redis:
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Query:
-    """Queries of one transaction; their values are bound, never written into them."""
+    """The queries of one transaction. Values are passed as bound parameters."""
 
     texts: tuple[Any, ...]
 
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Transaction:
-    """Steps in one transaction, each one of these operations of the same client."""
+    """A transaction whose steps are operations of the same client."""
 
     operations: tuple[str, ...]
 
@@ -73,9 +73,9 @@ class Line:
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Python(Reading):
-    """A function of the plan's author; imported when it is called, from the plan's folder.
+    """A user function, imported from the plan's folder when it is called.
 
-    As an expression it is what the function returns; `history` may be one of its arguments.
+    As an expression, it evaluates to the function's result. `history` is a valid argument.
     """
 
     reference: str
@@ -118,7 +118,7 @@ def log_line(pattern: Any) -> LogLine:
 
 
 def command(text: Any, on: Any = None) -> Command:
-    """Describe a program to run beside a node."""
+    """Describe a command that runs in a node's environment."""
     return Command(text, on)
 
 
@@ -133,7 +133,7 @@ def transaction(*operations: str) -> Transaction:
 
 
 def redis(*words: Any) -> Redis:
-    """Describe a Redis command, a word each."""
+    """Describe a Redis command, with one argument per word."""
     return Redis(words)
 
 

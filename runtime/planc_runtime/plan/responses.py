@@ -1,4 +1,4 @@
-"""The parts of an HTTP response that need more than a plain value in a plan's expressions."""
+"""Placeholder expression for an HTTP body that cannot be decoded."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
-"""A scenario as a value, and what its body may do while it runs.
+"""Scenario declarations, their decorators, and the interface that a scenario's body uses.
 
-The decorators leave a plain function behind, which pytest collects like any other; the engine is
-loaded only when it is called. `Scenario` and `Timeline` are what the engine offers to a body: they
-are protocols here so that a generated module can be imported without the engine.
+The decorators produce a plain function that pytest collects. The engine is imported only when that
+function is called. `Scenario` and `Timeline` are protocols, so a generated module can be imported
+without the engine that implements them.
 """
 
 from __future__ import annotations
@@ -48,11 +48,11 @@ class ScenarioDeclaration:
     only_on: tuple[str, ...] = ()
     skip_on: Mapping[str, str] = field(default_factory=dict)
     mortal: bool = False
-    """Whether nodes may end by themselves."""
+    """True if nodes are allowed to exit on their own."""
     parameters: tuple[tuple[tuple[str, ...], tuple[tuple[Any, ...], ...]], ...] = ()
     """Names and rows of each `cases` and `for`, outermost first."""
     units: Mapping[str, str] = field(default_factory=dict)
-    """Of those parameters that are amounts: "s", "ratio", "bytes", "/s", "bit/s"."""
+    """The unit of each parameter that has one: "s", "ratio", "bytes", "/s" or "bit/s"."""
     spot: Spot | None = None
     simulator: int | None = None
 
@@ -62,37 +62,38 @@ class ScenarioDeclaration:
 
 
 class Timeline(Protocol):
-    """What the block of `run` or `over` may say."""
+    """The statements that are available in a `run` or `over` block."""
 
     def at(self, seconds: Any, *actions: Action) -> None:
-        """Do something so many seconds after the block began."""
+        """Schedule actions at an offset in seconds from the start of the block."""
 
     def do(self, *actions: Action) -> None:
-        """Do something when the block begins."""
+        """Schedule actions at the start of the block."""
 
     def always(self, condition: Any) -> None:
-        """Expect a condition to hold with every observation until the block ends."""
+        """Expect a condition to hold in every observation until the block ends."""
 
     def never(self, condition: Any) -> None:
-        """Expect a condition to hold with no observation until the block ends."""
+        """Expect a condition to hold in no observation until the block ends."""
 
 
 class Scenario(Protocol):
-    """What the body of a scenario may do. Expectations are soft, steps are hard."""
+    """The statements of a scenario. A failed step ends it; a failed expectation does not."""
 
     def run(
         self, *workloads: Workload, seconds: Any = None, rate: Any = None, until: Any = None
     ) -> AbstractAsyncContextManager[Timeline]:
-        """Drive workloads; leaving the block waits until the time is over and heals its faults.
+        """Run workloads. Leaving the block waits for its duration to pass, then heals its faults.
 
-        With `until` it is over as soon as that holds, and raises StepFailed where it never does.
+        With `until`, the block ends as soon as the condition holds, and raises StepFailed if it
+        never does.
         """
 
     def over(self, seconds: Any) -> AbstractAsyncContextManager[Timeline]:
         """Open a timeline without load."""
 
     async def do(self, action: Action) -> None:
-        """Carry out an action; one that lasts takes its time."""
+        """Execute an action and wait for its duration."""
 
     async def call(
         self, client: Client, op: str, *args: Any, on: Any = None, origin: Any = None
@@ -110,13 +111,13 @@ class Scenario(Protocol):
         timeout: Any = None,  # noqa: ASYNC109
         origin: Any = None,
     ) -> Expr:
-        """Send an HTTP request; the answer has status, headers, json, text, latency."""
+        """Send an HTTP request. The result has status, headers, json, text and latency."""
 
     async def exec(self, text: Any, on: Any = None) -> Expr:
         """Run a program; the result has exit, output, errors."""
 
     async def python(self, ref: str, *args: Any) -> Expr:
-        """Call a function of the plan's author."""
+        """Call a user function."""
 
     async def cluster(
         self,
@@ -127,22 +128,22 @@ class Scenario(Protocol):
         retransmit: Any = None,
         after_ready: Callable[[Expr], Any] | None = None,
     ) -> Cluster:
-        """Start a cluster of this scenario alone."""
+        """Start a cluster that is local to this scenario."""
 
     async def wait(self, seconds: Any) -> None:
-        """Let time pass."""
+        """Wait for a number of seconds."""
 
     async def wait_until(self, condition: Any, within: Any) -> None:
-        """Wait for a condition; raises StepFailed when it does not come true in time."""
+        """Wait for a condition. Raises StepFailed if it does not become true in time."""
 
     def mark(self, name: Any) -> None:
-        """Name this moment."""
+        """Record a named mark at the current time."""
 
     async def eventually(self, condition: Any, within: Any) -> None:
-        """Expect a condition to come true within so many seconds."""
+        """Expect a condition to become true within a number of seconds."""
 
     async def stays(self, condition: Any, seconds: Any) -> None:
-        """Expect a condition to hold for so many seconds from now."""
+        """Expect a condition to hold for a number of seconds from now."""
 
     def always(self, condition: Any) -> None:
         """Expect a condition to hold until the scenario ends."""
@@ -151,24 +152,24 @@ class Scenario(Protocol):
         """Expect a condition not to hold until the scenario ends."""
 
     async def expect(self, expectation: Any, window: Window | None = None) -> None:
-        """Judge an expectation."""
+        """Check an expectation."""
 
     async def explore(self, machine: Machine, steps: Any) -> None:
-        """Walk through a machine's states, by legal and illegal events drawn from the seed."""
+        """Explore a state machine with a random walk of legal and illegal events."""
 
     async def play(
         self, schedule: Schedule, client: Client, at: Any = None, showing: Any = None
     ) -> None:
-        """Take the steps of a schedule, and expect exactly these anomalies."""
+        """Run the interleavings of a schedule, and expect exactly the anomalies in `showing`."""
 
     def let(self, name: str, value: Any) -> Expr:
         """Name a value."""
 
     async def each(self, values: Any) -> Sequence[Expr]:
-        """Return the values of a list, known now."""
+        """Evaluate a list now and return its values."""
 
     def find_largest(self, name: str, values: Any, unit: str = "") -> AsyncIterator[Expr]:
-        """Go through as many values as tell the largest for which the body's expectations hold."""
+        """Search for the largest value for which the body's expectations hold."""
 
     def generated(
         self,
@@ -179,10 +180,10 @@ class Scenario(Protocol):
         unlike: Any = None,
         python: str | None = None,
     ) -> AsyncIterator[AbstractAsyncContextManager[Expr]]:
-        """Try the body with values that a schema accepts, or refuses, or that Python describes."""
+        """Run the body with values that a schema accepts or rejects, or that Python generates."""
 
     async def when(self, condition: Any) -> bool:
-        """Say whether a condition holds now."""
+        """Return whether a condition holds now."""
 
     def times(self, n: Any) -> Iterator[int]:
         """Count from 0 to n - 1."""
@@ -213,9 +214,9 @@ def scenario(
     needs: Sequence[str] | None = None,
     python: Sequence[str | Client] = (),
 ) -> Callable[[Body], Callable[..., None]]:
-    """Turn a body into a test; `timeout` is in seconds of the controller's clock.
+    """Turn a body into a test. `timeout` is in seconds of the controller's clock.
 
-    `needs` are the faults and measures that it speaks of, `python` is what it runs of its author's.
+    `needs` lists the faults and measures that the body uses, and `python` lists its user code.
     """
     spot = here()
 
@@ -248,9 +249,9 @@ def scenario(
 
 
 class Runner:
-    """Who runs a scenario that is called as a plain function; `planc_runtime.api` says so.
+    """Hook that runs a scenario when its test function is called. `planc_runtime.api` sets it.
 
-    Values know nothing of the engine: what runs a scenario is built on what describes it.
+    The indirection keeps this package from importing the engine.
     """
 
     run: Callable[[ScenarioDeclaration, Mapping[str, Any]], None]
@@ -266,7 +267,7 @@ def _as_test(declaration: ScenarioDeclaration) -> Any:
     test: Any = run
     test.__name__, test.__qualname__ = body.__name__, body.__qualname__
     test.__module__, test.__doc__ = body.__module__, body.__doc__
-    # pytest reports the line of the code object; the body's is the one a reader wants to see.
+    # pytest reports the location of the code object, and readers need that of the body.
     test.__code__ = test.__code__.replace(
         co_filename=body.__code__.co_filename, co_firstlineno=body.__code__.co_firstlineno
     )
@@ -286,7 +287,7 @@ def for_values(name: str, values: Any) -> Callable[[Body], Body]:
 
 
 def _members(values: Any) -> Sequence[Any]:
-    """Return the members of a list that a plan has written down or named by a `let`."""
+    """Return the members of a list literal, which may be bound by a `let`."""
     while isinstance(values, Known):
         values = values.known
     return values.members if isinstance(values, Items) else tuple(values)

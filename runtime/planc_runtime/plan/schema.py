@@ -1,4 +1,4 @@
-"""A JSON Schema with everything that it refers to, and the places where a value breaks it."""
+"""JSON Schema wrapper that resolves references and reports where a value violates the schema."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _schemas: dict[str, Schema] = {}
 
 
 def mismatches(value: Any, schema: Any) -> Iterator[str]:
-    """Yield a sentence for every place in which a response breaks a schema."""
+    """Yield a message for every location at which a response violates a schema."""
     key = repr(schema)
     if key not in _schemas:
         if len(_schemas) >= _CACHED:
@@ -33,9 +33,9 @@ def mismatches(value: Any, schema: Any) -> Iterator[str]:
 
 
 class Schema:
-    """A schema with all that it refers to; raises CannotRun for one that is not understood.
+    """A schema with its references resolved. Raises CannotRun if it is invalid or unsupported.
 
-    A `lenient` one also accepts the values that validators disagree about.
+    A `lenient` schema also accepts the values that validators disagree about.
     """
 
     def __init__(
@@ -60,7 +60,7 @@ class Schema:
         return self._validator(shape).mismatches(value)
 
     def _validator(self, shape: Shape) -> Validator:
-        # The library takes long to import, and this module is loaded with every plan.
+        # The library is slow to import, and this module is loaded with every plan.
         from planc_runtime.plan.schema_validator import Validator
 
         key = repr({word: value for word, value in shape.items() if word != "$defs"})
@@ -71,13 +71,13 @@ class Schema:
 
 
 def json_value(value: Any) -> Any:
-    """Return a value in the types of JSON; raises ValueError for a number that JSON lacks."""
+    """Convert a value to JSON types. Raises ValueError for NaN and infinity."""
     if isinstance(value, Mapping):
         return {json_value(str(name)): json_value(each) for name, each in value.items()}
     if isinstance(value, list | tuple):
         return [json_value(each) for each in value]
     if isinstance(value, float) and not math.isfinite(value):
-        raise ValueError(f"{value} is not a number of JSON")
+        raise ValueError(f"{value} is not a valid JSON number")
     if value is None or isinstance(value, bool | Decimal):
         return value
     if isinstance(value, int | float):
@@ -87,7 +87,7 @@ def json_value(value: Any) -> Any:
 
 
 def of_property(shape: Shape, name: str) -> list[Shape]:
-    """Return all that a schema says of a property."""
+    """Return every subschema that applies to a property."""
     patterns = shape.get("patternProperties", {}).items()
     found = [inner for pattern, inner in patterns if matcher(pattern)(json_value(str(name)))]
     if name in shape.get("properties", ()):
@@ -102,7 +102,7 @@ def of_item(shape: Shape, position: int) -> Shape:
 
 
 def identity(value: Any) -> str:
-    """Return the same for values that are equal to JSON: 1 and 1.0 are, 1 and true are not."""
+    """Return a key that is equal for equal JSON values: 1 equals 1.0, but not true."""
     if isinstance(value, Mapping):
         fields = sorted(f"{name!r}:{identity(each)}" for name, each in value.items())
         return f"{{{','.join(fields)}}}"
@@ -113,9 +113,9 @@ def identity(value: Any) -> str:
 
 
 def divides(step: float, value: float) -> tuple[bool, bool]:
-    """Say whether a number is a multiple: as both are written, and as computers divide.
+    """Return whether `value` is a multiple of `step` in decimal, and in floating-point arithmetic.
 
-    Validators go by one or the other, and differ about 0.07 and 0.01.
+    Validators use one or the other, and disagree about 0.07 and 0.01, for example.
     """
     if not abs(value) < math.inf:
         return False, False

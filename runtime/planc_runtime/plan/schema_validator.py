@@ -1,4 +1,4 @@
-"""Validates values with the `jsonschema-rs` library, and words its errors for a plan's reader."""
+"""Adapter for the `jsonschema-rs` validator, with error messages for plan authors."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from planc_vocabulary.schemas.shapes import mapped
 
 LARGEST_FLOAT32 = 3.4028234663852886e38
 _PATTERN = "x-planc-pattern"
-"""The library's own `pattern` refuses expressions that JavaScript accepts, such as `[\\w-.]`."""
+"""The library's `pattern` rejects expressions that JavaScript accepts, such as `[\\w-.]`."""
 _TYPES = {
     bool: "boolean", int: "number", float: "number", str: "string", list: "array", dict: "object",
     type(None): "null",
@@ -25,7 +25,7 @@ _TYPES = {
 
 
 class Validator:
-    """Validates against one schema in the normal form."""
+    """Validator for one normalized schema."""
 
     def __init__(self, shape: Shape, *, lenient: bool) -> None:
         names = TEXT_FORMATS if lenient else NOT_STANDARD
@@ -65,7 +65,7 @@ def _for_library(shape: Shape) -> Any:
         found[_PATTERN] = found.pop("pattern")
     for word, same in (("anyOf", False), ("oneOf", False), ("allOf", True), ("prefixItems", True)):
         if found.get(word) == []:
-            found[word] = [same]  # The metaschema refuses an empty list.
+            found[word] = [same]  # The metaschema rejects an empty list.
     return found
 
 
@@ -90,13 +90,13 @@ def _pattern(pattern: str, value: Any) -> str | None:
 
 def _multiple(step: float, value: Any) -> str | None:
     broken = is_number(value) and not any(divides(step, value))
-    return f"no multiple of {step!r}" if broken else None
+    return f"which is not a multiple of {step!r}" if broken else None
 
 
 def _float32(_: Any, value: Any) -> str | None:
     # Programs print the largest float with fewer digits, which rounds it up.
     broken = is_number(value) and abs(value) > LARGEST_FLOAT32 * (1 + 2**-25)
-    return "which does not fit into a float of 32 bits" if broken else None
+    return "which does not fit into a 32-bit float" if broken else None
 
 
 def _sentences(error: jsonschema_rs.ValidationError) -> Iterator[str]:

@@ -1,4 +1,4 @@
-"""What an expression is evaluated against: names around it, and the system as it was last seen."""
+"""Evaluation scope of expressions, and the errors that evaluation can raise."""
 
 from __future__ import annotations
 
@@ -13,17 +13,17 @@ if TYPE_CHECKING:
 
 
 class Missing(PlancError, LookupError):
-    """A value that is not there (yet): a field, a status, a leader. `or none` stands in for it."""
+    """A value, such as a field, status or leader, does not exist (yet). `or none` catches this."""
 
 
 class Unseen(Missing):
-    """A value that a node was to show of itself, and did not: nothing follows from its absence."""
+    """A node did not report a value about itself, so its absence proves nothing."""
 
 
 class Silent(Unseen):
-    """A node runs and does not say its state: even `or none` cannot stand in for it.
+    """A running node does not report its status. Even `or none` does not make this conclusive.
 
-    `spoke` tells whether it ever did.
+    `responded_before` is true if the node has ever reported it.
     """
 
     def __init__(self, message: str, *, spoke: bool = False) -> None:
@@ -32,7 +32,7 @@ class Silent(Unseen):
 
 
 class NoColumn(Missing):
-    """A column that a query does not have: a mistake, which `or none` does not hide."""
+    """A query result has no such column. This is a plan error, which `or none` does not hide."""
 
 
 class BodyUndecodable(Missing):
@@ -40,39 +40,43 @@ class BodyUndecodable(Missing):
 
 
 class Unlike(Missing):
-    """Two values that cannot be compared: whatever was made of it would be true by accident."""
+    """Two values cannot be compared, so either result of the comparison would be accidental."""
 
 
 class Disagreement(Unlike):
-    """Nodes answered one call differently. `or none` does not hide this."""
+    """Nodes returned different results for one call. `or none` does not hide this."""
 
 
 class View(Protocol):
-    """The system as the engine's observer knows it at this moment."""
+    """The state of the system as the engine last observed it."""
 
     def cluster(self, name: str) -> NodeSet:
-        """All nodes of a cluster, spare ones included; Missing when there is no such cluster."""
+        """Return all nodes of a cluster, including spares. Raises Missing for an unknown
+        cluster.
+        """
 
     def with_role(self, cluster: str, role: str) -> NodeSet:
-        """Running nodes that were last seen in a role."""
+        """Return the running nodes that were last seen in a role."""
 
     def most_seen(self, cluster: str, role: str, by: str, since: float) -> tuple[Any, NodeSet]:
-        """The value of a status field with the most different nodes ever seen in that role."""
+        """Return the value of a status field for which the most distinct nodes had the role."""
 
     def mock(self, name: str) -> Any: ...
 
     async def read(self, what: str, arguments: tuple[Any, ...]) -> Any:
-        """Ask the system for what is not observed all the time: metric, memory, python, ..."""
+        """Fetch a value that is not observed continuously, such as metric, memory or python."""
 
 
 class Draws(Protocol):
-    """A stream of chance, as `random.Random` is."""
+    """A random number generator, such as `random.Random`."""
 
     def sample(self, population: Sequence[int], k: int) -> list[int]: ...
 
 
 class LateDraws:
-    """A stream that is made with the first draw: that takes longer than most expressions do."""
+    """A generator that is created on first use, because seeding costs more than most
+    expressions.
+    """
 
     __slots__ = ("_draws", "_make")
 
@@ -91,23 +95,24 @@ class Scope:
     names: Mapping[str, Any] = field(default_factory=dict)
     view: View | None = None
     since: float = 0.0
-    """When the statement began, for what counts over time."""
+    """The start time of the statement, for expressions that accumulate over time."""
     rng: Draws | None = None
-    """Source of the draws of `any`, `minority`, `majority`."""
+    """The random source for `any`, `minority` and `majority`."""
     taken: tuple[NodeView, ...] = ()
-    """Nodes that other parts of the same statement have named: `others` and draws avoid them."""
+    """Nodes that the same statement already selected. `others` and random choices avoid them."""
     readings: dict[int, Any] = field(default_factory=dict)
-    """Values that had to be waited for, by the identity of their expression."""
+    """Prefetched values of asynchronous expressions, keyed by `id` of the expression."""
     replaced: list[Missing] = field(default_factory=list)
-    """What `or none` stood in for."""
+    """The errors that `or none` suppressed."""
     judging: bool = False
-    """Whether a verdict hangs on it: then values of unlike types are not simply unequal, as they
-    are where a client tells one answer of a system from another."""
+    """True if a verdict depends on the result. Comparing different types is then an error. When a
+    client classifies a response, such values are simply unequal.
+    """
     responder: str | None = None
-    """The node whose result a step on several nodes stands for. With None, all have to agree."""
+    """The node whose result a multi-node step evaluates to. With None, all nodes must agree."""
 
     def with_names(self, **names: Any) -> Scope:
-        """Return a scope with more names, and readings of its own."""
+        """Return a scope with additional names and no prefetched values."""
         return Scope(
             {**self.names, **names},
             self.view,

@@ -1,4 +1,4 @@
-"""Values in words: in texts of a plan, and in evidence."""
+"""String formatting of values, for interpolation and for evidence."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ _LONGEST = 200
 
 
 def as_text(value: Any) -> str:
-    """Return a value as it stands in an interpolated text: 5 for 5.0, true, JSON for the rest.
+    """Format a value for interpolation: 5 for 5.0, true for True, and JSON for structures.
 
-    What several nodes have, such as their URLs, is written as programs take it: a,b,c.
+    Per-node values, such as URLs, are joined with commas (a,b,c), as programs expect.
     """
     match value:
         case str():
@@ -40,7 +40,7 @@ def _as_json(value: Any) -> str:
 
 
 def _foreign(value: Any) -> str:
-    """Return what JSON has no form for: nodes by their name, anything else as Python shows it."""
+    """Format a value that JSON cannot encode: a node by its name, anything else with `repr`."""
     if isinstance(value, NodeSet | bytes):
         return as_text(value)
     name = getattr(value, "name", None)
@@ -48,7 +48,7 @@ def _foreign(value: Any) -> str:
 
 
 def show(value: Any) -> str:
-    """Return a value for evidence: nodes by their names, long ones cut."""
+    """Format a value for evidence. Nodes appear by name, and long values are truncated."""
     match value:
         case NodeSet():
             text = ", ".join(value.names) or "no node"

@@ -1,4 +1,4 @@
-"""Where in a generated module something was said; the plan's line is looked up only when needed."""
+"""Source locations in generated modules. The plan line is looked up only when it is needed."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ class Spot:
 
 
 _SPOKEN_THROUGH = ("planc_runtime.plan.", "planc_runtime.api")
-"""Modules that pass on what a plan says: never where it was said."""
+"""Modules that only forward calls from a plan. Their frames are skipped."""
 
 
 def here() -> Spot:
-    """Return the line that called the caller of this function, or what passed its words on."""
+    """Return the location that called the calling function, skipping forwarding modules."""
     frame = sys._getframe(2)
     while frame.f_back and frame.f_globals.get("__name__", "").startswith(_SPOKEN_THROUGH):
         frame = frame.f_back
@@ -29,10 +29,10 @@ def here() -> Spot:
 
 
 def result_is_kept(depth: int = 2) -> bool:
-    """Say whether the caller (`depth` frames up) gives a name to what it waits for.
+    """Return whether the caller (`depth` frames up) assigns the result that it awaits.
 
-    `reply = await s.call(...)` looks at the outcome itself, `await s.call(...)` relies on it. The
-    compiled code tells them apart, also when its source has changed or gone since.
+    `reply = await s.call(...)` inspects the outcome itself, whereas `await s.call(...)` requires
+    success. The bytecode distinguishes them even if the source has since changed or been deleted.
     """
     frame = sys._getframe(depth)
     return _is_kept(frame.f_code, frame.f_lasti)

@@ -1,4 +1,4 @@
-"""The statuses that an expression asks for by number: `if code == 404 then none else text`."""
+"""Extraction of the status codes that an expression tests, as in `if code == 404 then ...`."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ _NAMES = frozenset({"code", "status", "exit"})
 
 
 def statuses_in(expression: Any) -> frozenset[int]:
-    """Return the numbers that an answer's status is compared with."""
+    """Return the numbers that a response's status is compared with."""
     return frozenset(_found(expression))
 
 

@@ -1,4 +1,4 @@
-"""Which nodes a statement speaks of; found out at the moment the statement is carried out."""
+"""Target expressions, which select nodes at the time when a statement executes."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ Target = Expr
 
 
 def nodes_in(thing: Any, scope: Scope) -> NodeSet:
-    """Return the nodes that a target stands for; raises Missing for what is not a node."""
+    """Evaluate a target to a node set. Raises Missing if the value is not a node."""
     found = value_of(thing, scope)
     match found:
         case NodeSet():
@@ -27,9 +27,9 @@ def nodes_in(thing: Any, scope: Scope) -> NodeSet:
 
 
 def draw(population: Sequence[NodeView], count: int, scope: Scope) -> tuple[NodeView, ...]:
-    """Draw nodes from the seed, in cluster order; fewer where there are fewer."""
+    """Choose up to `count` nodes at random, and return them in cluster order."""
     if scope.rng is None:
-        raise Missing("a draw from the seed has no meaning here")
+        raise Missing("a random choice of nodes is not possible here")
     free = [node for node in population if node not in scope.taken] or list(population)
     chosen = scope.rng.sample(range(len(free)), min(count, len(free)))
     return tuple(free[position] for position in sorted(chosen))
@@ -57,7 +57,7 @@ class OneNode(Expr):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class InRole(Expr):
-    """`leaders(C)`, `followers(C)`: who was last seen in the role and is running."""
+    """`leaders(C)`, `followers(C)`: the running nodes that were last seen in a role."""
 
     cluster: Expr
     role: str
@@ -76,7 +76,7 @@ class InRole(Expr):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class TheLeader(InRole):
-    """`leader(C)`: of several that claim it, the one of the highest term."""
+    """`leader(C)`. If several nodes claim the role, the one with the highest term is chosen."""
 
     def value(self, scope: Scope) -> NodeSet:
         found = InRole.value(self, scope).nodes
@@ -96,7 +96,7 @@ def _term(node: NodeView) -> float:
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Part(Expr):
-    """`minority(C)`, `majority(C)`: drawn from the seed."""
+    """`minority(C)`, `majority(C)`: a random subset of that size."""
 
     cluster: Expr
     which: str
@@ -149,7 +149,7 @@ class Among(Expr):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Changed(Expr):
-    """`changed(T, "term")`: who has shown another value since the statement began."""
+    """`changed(T, "term")`: the nodes whose value has changed since the statement began."""
 
     target: Expr
     what: Any
@@ -170,7 +170,7 @@ class Changed(Expr):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class AnyOf(Expr):
-    """`any 2 of T`: drawn from the seed, running ones first."""
+    """`any 2 of T`: a random subset that prefers running nodes."""
 
     count: Any
     target: Expr
@@ -210,7 +210,7 @@ class Several(Expr):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Others(Expr):
-    """`others`: the nodes of the same clusters that no other side of the statement names."""
+    """`others`: the nodes of the same clusters that the rest of the statement does not select."""
 
     def value(self, scope: Scope) -> NodeSet:
         clusters = dict.fromkeys(node.cluster for node in scope.taken)
@@ -254,80 +254,80 @@ def with_port(target: Any, port: Any) -> Any:
 
 
 def node(cluster: Expr, name: str) -> Expr:
-    """Name one node of a cluster."""
+    """Select one node of a cluster by name."""
     return OneNode(cluster, name)
 
 
 def leader(cluster: Expr) -> Expr:
-    """Name the node that leads a cluster; none leading is Missing."""
+    """Select the leader of a cluster. Evaluation raises Missing if there is none."""
     return TheLeader(cluster, "leader")
 
 
 def leaders(cluster: Expr) -> Expr:
-    """Name every running node last seen as leader."""
+    """Select every running node that was last seen as leader."""
     return InRole(cluster, "leader")
 
 
 def followers(cluster: Expr) -> Expr:
-    """Name every running node last seen, and not as leader."""
+    """Select every running node that was last seen in a role other than leader."""
     return InRole(cluster, "follower")
 
 
 def minority(cluster: Expr) -> Expr:
-    """Name the largest minority, drawn from the seed."""
+    """Select a random minority of the largest possible size."""
     return Part(cluster, "minority")
 
 
 def majority(cluster: Expr) -> Expr:
-    """Name the smallest majority, drawn from the seed."""
+    """Select a random majority of the smallest possible size."""
     return Part(cluster, "majority")
 
 
 def running(cluster: Expr) -> Expr:
-    """Name every node that runs now."""
+    """Select every running node."""
     return Among(cluster, "running")
 
 
 def nodes_of(cluster: Expr) -> Expr:
-    """Name every node of a cluster; spare ones once they run."""
+    """Select every node of a cluster. Spares are included once they run."""
     return Among(cluster, "nodes")
 
 
 def changed(target: Expr, what: Any) -> Expr:
-    """Those whose role, or a field of whose status, has changed since the statement began."""
+    """Select the nodes whose role or status field has changed since the statement began."""
     return Changed(target, what)
 
 
 def spares(cluster: Expr) -> Expr:
-    """Name the nodes that are placed but were not started with the cluster."""
+    """Select the nodes that are placed but were not started with the cluster."""
     return Among(cluster, "spares")
 
 
 def any_of(count: Any, target: Expr) -> Expr:
-    """Name some nodes of a target, drawn from the seed."""
+    """Select random nodes of a target."""
     return AnyOf(count, target)
 
 
 def each(target: Expr) -> Expr:
-    """Name the nodes of a target, one after the other."""
+    """Select the nodes of a target, one at a time."""
     return Several((target,), "each")
 
 
 def all_of(target: Expr) -> Expr:
-    """Name the nodes of a target, all at once."""
+    """Select the nodes of a target, all at once."""
     return Several((target,), "all")
 
 
 def zone(name: Any, target: Expr) -> Expr:
-    """Name the nodes of a target that are placed in a zone."""
+    """Select the nodes of a target that are in a zone."""
     return Among(target, "zone", name)
 
 
 def others() -> Expr:
-    """Name the nodes of the same clusters that the statement does not name elsewhere."""
+    """Select the nodes of the same clusters that the rest of the statement does not select."""
     return Others()
 
 
 def group(*targets: Expr) -> Expr:
-    """Name several nodes together."""
+    """Select the union of several targets."""
     return Several(targets, "group")

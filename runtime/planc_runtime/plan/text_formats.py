@@ -1,7 +1,7 @@
-"""Lenient checks of string formats, and the only checks of formats that JSON Schema lacks.
+"""Lenient checks of string formats, including formats that JSON Schema does not define.
 
-Validators differ at the edges, such as a time without its zone. These checks refuse only what all
-of them refuse, so that `values unlike` never blames a service for accepting a disputed string.
+Validators differ on edge cases, such as a time without a zone. These checks reject only what all
+validators reject, so that `values unlike` never blames a service for accepting a disputed string.
 """
 
 from __future__ import annotations
@@ -77,4 +77,4 @@ _READERS: Mapping[str, Callable[[str], object]] = {
     "relative-json-pointer": _matching(r"\d+.*"),
     "uri-template": _matching(r"([^{} ]|\{[^{}]*\})*"),
 }
-"""What reads a text of a format: it returns None, or raises, for any other."""
+"""The parser for each format. It returns None or raises if the string is invalid."""

@@ -1,6 +1,6 @@
-"""Troubles in the words of the plan language: "slow links of n1 by 80ms +/- 20ms for 3s".
+"""Formatting of faults in plan syntax: "slow links of n1 by 80ms +/- 20ms for 3s".
 
-Reports and terminals show a trouble as its author wrote it, not by the names of its parameters.
+Reports and terminal output show a fault as the user wrote it, without parameter names.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 def trouble_text(fault: Fault) -> str:
-    """Return a trouble as it would stand in a plan."""
+    """Return a fault in plan syntax."""
     text = FAULTS[fault.kind].told(_values(fault))
     if fault.seconds is not None:
         text += f" for {duration(fault.seconds)}"
@@ -26,7 +26,7 @@ def trouble_text(fault: Fault) -> str:
 
 
 def _values(fault: Fault) -> Callable[[str], str]:
-    """Return what gives the slots of a fault's sentence their words, in the order of writing."""
+    """Return a function that formats each slot of the fault's syntax, in source order."""
     targets = [describe(target) for target in fault.targets]
     if fault.kind == "partition" and len(targets) > 2:
         targets = [targets[0], " | ".join(targets[1:])]
@@ -57,7 +57,7 @@ def _values(fault: Fault) -> Callable[[str], str]:
 
 
 def duration(seconds: Any) -> str:
-    """Return seconds with the largest unit that leaves a plain number."""
+    """Format seconds in the largest unit that needs at most two decimals."""
     units = ((60.0, "min"), (1.0, "s"), (1e-3, "ms"), (1e-6, "us"))
     return _with_unit(seconds, units, "s")
 
