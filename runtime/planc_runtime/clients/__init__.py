@@ -1,7 +1,7 @@
-"""Clients: how an operation of a plan becomes a request, and an answer becomes an outcome.
+"""Protocol clients, which turn a plan's operations into requests and responses into outcomes.
 
-One file a protocol. What every protocol shares is in `spec` (operations with everything bound),
-`route` (which node is asked) and `outcome` (what an answer means).
+Each protocol has a transport module. All protocols share `spec` (operations with their expressions
+bound), `routing` (node selection and retries) and `outcome` (the classification of responses).
 """
 
 from planc_runtime.clients.connect import connect

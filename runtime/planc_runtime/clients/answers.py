@@ -1,8 +1,8 @@
-"""Answers of HTTP/1.1, read as they arrive.
+"""Incremental HTTP/1.1 response parser with a fast path.
 
-Most are plain: a head that came often before, and a body whose end is known. They are taken as a
-whole. Whatever else a server may say, cut into pieces, folded, malformed or ended by the end of the
-connection, is left to h11, which reads any answer; so both read the same.
+A simple response has a well-formed head, which is cached, and a known body length. It is parsed in
+one step. Every other response (fragmented, folded, malformed, or delimited by the end of the
+connection) is passed to h11. Both paths give the same results.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from typing import NamedTuple
 import h11
 
 LONGEST_HEAD = 100 * 1024
-"""Bytes of a head that has not ended after which it is taken for none."""
+"""Maximum size in bytes of an incomplete response head."""
 
 _HEAD = re.compile(
     rb"HTTP/1\.1 ([2-9][0-9]{2})(?: [^\x00\r\n\f\v]*)?\r\n"
@@ -31,53 +31,53 @@ _SPECIAL_METHODS = frozenset({"HEAD", "CONNECT"})
 class Answer(NamedTuple):
     status: int
     headers: Mapping[str, str]
-    """By their names in lower case; the values of a repeated header are joined by commas."""
+    """Keyed by lower-case name. The values of a repeated header are joined by commas."""
     body: bytes
-    """As it was sent; `bodies` removes the content codings."""
+    """The raw body. `http_body` removes the content codings."""
     complete: bool = True
-    """False where only the connection delimits the body, and it did not end cleanly."""
+    """False if only the connection delimits the body and it did not close cleanly."""
 
 
 _made = tuple.__new__
-"""Makes a named tuple in a third of the time that its own constructor takes."""
+"""Builds a named tuple in a third of the time that its own constructor takes."""
 
 
 class Head(NamedTuple):
     status: int
     headers: Mapping[str, str]
     length: int | None
-    """Bytes of the body; None where it comes in chunks."""
+    """Body length in bytes, or None for a chunked body."""
     stays: bool
 
 
 class Reader:
-    """Reads the answer to one request after the other."""
+    """Parser for the consecutive responses of one connection."""
 
     __slots__ = ("_careful", "_have", "_method", "_parts", "_plain", "_wanted", "stays")
 
     def __init__(self) -> None:
         self.stays = True
-        """Whether the connection can carry another request after this answer."""
+        """True if the connection can carry another request after this response."""
         self.expect("GET")
 
     def expect(self, method: str) -> None:
-        """Expect the answer to a request of some method; after that, to one that has a body."""
+        """Prepare for the response to a method. After that response, the parser assumes GET."""
         self._method = method
         self._careful: _Careful | None = None
         self._wanted = 0
-        """Bytes that a plain answer has, where that is known and more have to come."""
+        """Total size of a partially received simple response, or 0 if it is unknown."""
         self._parts: list[bytes] = []
         self._have = 0
         self._plain = method not in _SPECIAL_METHODS
-        """Whether an answer begins here that may be plain."""
+        """True at the start of a response that is eligible for the fast path."""
 
     def feed(self, data: bytes) -> Answer | None:
-        """Return the answer when it is complete; raises ValueError for what is none.
+        """Return the response once it is complete. Raises ValueError if it is malformed.
 
-        An empty `data` is the end of the connection.
+        Empty `data` signals the end of the connection.
         """
         if self._plain:
-            # Nearly all of them: a head that is known, and all of its body.
+            # The common case is a cached head followed by the entire body.
             begin = data.find(b"\r\n\r\n") + 4
             if begin > 3 and (head := plain_head(data[:begin])) is not None:
                 status, headers, length, stays = head
@@ -107,7 +107,7 @@ class Reader:
         return None if answer is None else answer._replace(complete=False)
 
     def _more(self, data: bytes) -> Answer | None:
-        """Take more of a plain answer."""
+        """Append data to a partially received simple response."""
         self._parts.append(data)
         self._have += len(data)
         if self._have < self._wanted:
@@ -117,7 +117,7 @@ class Reader:
         return answer
 
     def _whole(self, data: bytes) -> Answer | None:
-        """Return a plain answer that is there in full; None where it is not, or not plain."""
+        """Parse a complete simple response. Returns None if it is incomplete or not simple."""
         begin = data.find(b"\r\n\r\n") + 4
         special = self._method in _SPECIAL_METHODS
         head = plain_head(data[:begin]) if begin > 3 and not special else None
@@ -141,7 +141,7 @@ class Reader:
 
 @lru_cache(maxsize=4096)
 def plain_head(data: bytes) -> Head | None:
-    """Read a head; None for one that is not plain."""
+    """Parse a response head. Returns None if it needs the h11 parser."""
     if (found := _HEAD.fullmatch(data)) is None:
         return None
     status = int(found[1])
@@ -167,7 +167,7 @@ def plain_head(data: bytes) -> Head | None:
 
 
 def _in_chunks(data: bytes, at: int) -> tuple[bytes | None, int]:
-    """Return the body whose chunks begin at a place, and its end; None unless all are there."""
+    """Return the chunked body at an offset, and its end. The body is None if it is incomplete."""
     parts: list[bytes] = []
     while (found := _CHUNK.match(data, at)) is not None:
         begin, size = found.end(), int(found[1], 16)
@@ -181,7 +181,7 @@ def _in_chunks(data: bytes, at: int) -> tuple[bytes | None, int]:
 
 
 class _Careful:
-    """One answer, read by h11."""
+    """Parser for a single response, based on h11."""
 
     def __init__(self, method: str) -> None:
         self.stays = False
@@ -194,7 +194,7 @@ class _Careful:
         self._body: list[bytes] = []
 
     def feed(self, data: bytes) -> Answer | None:
-        """Raises ValueError for what is no answer, or ends too early."""
+        """Parse more data. Raises ValueError if the response is malformed or truncated."""
         if not data and self._head is None:
             raise ValueError("the server hung up without an answer")
         try:

@@ -1,7 +1,7 @@
-"""Decides whether a rollback undoes everything that an SQL statement did.
+"""Analysis of whether a rollback undoes everything that an SQL statement did.
 
-A statement counts as atomic only when that is known. Procedures, implicit commits and tables
-without transactions all keep their changes after an error.
+A statement counts as atomic only if that is certain. Procedures, implicit commits and
+non-transactional tables all keep their changes after an error.
 """
 
 from __future__ import annotations
@@ -55,28 +55,28 @@ _COMMITTING_PROCEDURES = (
 
 
 class Shape(NamedTuple):
-    """What the text of a query shows about its transaction."""
+    """Transaction-related facts derived from the text of a query."""
 
     first: str
     """The first keyword, in lower case."""
     words: frozenset[str]
     """All words outside of quotes and comments."""
     several: bool
-    """Whether the text holds several statements."""
+    """True if the text contains several statements."""
     begins: bool
     ends: bool
-    """Whether it commits or rolls back the transaction."""
+    """True if it commits or rolls back the transaction."""
     continues: bool
-    """Whether another statement follows the one that ends the transaction."""
+    """True if another statement follows the one that ends the transaction."""
 
     @property
     def runs_code(self) -> bool:
-        """Whether it executes other statements, each of which can fail after an earlier one."""
+        """True if it executes other statements, each of which can fail after an earlier one."""
         return self.several or self.first in _RUNS_CODE
 
     @property
     def transactional(self) -> bool:
-        """Whether it is a single statement that commits nothing implicitly."""
+        """True if it is a single statement that commits nothing implicitly."""
         if self.first == "set" and self.words & _COMMITTING_SET:
             return False
         return self.first in _TRANSACTIONAL and not self.several
@@ -98,7 +98,7 @@ def shape_of(query: str) -> Shape:
 
 
 class Atomicity(NamedTuple):
-    """What a rollback can undo in one database."""
+    """The limits of rollback in one database."""
 
     dialect: Dialect = Dialect.OTHER
     tables: tuple[str, ...] | None = ()
@@ -110,7 +110,7 @@ class Atomicity(NamedTuple):
     """Stored functions that can write to such a table."""
 
     def undoes(self, query: str) -> bool:
-        """Say whether ROLLBACK undoes a query that was sent after BEGIN."""
+        """Return whether ROLLBACK undoes a query that was sent after BEGIN."""
         if self.dialect in (Dialect.POSTGRES, Dialect.SQLITE):
             return True
         shape = shape_of(query)
@@ -138,7 +138,7 @@ def read_atomicity(dialect: Dialect, fetch: Fetch) -> Atomicity:
 
 
 def is_atomic_in_postgres(query: str, fetch: Fetch) -> bool:
-    """Say whether PostgreSQL runs a query as one transaction when it is sent without BEGIN."""
+    """Return whether PostgreSQL runs a query as one transaction when it is sent without BEGIN."""
     shape = shape_of(query)
     if shape.first in _POSTGRES_MAINTENANCE or "concurrently" in shape.words:
         return False

@@ -1,4 +1,4 @@
-"""Where in the author's own files a mistake was made: what a message names instead of a stack."""
+"""Short descriptions of exceptions in user code: a file and line instead of a traceback."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ _OURS = str(Path(__file__).resolve().parents[1])
 
 
 def told(trouble: BaseException) -> str:
-    """Return what was raised and the author's line that it came through last."""
+    """Return the exception's type and message, and the innermost line of user code."""
     said = trouble.msg if isinstance(trouble, SyntaxError) else str(trouble).strip()
     kind = type(trouble).__name__
     where = place_of(trouble)
@@ -20,9 +20,10 @@ def told(trouble: BaseException) -> str:
 
 
 def place_of(trouble: BaseException) -> str | None:
-    """Return `file:line` of the author's code nearest to the mistake; None when none is involved.
+    """Return `file:line` of the innermost frame of user code, or None if there is none.
 
-    A file is named as it is imported, `systems/where.py`: so it is the same on every machine.
+    The file is named by its import path, such as `systems/where.py`, which is the same on every
+    host.
     """
     if isinstance(trouble, SyntaxError) and trouble.filename:
         return f"{Path(trouble.filename).name}:{trouble.lineno}"

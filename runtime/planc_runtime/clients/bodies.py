@@ -1,4 +1,4 @@
-"""Interprets HTTP responses for loads, calls, steps and probes: codings, charsets and JSON."""
+"""Decoding of HTTP response bodies: content codings, charsets and JSON."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ MAX_DECODED = 64 << 20
 MAX_CODINGS = 4
 TRUNCATED = "the connection ended without a TLS close_notify, so the body may be incomplete"
 scan_json: Callable[[str, int], tuple[Any, int]] = vars(json.JSONDecoder())["scan_once"]
-"""`json.loads` without its search for white space around the value."""
+"""Equivalent to `json.loads`, but does not skip whitespace around the value."""
 
 _BODY_FIELDS = frozenset({"text", "json"})
 _GZIP, _ZLIB, _RAW = 16 + zlib.MAX_WBITS, zlib.MAX_WBITS, -zlib.MAX_WBITS
@@ -35,8 +35,8 @@ _WIDE_MARKS = (
 def fields_of(answer: Answer, looks: frozenset[str] | None = None) -> dict[str, Any]:
     """Return the fields that a plan can use: status, code, headers, text and json.
 
-    `json` is None for a body that is not JSON. Both `text` and `json` are `Undecodable` where the
-    content is not known. With `looks`, only those fields are computed.
+    `json` is None for a body that is not JSON. Both `text` and `json` are `Undecodable` if the
+    content is unknown. If `used_fields` is given, only those fields are computed.
     """
     fields: dict[str, Any] = {"status": answer.status, "code": answer.status}
     if looks is None or "headers" in looks:

@@ -1,4 +1,4 @@
-"""Open a client: the table of protocols, loaded only when one is used."""
+"""Connection factory. It imports a protocol's transport only when a client uses it."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from planc_vocabulary import PROTOCOLS
 from planc_vocabulary.protocols import GROUP
 
 WIRES = {name: f"planc_runtime.clients.{each.wire}" for name, each in PROTOCOLS.items()}
-"""Protocol -> class. Others come by the entry point group `planc.clients`."""
+"""The built-in transport of each protocol. Plug-ins use the entry point group `planc.clients`."""
 
 
 def connect(
@@ -27,9 +27,9 @@ def connect(
     rng: random.Random,
     start: int = 0,
 ) -> Connection:
-    """Return a connection for one logical client; nothing is sent before its first operation.
+    """Return a connection for one logical client. Nothing is sent before its first operation.
 
-    Raises CannotRun when the protocol is unknown or its library is not installed.
+    Raises CannotRun if the protocol is unknown or its library is not installed.
     """
     wire = (spec.wire or wire_class(spec.over))(spec)
     connection = Routed(spec, endpoints, wire, clock=clock, rng=rng, start=start)
@@ -48,7 +48,7 @@ def wire_class(over: str) -> Callable[[ClientSpec], Wire]:
             ) from missing
     for point in entry_points(group=GROUP, name=over):
         return cast("Callable[[ClientSpec], Wire]", point.load())
-    raise CannotRun(f"nobody here speaks {over!r}", help=f"known: {', '.join(sorted(WIRES))}")
+    raise CannotRun(f"unknown client protocol {over!r}", help=f"known: {', '.join(sorted(WIRES))}")
 
 
 def load(module: str) -> object:

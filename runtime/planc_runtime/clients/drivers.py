@@ -1,7 +1,7 @@
-"""A connection to a database, by any driver of the Python Database API 2.0 (PEP 249).
+"""Wrapper around any database driver of the Python Database API 2.0 (PEP 249).
 
-It stands where Python of the plan's author does, and may block. What goes wrong is returned as
-data: which error it was, and whether the transaction can have been committed all the same.
+It runs in the same place as user code and may block. Errors are returned as data that gives the
+error code and says whether the transaction may have been committed.
 """
 
 from __future__ import annotations
@@ -31,28 +31,28 @@ from planc_vocabulary.sql_errors import (
 _LOGIN = re.compile(
     r"password|authenticat|access denied|does not exist|unknown database|pg_hba|not permitted", re.I
 )
-"""What databases say of a connection that they will never take: no driver has a code for it."""
+"""Messages of permanent login failures. No driver has an error code for them."""
 _SQLSTATE = re.compile(r"[0-9A-Z]{5}")
 _LEVEL = re.compile(r"[A-Za-z]+( [A-Za-z]+)*")
 _LEVELS = (
     "set session characteristics as transaction isolation level {}",
     "set session transaction isolation level {}",
 )
-"""As the standard has it, and as MySQL and MariaDB do."""
+"""The standard syntax, followed by that of MySQL and MariaDB."""
 _SYNTAX_ERROR_OF_MYSQL = "1064"
 _INCOMPLETE_ROLLBACK = 1196
 """The warning of MySQL and MariaDB that a rollback left changes in a table without transactions."""
 _MISTAKE_OF_SQLITE = "SQLITE_ERROR"
-"""A query that cannot be understood, which `sqlite3` does not call a mistake of the program."""
+"""The code of an invalid query, for which `sqlite3` does not raise ProgrammingError."""
 _BY_LEVEL = -1
 """`autocommit` of `sqlite3` since Python 3.12. Set to True, it makes `rollback()` do nothing."""
 _FIRST = 200
 ISOLATION = "isolation"
-"""What a trouble with the level begins with."""
+"""The prefix of error messages about the isolation level."""
 
 
 class Rows(NamedTuple):
-    """What a query returned."""
+    """The result of a query."""
 
     columns: tuple[str, ...] = ()
     rows: tuple[tuple[Any, ...], ...] = ()
@@ -60,17 +60,17 @@ class Rows(NamedTuple):
 
 
 class Trouble(NamedTuple):
-    """Why a query, or a connection, came to nothing."""
+    """The failure of a query or of a connection attempt."""
 
     code: str
-    """The SQLSTATE, or what the driver has instead; "" where there is none."""
+    """The SQLSTATE or the driver's equivalent. It is empty if there is none."""
     said: str
     lost: bool = False
-    """Whether the connection is gone."""
+    """True if the connection was lost."""
     certain: bool = True
-    """Whether nothing can have been committed."""
+    """True if nothing can have been committed."""
     lasting: bool = False
-    """Whether it would be the same next time: a wrong password, a query that makes no sense."""
+    """True if a retry would fail in the same way, as with a wrong password or an invalid query."""
     names: frozenset[str] = frozenset()
     """All the names by which `fail on` and `unknown on` can refer to the error."""
 
@@ -86,7 +86,7 @@ class Driver:
         """The queries that succeeded since `begin`; None outside of a transaction."""
 
     def open(self, module: str, given: dict[str, Any], isolation: str | None) -> Trouble | None:
-        """Connect; each query is a transaction of its own until `begin`."""
+        """Connect in autocommit mode, which lasts until `begin`."""
         self.close()
         self._module = importlib.import_module(module)
         try:
@@ -117,7 +117,7 @@ class Driver:
         return done if isinstance(done, Trouble) else None
 
     def rollback(self) -> bool:
-        """Roll back, and say whether that undid every query of the transaction."""
+        """Roll back, and return whether that undid every query of the transaction."""
         queries, self._transaction = self._transaction or [], None
         return self._undone(queries, lost=not self._roll_back())
 
@@ -159,7 +159,7 @@ class Driver:
                 connection.close()
 
     def _isolate(self, level: str) -> Trouble | None:
-        said = f"{level!r} is no isolation level"
+        said = f"{level!r} is not an isolation level"
         for form in _LEVELS if _LEVEL.fullmatch(level) else ():
             done = self.run((form.format(level),), ())
             if not isinstance(done, Trouble):
@@ -181,14 +181,14 @@ class Driver:
         return int(self._connection.total_changes)
 
     def _roll_back(self) -> bool:
-        """Roll back, and say whether the connection is still alive."""
+        """Roll back, and return whether the connection is still alive."""
         try:
             self._connection.rollback()
         except Exception:
             return False
         return not getattr(self._connection, "closed", False)
 
-    # --- whether an error proves that nothing was committed --------------------------------------
+    # The following methods decide whether an error proves that nothing was committed.
 
     def _failed(self, error: Exception, query: str, executed: bool, *, wrote: bool) -> Trouble:
         """Roll back, and classify an error.
@@ -223,13 +223,13 @@ class Driver:
         return found._replace(certain=certain, lasting=mistaken or found.code == _MISTAKE_OF_SQLITE)
 
     def _is_atomic(self, query: str) -> bool:
-        """Say whether a query that was sent without BEGIN ran as one transaction."""
+        """Return whether a query that was sent without BEGIN ran as one transaction."""
         if self._dialect is Dialect.POSTGRES:
             return is_atomic_in_postgres(query, self._fetch)
         return self._undone([query], lost=False)
 
     def _undone(self, queries: Sequence[str], *, lost: bool) -> bool:
-        """Say whether the rollback that was just made, or the loss of the connection, undid all."""
+        """Return whether the preceding rollback or connection loss undid all the queries."""
         if self._dialect is not Dialect.MYSQL:
             return all(map(Atomicity(self._dialect).undoes, queries))
         if not lost:
@@ -249,7 +249,7 @@ def _described(error: Exception, *, lost: bool) -> Trouble:
 
 
 def _dialect(module: str, connection: Any) -> Dialect:
-    """Return the dialect of a connection, also when a module of the user's wraps the driver."""
+    """Return the dialect of a connection, even if a user module wraps the driver."""
     modules = (*(each.__module__ for each in type(connection).__mro__), module)
     known = (each for each in map(dialect_of, modules) if each is not Dialect.OTHER)
     if (dialect := next(known, None)) is not None:
@@ -258,7 +258,7 @@ def _dialect(module: str, connection: Any) -> Dialect:
 
 
 def _commit_each(connection: Any) -> None:
-    """Let each query be a transaction of its own: PEP 249 has no word for it, drivers have."""
+    """Enable autocommit. PEP 249 does not specify how, so this tries each driver's convention."""
     if callable(getattr(connection, "autocommit", None)):
         connection.autocommit(True)
     elif getattr(connection, "autocommit", _BY_LEVEL) != _BY_LEVEL:
@@ -270,7 +270,7 @@ def _commit_each(connection: Any) -> None:
 def written(
     pieces: Sequence[str], values: Sequence[Any], style: str
 ) -> tuple[str, tuple[Any, ...]]:
-    """Return a query as a driver takes it, and its values apart from it."""
+    """Return the query text in the driver's parameter style, and the parameters to bind."""
     if not values:
         return "".join(pieces), ()
     if style in ("format", "pyformat"):
@@ -291,7 +291,7 @@ def written(
 
 
 def codes_of(error: Exception) -> list[str]:
-    """Return the SQLSTATE of an error, and the number or name that its server has for it."""
+    """Return the SQLSTATE of an error, and the server-specific number or name."""
     codes = [getattr(error, name, None) for name in ("sqlstate", "pgcode", "sqlite_errorname")]
     match error.args[0] if error.args else None:
         case int(number):  # PyMySQL, mysqlclient, MySQL Connector
@@ -306,7 +306,7 @@ def codes_of(error: Exception) -> list[str]:
 
 
 def plain(value: Any) -> Any:
-    """Return a value of a column as a plan knows values."""
+    """Convert a column value to one of the plan language's types."""
     match value:
         case None | bool() | int() | float() | str():
             return value

@@ -1,4 +1,4 @@
-"""One connection that carries one exchange at a time: bytes out, an answer back."""
+"""TCP connections that carry one request at a time, and a per-client pool of them."""
 
 from __future__ import annotations
 
@@ -16,54 +16,55 @@ from planc_runtime.clients.tls.secured import connect_secured
 from planc_runtime.clients.tls.terms import Terms
 
 Told = Callable[[Any], None]
-"""Takes the answer, NoAnswer when there will be none, or TimeoutError."""
+"""Receives the parsed response, NoAnswer if the connection was lost, or TimeoutError."""
 Takes = Callable[[bytes], bool]
-"""Takes an answer as it arrived, see `Asks.heard`."""
+"""Fast-path handler for raw response bytes. It returns false if it cannot handle them."""
 _TURNS = 2
-"""Of the event loop: one to find what has arrived, one to take it."""
+"""Event loop iterations needed to see pending data: one polls, and one delivers it."""
 
 
 class Reads(Protocol):
-    """Puts an answer together from what arrives."""
+    """An incremental response parser."""
 
     @property
     def stays(self) -> bool:
-        """Say whether the connection can carry another request after the last answer."""
+        """True if the connection can carry another request after the last response."""
 
     def feed(self, data: bytes) -> Any:
-        """Return the answer when it is complete, None before; raises ValueError for what is none.
+        """Return the response once it is complete, else None. Raises ValueError if it is malformed.
 
-        An empty `data` is the end of the connection.
+        Empty `data` signals the end of the connection.
         """
 
 
 class Exchange(asyncio.Protocol):
-    """A connection; `free` says whether it can carry a request."""
+    """A TCP connection with at most one outstanding request."""
 
     def __init__(self, reader: Reads, place: str) -> None:
-        """`place` is the address and the port that it leads to."""
+        """`address` is the remote `host:port`."""
         self.place = place
         self.free = False
-        """Whether nobody waits for an answer, and one can be asked for."""
+        """True if the connection is open and no request is outstanding."""
         self.lasts = False
-        """Whether it has been seen to outlast an answer: some servers close it without a word."""
+        """True once the connection has survived a response. Some servers close it unannounced."""
         self.reader = reader
         self._feed = reader.feed
         self._loop = asyncio.get_running_loop()
         self._transport: asyncio.Transport | None = None
         self.write: Callable[[bytes], None] = lambda _: None
         self.told: Told | None = None
-        """Who waits for an answer, unless it is free."""
+        """The callback of the outstanding request."""
         self._takes: Takes | None = None
         self.until = 0.0
         self._timer: asyncio.TimerHandle | None = None
         self.clock: Callable[[], float] = self._loop.time
-        """By which those who `begin` say until when they wait."""
+        """The clock of the deadlines that are passed to `begin`."""
 
     def begin(self, request: bytes, takes: Takes, told: Told, until: float) -> None:
-        """Send a request. Its answer is taken, or else told, or why there is none by then.
+        """Send a request. The response goes to the fast-path handler, or else to the callback.
 
-        One timer serves many exchanges: it is set anew only when it has run out.
+        The callback also receives errors and the timeout. One timer serves many requests, because
+        it is rearmed only after it expires.
         """
         self.free = False
         self._takes = takes
@@ -74,7 +75,9 @@ class Exchange(asyncio.Protocol):
         self.write(request)
 
     async def ask(self, request: bytes) -> Any:
-        """Send a request and return its answer; raises NoAnswer. Its time is for the caller."""
+        """Send a request and return its response. Raises NoAnswer. The caller enforces the
+        timeout.
+        """
         assert self._transport is not None
         answer = self._loop.create_future()
         self.free = False
@@ -84,13 +87,13 @@ class Exchange(asyncio.Protocol):
         return await answer
 
     async def settle(self) -> None:
-        """See whether the server has closed it behind its first answer."""
+        """Check whether the server closed the connection after its first response."""
         for _ in range(_TURNS):
             await asyncio.sleep(0)
         self.lasts = self.free
 
     def abort(self) -> None:
-        """Give the connection up, without waiting: a peer that is cut off would never confirm."""
+        """Close the connection without waiting, because a partitioned peer would never confirm."""
         self.free = False
         self.told = self._takes = None
         if self._timer is not None:
@@ -99,13 +102,14 @@ class Exchange(asyncio.Protocol):
             self._transport.abort()
 
     def _end_of_time(self) -> float:
-        """Return until when there is time for this exchange, by the event loop."""
-        # This clock is read first: nobody is given up too early because time has passed between.
+        """Convert the request's deadline to event loop time."""
+        # This clock is read first, so time that passes between the reads cannot shorten the
+        # timeout.
         ahead = -self.clock() + self._loop.time()
         return self.until + ahead
 
     def _look(self) -> None:
-        """See whether the time of an exchange is over."""
+        """Fail the outstanding request if its deadline has passed, or else rearm the timer."""
         self._timer = None
         if self.free or self.told is None:
             return
@@ -115,7 +119,7 @@ class Exchange(asyncio.Protocol):
             self._end(TimeoutError())
 
     def _end(self, result: object) -> None:
-        """Close the connection, and report the error or the last response to whoever waits."""
+        """Close the connection, and pass the error or the last response to the waiting callback."""
         told = None if self.free else self.told
         self.abort()
         if told is not None:
@@ -125,7 +129,7 @@ class Exchange(asyncio.Protocol):
         """Return an HTTP response whose head is complete and whose body may be truncated."""
         return self.reader.cut() if isinstance(self.reader, Reader) else None
 
-    # --- what the event loop calls ---------------------------------------------------------------
+    # The following methods implement asyncio.Protocol.
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = transport  # type: ignore[assignment]
@@ -139,7 +143,7 @@ class Exchange(asyncio.Protocol):
             self._takes = None
         told = self.told
         if self.free or told is None:
-            # Nobody asked: whatever it is, it is no answer to what is asked next.
+            # Unsolicited data must not be mistaken for the response to the next request.
             self.abort()
             return
         try:
@@ -168,7 +172,7 @@ class Exchange(asyncio.Protocol):
 
 
 def settle(answer: asyncio.Future[Any], told: Any) -> None:
-    """Let a future have an answer, or why there is none."""
+    """Complete a future with a response or an exception."""
     if answer.done():
         return
     if isinstance(told, Exception):
@@ -178,26 +182,26 @@ def settle(answer: asyncio.Future[Any], told: Any) -> None:
 
 
 class Exchanges:
-    """The connections of one client: one to a node."""
+    """The connections of one client, with at most one per node."""
 
     def __init__(self, reader: Callable[[], Reads], patience: float) -> None:
-        """`patience` are the seconds that a connection may take to open."""
+        """`connect_timeout` is in seconds."""
         self._reader = reader
         self._patience = patience
         self._kept: dict[str, Exchange] = {}
 
     def ready(self, endpoint: Endpoint) -> Exchange | None:
-        """Return the connection to a node where it can carry a request at once."""
+        """Return the connection to a node if it can carry a request immediately."""
         known = self._kept.get(endpoint.node)
         return known if known is not None and known.free and known.lasts else None
 
     async def to(self, endpoint: Endpoint, port: int | None) -> Exchange:
-        """Return a connection to a node; raises NotSent where none can be opened."""
+        """Return a connection to a node. Raises NotSent if none can be opened."""
         known = self._kept.get(endpoint.node)
         if known is not None and not known.lasts:
             await known.settle()
         if known is None or not known.free:
-            # None yet, or the server has closed it while it was idle: nothing was sent on it.
+            # There is no connection, or the server closed it while idle. Nothing was sent on it.
             known = Exchange(self._reader(), place_of(endpoint.address, port))
             await connected(known, endpoint.address, port, self._patience, endpoint.tls)
             self._kept[endpoint.node] = known
@@ -216,7 +220,7 @@ class Exchanges:
 async def connected(
     exchange: Exchange, host: str, port: Any, seconds: float | None, tls: Terms | None = None
 ) -> None:
-    """Open a connection within so many seconds; raises NotSent."""
+    """Open a connection within a number of seconds. Raises NotSent."""
     try:
         async with asyncio.timeout(seconds):
             if tls is None:

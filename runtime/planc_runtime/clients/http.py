@@ -1,8 +1,8 @@
-"""HTTP clients of workloads: what an operation asks, and what its answer means.
+"""HTTP transport for workloads and calls.
 
-A client of a workload sends one request at a time to one address. `requests` builds the bytes,
-`exchange` carries them, and `bodies` interprets the response. Usual requests and responses take a
-compiled path that gives the same results.
+A client sends one request at a time to one address. `http_encoder` builds the bytes,
+`tcp_connection` carries them, and `http_body` decodes the response. Common requests and responses
+take a compiled fast path that gives the same results.
 """
 
 from __future__ import annotations
@@ -45,33 +45,35 @@ from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_vocabulary.operations import VERBS
 
 CONNECT_SHARE = 0.5
-"""Of an operation's time, for one connection to open; the rest is left for another node."""
+"""Share of an operation's timeout that one connect may use. The rest is left for other nodes."""
 _JSON = frozenset({"json"})
 _NEVER_SERVED = frozenset({401, 429, 502, 503, 504})
-"""Statuses with which a service turns a request away without looking at its data."""
+"""Statuses with which a service rejects a request without accessing its data."""
 _MOST = 1024
-"""Heads of answers that a client knows; many servers begin another one each second."""
+"""Maximum number of cached response heads. The Date header makes a new one every second."""
 
 
 class HttpWire:
-    """One connection per node and logical client."""
+    """HTTP transport of one logical client, with one connection per node."""
 
     def __init__(self, spec: ClientSpec) -> None:
         self._spec = spec
         self._requests = Requests(spec.headers)
         self._exchanges = Exchanges(Reader, spec.timeout * CONNECT_SHARE)
         self._origin: Endpoint | None = None
-        """Where the last request went, if it had a whole URL."""
+        """The destination of the last request, if it had an absolute URL."""
         self._nodes: Sequence[Endpoint] = ()
         self._made: tuple[OperationSpec, Scope, HttpRequest] | None = None
-        """An operation, its arguments, and the request that they make."""
+        """The most recent operation and arguments, with the request built from them."""
         self._heads: dict[bytes, int] = {}
-        """How long the bodies are that come behind these heads."""
+        """The body length of each cached response head."""
         self._first: Any = None
-        """What was told of a request that has been sent already."""
+        """The response or error of a request that the fast path has already sent."""
         self.sent = False
         self.applied = False
-        """Whether a 303 has said that the last operation took effect: it must not be repeated."""
+        """True if a 303 reported that the last operation took effect, so it must not be
+        repeated.
+        """
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
         request = self._request(operation, scope)
@@ -95,13 +97,15 @@ class HttpWire:
             done = self.applied = done or (answer.status == LOOK and does_more_than_read(request))
             endpoint, request = ahead
         if done and reply.outcome is Outcome.FAIL:
-            # It was done before the answer that could not be looked at.
+            # The operation took effect before the follow-up request failed.
             reply = replace(reply, outcome=Outcome.UNKNOWN)
         reply.node = endpoint.node
         return reply
 
     def _request(self, operation: OperationSpec, scope: Scope) -> HttpRequest:
-        """Return the request of an operation, which is made once although many nodes are asked."""
+        """Return the request of an operation. It is built once and reused for retries on other
+        nodes.
+        """
         if self._made is not None and self._made[0] is operation and self._made[1] is scope:
             return self._made[2]
         assert operation.build is not None
@@ -109,38 +113,40 @@ class HttpWire:
         assert isinstance(request, HttpRequest)
         form = operation.form
         if form is not None and set(form.varies) <= set(operation.parameters):
-            # Nothing but its arguments makes it.
+            # The request depends only on its arguments, so it can be cached.
             self._made = operation, scope, request
         return request
 
     def meet(self, nodes: Sequence[Endpoint]) -> None:
-        """Get to know the nodes that an answer may lead to."""
+        """Record the nodes that a redirect may lead to."""
         self._nodes = nodes
 
     def _decides(self, reply: Reply, status: int) -> bool:
-        """Say whether the plan itself says what this answer means."""
+        """Return whether the plan declares the outcome of this response."""
         return reply.error in PLANS_WORDS or is_named(self._spec, status)
 
     def ready(self, endpoint: Endpoint) -> Exchange | None:
-        """See `PromptWire`."""
+        """See `FastPathTransport`."""
         return self._exchanges.ready(endpoint)
 
     def compiled(self, operation: OperationSpec) -> Compiled | None:
-        """See `PromptWire`."""
+        """See `FastPathTransport`."""
         if operation.form is None:
             return None
         requests = self._requests.compiled(operation.form, operation.parameters)
         return None if requests is None else Compiled(requests, self._value(operation))
 
     def _value(self, operation: OperationSpec) -> Callable[[bytes, Arguments], Any]:
-        """Return what reads the value of an answer that is ok, plain, and there in full."""
+        """Return a function that extracts the value from a complete, simple, successful
+        response.
+        """
         returns, looks, parameters = operation.returns, operation.looks, operation.parameters
         brings = operation.brings or returns
         conditions = operation.conditions
         heads, scan = self._heads, scan_json
         is_data = operation.verb in READING_VERBS
         begin = 0
-        """Where the body of the last answer began: that of the next one mostly does, too."""
+        """Body offset of the previous response, which the next response usually shares."""
 
         def of_nothing(data: bytes, args: Arguments) -> None:
             nonlocal begin
@@ -178,9 +184,9 @@ class HttpWire:
         return of_nothing if returns is None else of_json
 
     def _learn(self, data: bytes) -> tuple[int, int]:
-        """Return where the body of an answer begins, and its length; raises Unusual.
+        """Return the offset and length of a response's body. Raises SlowPathRequired.
 
-        Heads that have a length, and say ok and nothing of an end, are known from then on.
+        The head is cached if it is successful, has a length and keeps the connection open.
         """
         begin = data.find(b"\r\n\r\n") + 4
         head = plain_head(data[:begin]) if begin > 3 else None
@@ -200,7 +206,7 @@ class HttpWire:
         return begin, head.length
 
     def usual(self, answer: Answer, operation: OperationSpec, scope: Scope) -> Reply | None:
-        """See `PromptWire`; an answer that may lead elsewhere is not usual."""
+        """See `FastPathTransport`. A possible redirect needs the slow path."""
         status = answer.status
         if 300 <= status < 400 or status in MISDIRECTED:
             return None
@@ -230,7 +236,7 @@ class HttpWire:
     ) -> str | None:
         """Return the error to record, from which the history derives whether it was served.
 
-        It takes a bare 404 for "absent" and a bare CALLED_FAILED for a valid refusal.
+        The history treats a bare 404 as "absent" and a bare CALLED_FAILED as a valid rejection.
         """
         if str(status) not in NOT_THERE:
             unserved = error == CALLED_FAILED and status in _NEVER_SERVED
@@ -248,7 +254,7 @@ class HttpWire:
         return f"{error} to {method}" if is_write and method else error
 
     def resume(self, told: Answer | Exception) -> None:
-        """See `PromptWire`."""
+        """See `FastPathTransport`."""
         self._first = told
 
     async def drop(self, endpoint: Endpoint) -> None:
@@ -260,7 +266,7 @@ class HttpWire:
         self._exchanges.close()
 
     async def _send(self, endpoint: Endpoint, request: HttpRequest) -> Answer:
-        """Return the answer to a request; raises NotSent, NoAnswer."""
+        """Return the response to a request. Raises NotSent or NoAnswer."""
         if (told := self._first) is not None:
             self._first, self.sent = None, True
             if isinstance(told, Exception):

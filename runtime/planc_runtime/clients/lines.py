@@ -1,4 +1,4 @@
-"""TCP clients that send a line and read a line."""
+"""Transport for line-based TCP protocols: it sends one line and reads one line."""
 
 from __future__ import annotations
 

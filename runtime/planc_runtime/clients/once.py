@@ -1,4 +1,6 @@
-"""Sends the request of an `http` step on its own connection, without proxies or redirects."""
+"""One-shot HTTP client for `http` steps. It uses its own connection, without proxies or
+redirects.
+"""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
-"""What an answer, or the lack of one, means: ok, fail, unknown.
+"""Classification of responses and errors into the outcomes ok, fail and unknown.
 
-The rule is one-sided on purpose. `fail` is a promise that the operation did not and will not
-happen, so only what never left the client, or what the server surely refused, may be called so;
-whatever is not known to have failed is unknown.
+The rule is deliberately asymmetric. `fail` guarantees that the operation did not and will not take
+effect. It therefore applies only to a request that was never sent or that the server definitely
+rejected. Every other error is unknown.
 """
 
 from __future__ import annotations
@@ -37,33 +37,33 @@ _SAYS_NOTHING: Mapping[str, Any] = {
     "output": "",
     "errors": "",
 }
-"""What a server or a program answers that has nothing to add."""
+"""The fields of a successful response that carries no information."""
 
 
 class NotSent(Exception):
-    """The request never left: the connection was refused, or nobody answered at all."""
+    """The request was never sent, because the connection was refused or could not be opened."""
 
     lasting = False
-    """Whether the same node would say the same again."""
+    """True if a retry on the same node would fail in the same way."""
 
     def __init__(self, reason: str, *, silence: bool = False) -> None:
         super().__init__(reason)
         self.word = "no connection" if silence else "connection refused"
-        """What the history says of it; plans know both as `connection refused`."""
+        """The error that the history records. Plans match both as `connection refused`."""
 
 
 class NoAnswer(Exception):
-    """The request may have arrived; what became of it is not known."""
+    """The request may have arrived, but its result is unknown."""
 
     word = "connection lost"
-    """What the history says of it; plans know all of them as `connection lost`."""
+    """The error that the history records. Plans match every subclass as `connection lost`."""
 
 
 def of_trouble(spec: ClientSpec, word: str, *, sent: bool) -> Reply:
-    """Return the outcome of "timeout", "connection lost" or "connection refused".
+    """Return the reply for "timeout", "connection lost" or "connection refused".
 
-    The plan's `fail on` may call a lost connection a failure (a protocol that answers before it
-    acts); without a word of the plan it depends on whether the request can have arrived.
+    The plan's `fail on` can declare a lost connection a failure, for a protocol that responds
+    before it acts. By default, the outcome depends on whether the request may have arrived.
     """
     if word in spec.fail_on:
         return Reply(Outcome.FAIL, error=word)
@@ -73,7 +73,7 @@ def of_trouble(spec: ClientSpec, word: str, *, sent: bool) -> Reply:
 
 
 def of_status(spec: ClientSpec, status: int) -> Outcome:
-    """Return the outcome of an HTTP status: what the plan says of it, or else the default."""
+    """Return the outcome that the plan declares for an HTTP status, or else the default."""
     if (declared := _declared(spec, status)) is not None:
         return declared
     if 200 <= status < 300:
@@ -84,14 +84,14 @@ def of_status(spec: ClientSpec, status: int) -> Outcome:
 def of_answer(spec: ClientSpec, operation: OperationSpec, status: int) -> Outcome:
     """Return the outcome of an HTTP status in response to an operation.
 
-    A status that `returns` asks for by number is ok, unless the client declares another outcome.
+    A status that `returns` tests by number is ok, unless the client declares another outcome.
     """
     if (declared := _declared(spec, status)) is not None:
         return declared
     if status in operation.answers:
         return Outcome.OK
     if status == ACCEPTED and operation.verb in VERBS and operation.verb != "enqueue":
-        # The work may happen later or never. To accept a message is all that enqueue promises.
+        # The work may happen later or never. An enqueue guarantees only acceptance.
         return Outcome.UNKNOWN
     if status == NOT_MODIFIED and operation.verb not in VERBS and operation.returns is None:
         return Outcome.OK
@@ -99,7 +99,7 @@ def of_answer(spec: ClientSpec, operation: OperationSpec, status: int) -> Outcom
 
 
 def is_named(spec: ClientSpec, status: int) -> bool:
-    """Say whether the plan itself says what a status means."""
+    """Return whether the plan declares the outcome of a status."""
     return _declared(spec, status) is not None
 
 
@@ -122,14 +122,12 @@ def judged(
     fields: dict[str, Any],
     returned: Scope | None = None,
 ) -> Reply:
-    """Return the reply to an answer that came, by the operation's own conditions.
+    """Build the reply to a response by applying the operation's conditions and `returns`.
 
-    Where it is open whether the work was done, `fails when` has to find something in the answer
-    that says it was not: `json.done != true` holds of any page of a server in trouble.
-
-    An expression of the plan that cannot be evaluated over this answer (a field is missing) makes
-    an ok answer unknown: the client cannot say what it was told. `returned` is the scope of
-    `returns`, where that differs from the scope of the conditions.
+    If the outcome is unknown, `fails when` must match positive evidence in the response, because
+    `json.done != true` also holds for any error page. If an expression cannot be evaluated on an ok
+    response, for example because a field is missing, the outcome becomes unknown. `returned` is the
+    scope of `returns`, if it differs from the scope of the conditions.
     """
     if operation.absent_when and (absent := _absent(operation, outcome, fields)):
         return absent
@@ -160,7 +158,7 @@ def _absent(operation: OperationSpec, outcome: Outcome, fields: dict[str, Any]) 
     condition, verb = operation.absent_when, operation.verb
     assert condition is not None
     try:
-        # An error page lacks the value, too. It counts only for what it says.
+        # An error page also lacks the value, so it counts only if it has positive evidence.
         if not condition(fields) or not (outcome is Outcome.OK or _told(condition, fields, fields)):
             return None
     except (LookupError, TypeError, ValueError):
@@ -180,7 +178,7 @@ def _receipt(operation: OperationSpec, scope: Mapping[str, Any]) -> Any:
 
 
 def _refusal(fields: Mapping[str, Any]) -> str:
-    """Return a server's status, or a program's with its last words."""
+    """Return a server's status, or a program's exit code with its last line of error output."""
     if "exit" not in fields:
         return str(fields.get("status", "refused"))
     said = fields.get("errors", "").strip().rpartition("\n")[2][:_LAST_WORDS]
@@ -190,7 +188,7 @@ def _refusal(fields: Mapping[str, Any]) -> str:
 def _told(
     condition: Callable[[Scope], bool], scope: Mapping[str, Any], fields: Mapping[str, Any]
 ) -> bool:
-    """Say whether a condition holds for what an answer says, and not for what it leaves out."""
+    """Return whether a condition holds because of a response's content, not its omissions."""
     seen = (name for name in _SAYS_NOTHING if name in fields and scope[name] is fields[name])
     try:
         return not condition({**scope, **{name: _SAYS_NOTHING[name] for name in seen}})

@@ -1,10 +1,10 @@
-"""Connections whose data comes by one watch for all of them.
+"""Batched socket I/O: one epoll instance serves all client connections of an event loop.
 
-asyncio's own transports cost a callback, a handle and several system calls a message: more than
-everything else that a load does. Here the event loop watches one epoll, which watches all
-connections. All that has come is read, then answered, then all answers are sent: a processor that
-goes to and fro between the kernel and Python finds neither in its caches. Other loops, that of a
-simulation above all, have their own transports.
+asyncio's transports cost a callback, a handle and several system calls per message, which is more
+than the rest of a workload. Here the event loop watches a single epoll descriptor. Each iteration
+reads all ready sockets, handles the data, and then sends all writes, because alternating between
+the kernel and Python evicts both from the CPU caches. Other event loops, in particular the
+simulator's, use their own transports.
 """
 
 from __future__ import annotations
@@ -18,13 +18,13 @@ from typing import Any, ClassVar, Protocol
 from weakref import WeakKeyDictionary
 
 _USUAL = 1 << 14
-"""Bytes that are read at a time, until there are more."""
+"""Initial read size in bytes. It grows when a read fills the buffer."""
 _MANY = 1 << 18
 _CAME = getattr(select, "EPOLLIN", 1)
 
 
 class Talks(Protocol):
-    """The part of asyncio's protocols that there is to a connection."""
+    """The subset of asyncio.Protocol that a connection uses."""
 
     def connection_made(self, transport: Any) -> None: ...
     def data_received(self, data: bytes) -> None: ...
@@ -33,14 +33,14 @@ class Talks(Protocol):
 
 
 class Watch:
-    """The one watch of an event loop; it is there as long as there are connections."""
+    """The poller of one event loop. Its epoll descriptor is open while there are connections."""
 
     _of: ClassVar[WeakKeyDictionary[asyncio.AbstractEventLoop, Watch]] = WeakKeyDictionary()
 
     def __init__(self, loop: asyncio.AbstractEventLoop) -> None:
         self.loop = loop
         self.unsent: list[tuple[Plug, bytes]] | None = None
-        """What waits for the end of a turn; None between turns."""
+        """Writes that are deferred to the end of the current batch. None between batches."""
         self._plugs: dict[int, Plug] = {}
         self._epoll: select.epoll | None = None
 
@@ -86,7 +86,7 @@ class Watch:
                 else:
                     plug.tell(data)
             except Exception as trouble:
-                # As asyncio does; the others have been read, and are told.
+                # Report the error as asyncio does, and still deliver the other connections' data.
                 self.loop.call_exception_handler({"message": str(trouble), "exception": trouble})
         self.unsent = None
         for plug, data in unsent:
@@ -94,7 +94,7 @@ class Watch:
 
 
 class Plug:
-    """One connection: what a protocol knows as its transport."""
+    """A minimal asyncio transport for one socket."""
 
     __slots__ = (
         "_descriptor", "_most", "_protocol", "_receive", "_send", "_socket", "_unsent", "_watch",
@@ -108,7 +108,7 @@ class Plug:
         self._protocol = protocol
         self._receive, self._send = connected.recv, connected.send
         self.hear = protocol.data_received
-        """Takes what has come, where that is something and the connection is open."""
+        """Receives non-empty data while the connection is open."""
         self.open = True
         self._most = _USUAL
         self._unsent = b""
@@ -127,7 +127,7 @@ class Plug:
         except BlockingIOError:
             sent = 0
         except OSError as trouble:
-            # As asyncio does: whoever writes is told of it later, as of any loss.
+            # As in asyncio, a write error is reported later as a lost connection.
             self._watch.loop.call_soon(self._lose, trouble)
             return
         if sent < len(data):
@@ -135,7 +135,7 @@ class Plug:
             self._watch.change(self._descriptor, writes=True)
 
     def abort(self) -> None:
-        """Close it at once; nothing is told."""
+        """Close the socket immediately without notifying the protocol."""
         if self._descriptor >= 0:
             self._watch.remove(self._descriptor)
             self._descriptor = -1
@@ -143,7 +143,7 @@ class Plug:
             self._socket.close()
 
     def read(self, events: int) -> bytes | OSError | None:
-        """Return what has come, nothing at the end, or why there is none; write what is left."""
+        """Flush pending writes, then return received data, empty bytes at EOF, or the error."""
         if events != _CAME and events & select.EPOLLOUT:
             data, self._unsent = self._unsent, b""
             self._watch.change(self._descriptor, writes=False)
@@ -161,9 +161,9 @@ class Plug:
         return data
 
     def tell(self, data: bytes | OSError) -> None:
-        """Say what has come."""
+        """Pass data, EOF or an error to the protocol."""
         if self._descriptor < 0:
-            return  # It was closed meanwhile by what another brought.
+            return  # Another connection's handler closed it during this batch.
         if isinstance(data, OSError):
             self._lose(data)
         elif data:
@@ -179,10 +179,7 @@ class Plug:
 
 
 async def connect(make: Callable[[], Talks], host: str, port: int | None) -> None:
-    """Connect a protocol to an address, from the host that this context acts from.
-
-    Raises OSError.
-    """
+    """Connect a protocol to an address, from the host of the current context. Raises OSError."""
     loop = asyncio.get_running_loop()
     # A name may have several addresses of either family, and asyncio tries them all.
     is_name = ":" not in host and not host.replace(".", "").isdigit()

@@ -1,4 +1,4 @@
-"""Clients that run a program per operation (etcdctl, a vendor's command line)."""
+"""Transport that runs one command per operation, such as etcdctl or a vendor's CLI."""
 
 from __future__ import annotations
 
@@ -19,12 +19,15 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 
 LIMIT = 1 << 20
-"""Bytes of output that are kept."""
+"""Maximum number of output bytes that are kept."""
 
 
 class ProgramWire:
-    """An exit status other than 0 is unknown unless the plan says `fails when exit == 1`: a tool
-    that gave up waiting may have done its work. One that `returns` asks for is an answer."""
+    """Runs a command for each operation.
+
+    A non-zero exit code is unknown unless the plan says `fails when exit == 1`, because a tool that
+    timed out may have done its work. An exit code that `returns` tests is ok.
+    """
 
     def __init__(self, spec: ClientSpec) -> None:
         self._spec = spec
@@ -48,7 +51,7 @@ class ProgramWire:
 
 
 def target(endpoint: Endpoint) -> dict[str, Any]:
-    """Return what a command may say of the node it is meant for."""
+    """Return the fields of `node` that a command can use."""
     return {
         "name": endpoint.node,
         "ip": endpoint.address,
@@ -59,7 +62,7 @@ def target(endpoint: Endpoint) -> dict[str, Any]:
 
 
 def tls_files(endpoint: Endpoint) -> dict[str, str]:
-    """Return the paths that a command or a driver may name to speak TLS."""
+    """Return the TLS file paths that a command or a driver can use."""
     terms = endpoint.tls
     found = {"ca": terms.ca, "cert": terms.cert, "key": terms.key} if terms else {}
     return {word: path for word, path in found.items() if path}
@@ -68,9 +71,9 @@ def tls_files(endpoint: Endpoint) -> dict[str, str]:
 async def run(
     argv: tuple[str, ...], wire: ProgramWire | None = None, folder: Path | None = None
 ) -> dict[str, Any]:
-    """Run a program to its end; returns exit, output and errors.
+    """Run a program to completion, and return exit, output and errors.
 
-    Raises NotSent when it cannot be started. Cancelled, it takes its whole process group along.
+    Raises NotSent if it cannot be started. Cancellation kills its whole process group.
     """
     prefix = PROGRAM_PREFIX.get()
     if prefix and shutil.which(argv[0]) is None:

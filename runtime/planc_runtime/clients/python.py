@@ -1,17 +1,17 @@
-"""Clients written in Python: a class with one method per operation.
+"""Transport for clients that users write in Python, as a class with one method per operation.
 
     class Lookup:
         def __init__(self, endpoint): ...
         async def read(self, k): ...
         async def close(self): ...        # optional
 
-Methods that are not async may block: they are called in a thread of the object's own. A class that
-has no async method at all is made there, too, so that its driver never sees another thread.
+Synchronous methods may block, because each instance has its own thread. A class without async
+methods is also constructed in that thread, so its driver never sees another one.
 
-A method returns the value of an ok operation. Raising ConnectionRefusedError or `Refused` says that
-the operation certainly did not happen; whatever else it raises leaves the outcome unknown, and
-the next operation gets a new object. So does one whose time is over: the object is closed when its
-method has returned, never before.
+A method returns the value of an ok operation. ConnectionRefusedError or `Refused` means that the
+operation definitely did not happen. Any other exception or a timeout makes the outcome unknown, and
+the next operation gets a new instance. An instance is closed only after its running method has
+returned.
 """
 
 from __future__ import annotations
@@ -32,20 +32,20 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 
 _CLOSING = 1.0
-"""Seconds that the objects of a client have to close when its load is over."""
+"""Seconds that a client's instances have to close after the workload ends."""
 _MISTAKES = (NameError, ImportError, SyntaxError)
-"""What the constructor of a sound client never raises, whatever the network does."""
+"""Exceptions that indicate a bug in the constructor rather than a network failure."""
 
 Threads = Callable[[], Executor | None]
-"""Makes what the blocking methods of one object run in; None is the event loop's own."""
+"""Creates the executor for one instance's blocking methods. None selects the loop's default."""
 
 
 class Refused(Exception):
-    """Raised by a python client: the operation certainly did not happen."""
+    """Raised by a Python client to report that the operation definitely did not happen."""
 
 
 class Unmade(NotSent):
-    """The object could not be made, so that nothing was asked of it."""
+    """The client's constructor raised, so no request was sent."""
 
     def __init__(self, trouble: Exception) -> None:
         super().__init__(str(trouble))
@@ -54,7 +54,7 @@ class Unmade(NotSent):
 
 
 class PythonWire:
-    """`troubles` is told what objects raise that nobody waits for."""
+    """Calls the methods of a user's class. `on_error` receives errors that no operation awaits."""
 
     def __init__(
         self,
@@ -83,17 +83,17 @@ class PythonWire:
         except Exception as problem:
             if is_called_wrongly(problem):
                 raise self._unfit(problem) from None
-            # Whatever it had open may be beyond repair: the next operation gets a new object.
+            # The instance may be broken, so the next operation gets a new one.
             await self.drop(endpoint)
             return Reply(Outcome.UNKNOWN, error=told(problem))
 
     async def prepare(self, endpoint: Endpoint) -> None:
-        """Make the object for a node before it is needed; what fails now is tried anew then."""
+        """Create the instance for a node in advance. A failure is retried on first use."""
         with contextlib.suppress(Unmade):
             await self._object(endpoint)
 
     async def drop(self, endpoint: Endpoint) -> None:
-        """Let go of an object. It is closed while others go on: that may take its time."""
+        """Discard an instance. It is closed in the background, because closing may be slow."""
         if (made := self._objects.pop(endpoint.node, None)) is not None:
             self._leave(made)
 
@@ -107,24 +107,27 @@ class PythonWire:
                 task.cancel()
 
     def _leave(self, made: _Object) -> None:
-        """Have an object closed while others go on."""
+        """Close an instance in the background."""
         leaving = asyncio.ensure_future(self._shut(made))
         self._leaving.add(leaving)
         leaving.add_done_callback(self._leaving.discard)
 
     async def _shut(self, made: _Object) -> None:
-        """Close an object; what it raises then changes nothing of what was seen, and is told."""
+        """Close an instance. An exception is reported but does not affect any outcome."""
         try:
             await made.close()
         except Exception as trouble:
             self._troubles(f"client {self._spec.name}: close raised {told(trouble)}")
 
     def _unfit(self, mistake: Exception) -> CannotRun:
-        """Return what says that the class itself is wrong, not what it talks to."""
+        """Return the error for a bug in the client class, as opposed to a failure of the system."""
         return CannotRun(f"client {self._spec.name!r} cannot be used: {told(mistake)}")
 
     async def _object(self, endpoint: Endpoint) -> _Object:
-        """Return the object for a node, made when it is first needed; raises Unmade, CannotRun."""
+        """Return the instance for a node, creating it on first use.
+
+        Raises ConstructorFailed or CannotRun.
+        """
         if endpoint.node not in self._objects:
             assert self._spec.python is not None
             made = _Object(self._spec.python, self._threads())
@@ -143,16 +146,16 @@ class PythonWire:
 
 
 class _Object:
-    """One object of the author's class, and the thread that is its own: one call at a time."""
+    """One instance of the user's class and its thread. Calls are serialized."""
 
     def __init__(self, make: Callable[..., Any], thread: Executor | None) -> None:
         self._make = make
         self._thread = thread
         self.made: Any = None
-        """The author's own object, once there is one."""
+        """The user's object, or None until it is constructed."""
         self._turn = asyncio.Lock()
         self._call: asyncio.Future[Any] | None = None
-        """The blocking call that was begun last; it goes on when nobody waits for it any more."""
+        """The most recent blocking call. It keeps running after its caller is cancelled."""
         self.blocks = blocks(make)
 
     async def make(self, endpoint: Endpoint) -> None:
@@ -168,12 +171,12 @@ class _Object:
             return await value if inspect.isawaitable(value) else value
 
     async def close(self) -> None:
-        """Close it when whatever it is in has ended."""
+        """Close the instance after its running call has finished."""
         async with self._turn:
             if self._call is not None and not self._call.done():
                 await asyncio.wait([self._call])
             if self.made is None and self._call is not None and not self._call.exception():
-                # It was being made when nobody wanted it any more.
+                # The caller was cancelled while the constructor was running.
                 self.made = self._call.result()
             try:
                 if (close := getattr(self.made, "close", None)) is not None:
@@ -194,12 +197,12 @@ class _Object:
 
 
 def is_called_wrongly(trouble: Exception) -> bool:
-    """Tell whether a call did not fit the signature: then no line of the author's was reached."""
+    """Return whether a call did not match the signature, so that no user code ran."""
     return isinstance(trouble, TypeError) and place_of(trouble) is None
 
 
 def blocks(made: Any) -> bool:
-    """Tell whether a class has methods, and none that is async."""
+    """Return whether a class has only synchronous methods."""
     if not isinstance(made, type):
         return False
     methods = [member for _, member in inspect.getmembers(made, inspect.isfunction)]

@@ -1,8 +1,8 @@
-"""Where an answer 3xx leads: as HTTP clients follow it, and never out of the cluster.
+"""HTTP redirect handling. Redirects are followed only within the cluster.
 
-307 and 308 say that nothing was done here, and that the same request belongs elsewhere. 303 says
-that it was done, and where to look. 301 and 302 are followed by what only reads: whether a request
-that writes was done before one of them, nobody can tell (RFC 9110, 15.4).
+307 and 308 mean that the request had no effect and should be repeated elsewhere. 303 means that it
+took effect and gives the location of the result. 301 and 302 are followed only for reads, because
+they do not reveal whether a write took effect (RFC 9110, 15.4).
 """
 
 from __future__ import annotations
@@ -16,10 +16,10 @@ from planc_runtime.clients.spec import Endpoint, HttpRequest
 from planc_runtime.clients.urls import is_url
 
 MOST = 5
-"""Redirects in a row that are followed."""
+"""Maximum number of consecutive redirects that are followed."""
 LOOK = 303
 MISDIRECTED = REPEATS | {421}
-"""What a node says that is not in charge."""
+"""Statuses with which a node says that another node is responsible."""
 _READS = frozenset({"GET", "HEAD", "OPTIONS"})
 
 
@@ -30,7 +30,7 @@ def led_on(
     here: Endpoint,
     nodes: Sequence[Endpoint],
 ) -> tuple[Endpoint, HttpRequest] | None:
-    """Return the node and the request that an answer leads to; None if it leads nowhere here."""
+    """Return the node and request that a redirect leads to, or None if it is not followed."""
     location = headers.get("location")
     followed = status in REPEATS or (status in (301, 302) and request.method in _READS)
     if not location or not (followed or status == LOOK):

@@ -1,4 +1,7 @@
-"""Redis clients. Loss and doubt are told apart by whether the command had left."""
+"""Redis transport, with support for Redis Cluster.
+
+A connection error is a definite failure only if the command had not been sent.
+"""
 
 from __future__ import annotations
 
@@ -41,24 +44,27 @@ _CLUSTER_SLOTS = command(("CLUSTER", "SLOTS"))
 
 
 class RedisWire:
-    """One connection per node, opened apart from the command, so that a refused one is a certain
-    failure. A command is sent again only after an error that proves that it had no effect."""
+    """Redis transport of one logical client, with one connection per node.
+
+    Connecting is separate from sending, so a refused connection is a definite failure. A command is
+    resent only after an error that proves that it had no effect.
+    """
 
     def __init__(self, spec: ClientSpec, *, cluster: bool = False) -> None:
         """With `cluster` the slot map is read before the first command, else after a MOVED."""
         self._spec = spec
         self._exchanges = Exchanges(Replies, spec.timeout / 2)
         self._first: Said | Exception | None = None
-        """What was told of a command that has been sent already."""
+        """The reply or error of a command that the fast path has already sent."""
         self._slots = SlotMap()
         self._needs_map = cluster
         self._has_no_map = False
-        """Whether the servers redirect, but do not know CLUSTER SLOTS."""
+        """True if the servers redirect but do not support CLUSTER SLOTS."""
         self.asked: Endpoint | None = None
         self.sent = False
 
     def meet(self, nodes: Sequence[Endpoint]) -> None:
-        """See `Led`."""
+        """See `RedirectingTransport`."""
         self._slots = SlotMap(nodes if len(nodes) > 1 else ())
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
@@ -113,16 +119,16 @@ class RedisWire:
         return said
 
     def _refused(self, words: Sequence[Any], error: str) -> Reply:
-        """Return the outcome of an error reply; `unknown on` and `fail on` go before the list."""
+        """Classify an error reply. `unknown on` and `fail on` take precedence over the defaults."""
         code = error.partition(" ")[0]
         certain = code in self._spec.fail_on or had_no_effect(str(words[0]) if words else "", error)
         outcome = Outcome.FAIL if certain and code not in self._spec.unknown_on else Outcome.UNKNOWN
         return Reply(outcome, error=error, fields={"reply": None, "status": code, "text": error})
 
-    # --- Redis Cluster --------------------------------------------------------------------------
+    # The following methods support Redis Cluster.
 
     async def _redirected(self, error: str, asked: Endpoint, down: set[str]) -> Endpoint | None:
-        """Return the node to ask after an error. `down` collects those that said CLUSTERDOWN."""
+        """Return the node to try after an error. `down` collects those that said CLUSTERDOWN."""
         slots, self.sent = self._slots, False
         if error.startswith("CLUSTERDOWN "):
             # A node that is cut off from the others says this, while they go on serving.
@@ -148,7 +154,7 @@ class RedisWire:
                 return
 
     async def _read_map(self, node: Endpoint) -> bool:
-        """Ask a node for the slot map, and say whether it answered."""
+        """Request the slot map from a node, and return whether it responded."""
         self.asked = node
         try:
             async with asyncio.timeout(self._spec.timeout * _MAP_SHARE):
@@ -175,14 +181,14 @@ class RedisWire:
 
         return request
 
-    # --- operations without a task --------------------------------------------------------------
+    # The following methods implement the fast path.
 
     def ready(self, endpoint: Endpoint) -> Exchange | None:
-        """See `PromptWire`."""
+        """See `FastPathTransport`."""
         return self._exchanges.ready(endpoint)
 
     def compiled(self, operation: OperationSpec) -> Compiled | None:
-        """See `PromptWire`."""
+        """See `FastPathTransport`."""
         if (words := operation.words) is None:
             return None
         returns, parameters = operation.returns, operation.parameters
@@ -211,7 +217,7 @@ class RedisWire:
         return Compiled(partial(self._requests, words), value)
 
     def usual(self, answer: Said, operation: OperationSpec, scope: Scope) -> Reply | None:
-        """See `PromptWire`; errors may lead elsewhere."""
+        """See `FastPathTransport`. An error that may redirect needs the slow path."""
         if answer.refusal is not None:
             if answer.refusal.startswith((*_NOT_SERVING, *LEADS_ON)):
                 return None
@@ -220,7 +226,7 @@ class RedisWire:
         return judged(operation, Outcome.OK, {**fields, **scope}, fields)
 
     def resume(self, told: Said | Exception) -> None:
-        """See `PromptWire`."""
+        """See `FastPathTransport`."""
         self._first = told
 
     async def drop(self, endpoint: Endpoint) -> None:

@@ -1,8 +1,8 @@
-"""The error replies of Redis that prove that a command had no effect.
+"""Classification of the Redis error replies that prove that a command had no effect.
 
 Redis does not roll back. A plain command checks its arguments before it writes, but a script keeps
-what it wrote before an error, and it can return any error text. For scripts only the exact replies
-count that the server gives before the first write.
+what it wrote before an error, and it can return any error text. For scripts, only the exact replies
+that the server gives before the first write count.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ _INVALID_ARGUMENTS = re.compile(
     r"|string exceeds maximum|The ID specified in XADD|DUMP payload|.* not compatible)",
     re.I,
 )
-"""ERR is also what proxies and modules say of errors in mid-command, so its text has to match."""
+"""Proxies and modules also use ERR for errors in mid-command, so the text must match."""
 
 _SCRIPTS = frozenset({"EVAL", "EVALSHA", "FCALL", "TFCALL", "TFCALLASYNC", "MIGRATE"})
 """MIGRATE is like a script in that it keeps the keys that it moved before an error."""
@@ -46,7 +46,7 @@ _READ_ONLY_SCRIPTS = frozenset({"EVAL_RO", "EVALSHA_RO", "FCALL_RO"})
 
 
 def had_no_effect(command: str, error: str) -> bool:
-    """Say whether an error reply proves that the command of this name changed nothing."""
+    """Return whether an error reply proves that the named command changed nothing."""
     name = command.upper()
     if name in _READ_ONLY_SCRIPTS or _BEFORE_ANY_WRITE.match(error):
         return True

@@ -1,4 +1,4 @@
-"""The slot map of a Redis Cluster: which node serves the key of a command."""
+"""Slot map of a Redis Cluster, which finds the node that serves a command's key."""
 
 from __future__ import annotations
 
@@ -80,7 +80,9 @@ class SlotMap:
         self.owners: list[Endpoint | None] = []
         """The owner of each slot; empty until a node has answered CLUSTER SLOTS."""
         self.suspects: set[str] = set()
-        """Nodes whose last request went wrong. Another node is asked who owns their slots now."""
+        """Nodes whose last request failed. Their commands go to another node, which redirects
+        them.
+        """
 
     def owner(self, request: bytes) -> Endpoint | None:
         """Return the node that owns the key of a command, where that is known."""
@@ -108,7 +110,7 @@ class SlotMap:
         return None if node is None else (int(found[1]) % SLOTS, node)
 
     def load(self, ranges: Any, asked: Endpoint) -> bool:
-        """Replace the map by a reply to CLUSTER SLOTS, and say whether the reply was one."""
+        """Replace the map with a reply to CLUSTER SLOTS, and return whether the reply was valid."""
         owners: list[Endpoint | None] = [None] * SLOTS
         try:
             for first, last, (host, port, *_), *_ in ranges:
@@ -120,7 +122,7 @@ class SlotMap:
         return True
 
     def _node_at(self, host: str | None, port: int, asked: Endpoint) -> Endpoint | None:
-        """An empty host is that of the node that was asked."""
+        """Find a node by address. An empty host means the node that sent the reply."""
         host = host or asked.address
         for each in self.nodes:
             six = each.address6 if isinstance(each.address6, str) else None

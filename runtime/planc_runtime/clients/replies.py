@@ -1,4 +1,4 @@
-"""RESP, the protocol of Redis: commands as bytes, and replies read as they arrive."""
+"""Encoder and incremental parser for RESP, the Redis wire protocol."""
 
 from __future__ import annotations
 
@@ -10,22 +10,22 @@ LONGEST_LINE = 1 << 16
 
 
 class Said(NamedTuple):
-    """A reply. Texts that are no UTF-8 keep their bytes as halves of characters."""
+    """A parsed reply. Strings that are not UTF-8 keep their bytes as surrogate escapes."""
 
     value: Any = None
     refusal: str | None = None
-    """An error reply, as the server wrote it."""
+    """The text of an error reply."""
 
 
 class Incomplete(Exception):
-    """More bytes have to come; `least` of them in all."""
+    """The reply is incomplete and needs at least `least` bytes in total."""
 
     def __init__(self, least: int) -> None:
         self.least = least
 
 
 class Replies:
-    """Reads one reply after the other."""
+    """Parser for the consecutive replies of one connection."""
 
     __slots__ = ("_held", "_wanted", "stays")
 
@@ -35,7 +35,7 @@ class Replies:
         self._wanted = 0
 
     def feed(self, data: bytes) -> Said | None:
-        """Return the reply when it is complete; raises ValueError for what is none."""
+        """Return the reply once it is complete. Raises ValueError if it is malformed."""
         if not data:
             raise ValueError("the server hung up without a reply")
         if self._held:
@@ -56,7 +56,7 @@ class Replies:
 
 
 def plain_text(data: bytes) -> str:
-    """Return the text that a whole reply consists of; raises ValueError for any other."""
+    """Parse a complete reply that is a single string. Raises ValueError for any other reply."""
     size = len(data)
     begin = _BEGINS[size] if size < len(_BEGINS) else b""
     if begin and data.startswith(begin):
@@ -67,7 +67,7 @@ def plain_text(data: bytes) -> str:
 
 
 def _begins(longest: int) -> list[bytes]:
-    """Return how replies of each length begin that are one text."""
+    """Return the bulk string prefix for each total reply length."""
     begins = [b""] * (longest + 10)
     for size in range(longest):
         begin = b"$%d\r\n" % size
@@ -79,13 +79,13 @@ _BEGINS = _begins(1024)
 
 
 class Refusal(str):
-    """An error among the parts of a reply."""
+    """An error value, which can also be nested inside a reply."""
 
     __slots__ = ()
 
 
 def _read(data: bytes, at: int) -> tuple[Any, int]:
-    """Return the value that begins at a place, and its end."""
+    """Parse the value at an offset, and return it with its end offset."""
     line = data.find(b"\r\n", at)
     if line < 0:
         if len(data) - at > LONGEST_LINE:
@@ -151,12 +151,12 @@ def text_of(data: bytes) -> str:
 
 
 def command(words: tuple[Any, ...]) -> bytes:
-    """Return a command as bytes; raises ValueError for a text that has none."""
+    """Encode a command. Raises ValueError for a string that cannot be encoded."""
     return b"*%d\r\n%b" % (len(words), b"".join(map(word, words)))
 
 
 def word(value: Any) -> bytes:
-    """Return a word of a command as bytes."""
+    """Encode one argument of a command as a bulk string."""
     if type(value) is str:
         try:
             data = value.encode()

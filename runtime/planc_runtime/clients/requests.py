@@ -1,4 +1,4 @@
-"""Builds the bytes of HTTP requests for loads, calls, steps and probes, and caches what repeats."""
+"""HTTP/1.1 request encoder for workloads, calls, steps and probes. It caches repeated parts."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from planc_runtime.clients.outcome import NotSent
 from planc_runtime.clients.spec import Arguments, Form, HttpRequest, Scope
 
 WITHOUT_LENGTH = frozenset({"GET", "HEAD"})
-"""Methods whose requests say nothing of a body that they do not have."""
+"""Methods that omit Content-Length when the body is empty."""
 
 _MOST = 4096
-"""Heads that are kept; more of them differ in what does not repeat."""
+"""Maximum number of cached request heads."""
 _PATH = re.compile(r"/[!$-;=?-_a-z|~]*")
-"""A target that needs no change."""
+"""Matches a request target that needs no escaping."""
 _UNESCAPED = "!$%&'()*+,/:;=?@[\\]^|"
 _TOKEN = re.compile(r"[-!#$%&'*+.^_`|~0-9a-zA-Z]+")
 _CONTROL = re.compile(r"[\x00\r\n\f\v]")
@@ -42,14 +42,14 @@ class _Head(NamedTuple):
 
 
 class Requests:
-    """Makes the requests of one client; `headers` are those that all of them have."""
+    """Request encoder of one client. `headers` are sent with every request."""
 
     def __init__(self, headers: Mapping[str, str]) -> None:
         self._headers = headers
         self._heads: dict[tuple[object, ...], _Head] = {}
 
     def encoded(self, host: str, request: HttpRequest) -> bytes:
-        """Return a request to a host as bytes; raises InvalidRequest."""
+        """Encode a request to a host. Raises InvalidRequest."""
         try:
             head, body = self._head(host, request), _body_of(request)
             begin = f"{request.method} {_target(request.path)} HTTP/1.1\r\n".encode() + head.lines
@@ -61,16 +61,17 @@ class Requests:
         return _whole(request.method, begin, body)
 
     def closes(self, host: str, request: HttpRequest) -> bool:
-        """Say whether an encoded request asks the server to close the connection."""
+        """Return whether a request asks the server to close the connection."""
         return self._head(host, request).closes
 
     def compiled(
         self, form: Form, parameters: tuple[str, ...]
     ) -> Callable[[str], Callable[[Arguments], bytes | None]] | None:
-        """Return what does the same by host and arguments, for requests that have a form.
+        """Compile a request template into a function from a host to an encoder of arguments.
 
-        It raises what the form does. None where such a request depends on more than arguments, and
-        for HEAD, whose answers say how long a body is that they do not have.
+        The encoder propagates the template's exceptions. Returns None if the request depends on
+        more than its arguments, and for HEAD and CONNECT, whose responses announce a body that they
+        do not have.
         """
         varies, body, method = form.varies, form.body, form.request.method
         if method in ("HEAD", "CONNECT") or not set(varies) <= set(parameters):
@@ -84,7 +85,7 @@ class Requests:
                 names = dict(zip(parameters, args, strict=True))
                 value = None if at is None else args[at]
                 if type(value) is not str:
-                    # To a dict, 1, 1.0 and true would be one.
+                    # Only strings are cached, because 1, 1.0 and true are the same dict key.
                     return self._formed(host, form, names)
                 if len(begins) >= _MOST:
                     begins.clear()
@@ -108,7 +109,9 @@ class Requests:
         return to
 
     def _formed(self, host: str, form: Form, scope: Scope) -> bytes | None:
-        """Return what comes before a body, or all where there is none; None: use `encoded`."""
+        """Return the bytes before the body, or the whole bodiless request. None means: use
+        `encode`.
+        """
         method, path = form.request.method, form.path(scope)
         head = self._head(host, form.request)
         if head.chunked or head.closes or _PATH.fullmatch(path) is None:
@@ -170,7 +173,7 @@ def _whole(method: str, begin: bytes, body: bytes) -> bytes:
 
 @lru_cache(maxsize=1024)
 def _length(size: int) -> bytes:
-    """Return the end of a head that has a body of this size."""
+    """Return the Content-Length line and the blank line that ends the head."""
     return b"Content-Length: %d\r\n\r\n" % size
 
 

@@ -1,7 +1,7 @@
-"""Which node an operation goes to, and when to go on to the next.
+"""Request routing: node selection, timeouts and failover within an operation.
 
-Going on within one operation is allowed only after a *certain* failure: a request that may have
-arrived somewhere is never sent twice.
+An operation moves to another node only after a definite failure. A request that may have arrived is
+never sent twice.
 """
 
 from __future__ import annotations
@@ -21,66 +21,66 @@ from planc_runtime.interfaces.client import FastSender, OperationObserver, Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 
 PAUSE = 0.02
-"""Seconds between two rounds over nodes that all refused, lest a dead cluster be hammered."""
+"""Seconds to wait after every node has refused, to avoid a busy loop against a dead cluster."""
 
 
 MISDIRECTED = frozenset({*redirects.MISDIRECTED, "MOVED", "ASK", "TRYAGAIN", "READONLY", "25006"})
-"""What a node says that only another one can do: by HTTP, Redis and SQLSTATE."""
+"""HTTP statuses, Redis errors and SQLSTATEs that mean that another node is responsible."""
 _UNREACHED = ("connection refused", "no connection", "timeout")
 
 
 class Wire(Protocol):
-    """A protocol's own part: one request to one node."""
+    """The protocol-specific part of a client, which sends one request to one node."""
 
     @property
     def sent(self) -> bool:
-        """Whether a byte of the last request can have left; tells what its time-out means."""
+        """True if any byte of the last request may have been sent. A timeout is then unknown."""
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
-        """Raises NotSent or NoAnswer; cancelled when the operation's time is over."""
+        """Send a request and return the reply. Raises NotSent or NoAnswer; cancelled on timeout."""
 
     async def drop(self, endpoint: Endpoint) -> None:
-        """Forget the connection to a node, so that the next request opens a new one."""
+        """Close the connection to a node, so that the next request opens a new one."""
 
     async def close(self) -> None: ...
 
 
 @runtime_checkable
 class PromptWire(Protocol):
-    """A wire that can send a usual request, and read a usual answer, without a task."""
+    """A transport that can send common requests and parse common responses without a task."""
 
     def ready(self, endpoint: Endpoint) -> Exchange | None:
-        """Return the connection to a node where it can carry a request at once."""
+        """Return the connection to a node if it can carry a request immediately."""
 
     def compiled(self, operation: OperationSpec) -> Compiled | None:
-        """Return an operation as functions; None where `ask` has always to do it."""
+        """Compile an operation for the fast path. Returns None if it always needs `ask`."""
 
     def usual(self, answer: Any, operation: OperationSpec, scope: Scope) -> Reply | None:
-        """Return what an answer means, or None: then `ask` goes on from there."""
+        """Return the reply for a parsed response, or None if `ask` must continue from it."""
 
     def resume(self, told: Any) -> None:
-        """Let the next `ask` begin with what was told instead of a request."""
+        """Make the next `ask` start from this response or error instead of sending a request."""
 
 
 @runtime_checkable
 class Prepared(Protocol):
-    """A wire that needs time before its first request, as where the plan's own class connects."""
+    """A transport with slow setup, such as a user class that connects in its constructor."""
 
     async def prepare(self, endpoint: Endpoint) -> None:
-        """Get ready to ask a node; what fails now is tried anew when it is asked."""
+        """Set up for requests to a node. A failure is retried on the first request."""
 
 
 @runtime_checkable
 class Led(Protocol):
-    """A wire whose protocol can say by itself which node to go to."""
+    """A transport whose protocol can redirect a request to another node."""
 
     def meet(self, nodes: Sequence[Endpoint]) -> None:
-        """Get to know the nodes that there are."""
+        """Record the nodes that a redirect may lead to."""
 
 
 @runtime_checkable
 class Sharded(Protocol):
-    """A wire that may send a request to another node than the one that it was given."""
+    """A transport that may send a request to a different node than the one it was given."""
 
     @property
     def asked(self) -> Endpoint | None:
@@ -88,7 +88,9 @@ class Sharded(Protocol):
 
 
 class Routed:
-    """A Connection: picks the node, keeps the time, never raises for what the network does."""
+    """A Connection that selects nodes, enforces the timeout and turns network errors into
+    replies.
+    """
 
     def __init__(
         self,
@@ -100,7 +102,7 @@ class Routed:
         rng: random.Random,
         start: int = 0,
     ) -> None:
-        """`start` spreads the clients: client 0 begins at the first node, client 1 at the next."""
+        """`start` is the index of the first node, which spreads clients across the cluster."""
         self._spec = spec
         self._endpoints = list(endpoints)
         self._wire = wire
@@ -111,15 +113,15 @@ class Routed:
         self.at = start % max(1, len(self._endpoints))
         self._prompt = wire if isinstance(wire, PromptWire) else None
         self._lasting = False
-        """Whether the node that refused last would do so again."""
+        """True if the last refusal was permanent."""
         self._chosen = False
-        """Whether the node of the next operation has been chosen already."""
+        """True if the node for the next operation is already selected."""
         self.steady = spec.route == "sticky"
-        """Whether operations go where the last one went, as long as all is well."""
+        """True if operations stay on the same node until one fails."""
         self.seconds = spec.timeout
 
     async def prepare(self) -> None:
-        """Get ready before a load begins: that time is the client's own, and not the system's."""
+        """Set up before a workload starts, so that setup time does not count as system latency."""
         if not isinstance(self._wire, Prepared):
             return
         first = self._endpoints[self.at : self.at + 1]
@@ -137,13 +139,13 @@ class Routed:
         return await self._go(shape, scope, self._clock() + self._spec.timeout)
 
     def sender(self, operation: str, asker: OperationObserver) -> FastSender | None:
-        """See `Prompt`."""
+        """Return a fast-path sender for an operation, if the transport supports one."""
         shape, wire = self._spec.operations[operation], self._prompt
         compiled = None if wire is None else wire.compiled(shape)
         return None if compiled is None else Sender(self, shape, compiled, asker)
 
     def ready(self) -> tuple[Endpoint, Exchange] | None:
-        """Return where the next operation goes, if it can go there at once."""
+        """Return the node and connection for the next operation, if it can be sent immediately."""
         assert self._prompt is not None
         if not self.steady:
             self._choose()
@@ -156,7 +158,7 @@ class Routed:
         return endpoint, exchange
 
     def stay(self) -> None:
-        """Let the next operation go where `ready` has said, though it is not sent at once."""
+        """Keep the node that `ready` selected, although the operation takes the slow path."""
         self._chosen = True
 
     def look(
@@ -167,7 +169,7 @@ class Routed:
         deadline: float,
         asker: OperationObserver,
     ) -> None:
-        """Take an answer that is not a usual one, or why there is none."""
+        """Handle a response or error that the fast path could not process."""
         assert self._prompt is not None
         scope, reply = dict(zip(shape.parameters, args, strict=True)), None
         if not isinstance(answer, Exception):
@@ -180,7 +182,7 @@ class Routed:
             asker.ended(reply)
 
     async def _go(self, shape: OperationSpec, scope: Scope, deadline: float) -> Reply:
-        """Ask one node after the other, as long as that is allowed."""
+        """Try one node after another while the failures are definite."""
         last = Reply(Outcome.FAIL, error="no node to ask")
         tokenless: Reply | None = None
         for tries in range(1, 1_000_000):
@@ -189,7 +191,7 @@ class Routed:
             if (last.error or "").startswith("no token:"):
                 tokenless = last
             elif tokenless and last.outcome is Outcome.FAIL and last.error in _UNREACHED:
-                # A node that is down must not hide why the others were never asked.
+                # An unreachable node must not hide the login failure on the other nodes.
                 last = tokenless
             if not go_on:
                 return last
@@ -206,7 +208,7 @@ class Routed:
     async def _once(
         self, endpoint: Endpoint, shape: OperationSpec, scope: Scope, deadline: float
     ) -> tuple[Reply, bool]:
-        """Ask one node; also say whether another may be asked instead."""
+        """Send to one node. Return the reply, and whether a retry on another node is safe."""
         try:
             async with asyncio.timeout(max(0.0, deadline - self._clock())):
                 reply = await self._wire.ask(endpoint, shape, scope)
@@ -234,7 +236,7 @@ class Routed:
         return Reply(reply.outcome, error=reply.error, node=endpoint.node), moves_on
 
     def _misdirected(self, reply: Reply) -> bool:
-        """Whether the node refused because another one is in charge (RFC 9110, 421)."""
+        """Return whether the node refused because another one is responsible (RFC 9110, 421)."""
         return (
             self._spec.route != "each"
             and reply.outcome is Outcome.FAIL
@@ -250,9 +252,10 @@ class Routed:
             self.at = self._leading()
 
     def _leading(self) -> int:
-        """Return where a leader is: here, or after here, since the one before may have failed us.
+        """Return the index of a leader, searching from the current node to skip one that just
+        failed.
 
-        Nobody may be seen to lead, or services not say who does: then whoever is asked tells.
+        If no leader is known, the current node is used and may redirect the request.
         """
         count = len(self._endpoints)
         for place in ((self.at + steps) % count for steps in range(count)):

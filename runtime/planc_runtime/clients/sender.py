@@ -1,4 +1,4 @@
-"""Operations of one name and client, sent without a task where nothing is unusual."""
+"""Fast-path sender, which sends one client's operations through callbacks instead of tasks."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from planc_runtime.interfaces.client import OperationObserver
 
 
 class Route(Protocol):
-    """Says where operations go."""
+    """The part of the router that a sender needs."""
 
     steady: bool
     seconds: float
@@ -30,7 +30,7 @@ class Route(Protocol):
 
 
 class Sender:
-    """See `Sends`."""
+    """Implements the fast-path sender protocol of the client interface."""
 
     __slots__ = (
         "_asker", "_at", "_requests", "_route", "_shape", "args", "exchange", "node", "request",
@@ -55,7 +55,7 @@ class Sender:
         self.told: Callable[[Any], None] = self._look
 
     def send(self, args: Arguments, now: float) -> bool:
-        """See `Sends`."""
+        """Implements the fast-path sender protocol of the client interface."""
         exchange, route = self.exchange, self._route
         if exchange is None or not exchange.free or self._at != route.at or not self.steady:
             if (found := route.ready()) is None:

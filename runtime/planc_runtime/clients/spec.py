@@ -1,4 +1,4 @@
-"""A client with every expression of its plan bound to a plain function."""
+"""Bound client specifications and request types. Plan expressions have become plain functions."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ from planc_runtime.clients.tls.terms import Terms
 from planc_vocabulary import Meaning, verb_called
 
 Scope = Mapping[str, Any]
-"""Names an operation's expressions may use: its parameters, and what the answer brought."""
+"""The names that an operation's expressions can use: its parameters and the response fields."""
 
 Arguments = tuple[Any, ...]
-"""Of an operation, in the order of its parameters."""
+"""The arguments of an operation, in parameter order."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,13 +22,13 @@ class Endpoint:
     address: str
     port: int | None
     address6: Any = None
-    """Its IPv6 address, or an expression that says why there is none."""
+    """The node's IPv6 address, or an expression that raises to explain why there is none."""
     leads: Callable[[], bool] | None = None
-    """Says whether the node is seen to lead; None where its service does not tell leaders apart."""
+    """Returns whether the node is seen as leader. None if the service has no leader role."""
     data: str | None = None
-    """Its data folder."""
+    """The node's data directory."""
     tls: Terms | None = None
-    """How hands are shaken there; None where the port does not speak TLS."""
+    """The TLS settings, or None if the port does not use TLS."""
 
     @property
     def scheme(self) -> str:
@@ -39,12 +39,12 @@ class Endpoint:
 class HttpRequest:
     method: str
     path: str
-    """A path below the node's address, or a whole URL."""
+    """A path on the node, or an absolute URL."""
     headers: Mapping[str, str] = field(default_factory=dict)
     json: Any = None
     body: str | None = None
     has_json: bool = False
-    """Tells `json none` from no body at all."""
+    """Distinguishes `json none` from an absent body."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,7 +56,7 @@ class Words:
 
 @dataclass(frozen=True, slots=True)
 class Statement:
-    """A query in pieces; between each two of them belongs one of the values."""
+    """An SQL statement split at its parameters. One value belongs between each two pieces."""
 
     pieces: tuple[str, ...]
     values: tuple[Any, ...] = ()
@@ -64,28 +64,28 @@ class Statement:
 
 @dataclass(frozen=True, slots=True)
 class Queries:
-    """Queries of one transaction, each made of what the one before it returned."""
+    """The queries of one transaction. Each can use the result of the previous one."""
 
     statements: tuple[Callable[[Scope], Statement], ...]
 
 
 @dataclass(frozen=True, slots=True)
 class Steps:
-    """A transaction of steps, each one of these operations."""
+    """A transaction whose steps are calls of these operations."""
 
     operations: tuple[str, ...]
 
 
 @dataclass(frozen=True, slots=True)
 class Line:
-    """A line sent over TCP; the answer is the next line."""
+    """A line sent over TCP. The response is the next line."""
 
     text: str
 
 
 @dataclass(frozen=True, slots=True)
 class Command:
-    """A program to run; never a shell line."""
+    """The argument vector of a program. It is never passed to a shell."""
 
     argv: tuple[str, ...]
 
@@ -95,22 +95,21 @@ Request = HttpRequest | Words | Queries | Steps | Line | Command
 
 @dataclass(frozen=True, slots=True)
 class Form:
-    """An HTTP request of which only path and body depend on arguments.
+    """A precompiled HTTP request in which only the path and the body depend on the arguments.
 
-    Both functions raise whatever they like for arguments that are out of the usual: `build` then
-    says what becomes of them.
+    Both functions may raise any exception for unusual arguments. The caller then falls back to
+    `build`.
     """
 
     request: HttpRequest
-    """Any of them, for what they have in common."""
+    """A sample request that provides the constant parts."""
     varies: tuple[str, ...]
     """The parameters that the path depends on."""
     path: Callable[[Scope], str]
     body: Callable[[Arguments], bytes] | None
-    """None where requests have none."""
+    """None if the requests have no body."""
     begins: dict[str, dict[str, bytes | None]] = field(default_factory=dict)
-    """What comes before the body, by host and by the one text that the path depends on; all of a
-    request that has none."""
+    """Cache of the encoded bytes before the body, by host and by the path's one string argument."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -118,48 +117,48 @@ class OperationSpec:
     name: str
     parameters: tuple[str, ...]
     build: Callable[[Scope], Request] | None = None
-    """Makes the request; None for python clients, whose methods make their own."""
+    """Builds the request. None for Python clients, whose methods make their own."""
     returns: Callable[[Scope], Any] | None = None
     fails_when: Callable[[Scope], bool] | None = None
     unknown_when: Callable[[Scope], bool] | None = None
     looks: frozenset[str] | None = None
-    """The parts of an answer that its expressions look at; None: any."""
+    """The response fields that the operation's expressions use. None means any field."""
     form: Form | None = None
-    """The same HTTP requests as those of `build`, made quicker."""
+    """A faster equivalent of `build` for HTTP requests."""
     means: Meaning | None = None
     words: Callable[[Arguments], bytes] | None = None
-    """The same Redis commands as those of `build`, as bytes; may raise, as a form may."""
+    """A faster equivalent of `build` that encodes Redis commands. It may raise to fall back."""
     answers: frozenset[int] = frozenset()
-    """Statuses that `returns` asks for by number: what it says of them is a value."""
+    """Statuses that `returns` tests by number. They count as ok and produce a value."""
     brings: Callable[[Scope], Any] | None = None
-    """The same as `returns`, quicker; may raise, as a form may."""
+    """A faster equivalent of `returns`. It may raise to fall back."""
     absent_when: Callable[[Scope], bool] | None = None
 
     @property
     def conditions(self) -> list[Callable[[Scope], bool]]:
-        """The conditions of which one can change the outcome or the value of a good response."""
+        """The conditions that can change the outcome or the value of a successful response."""
         return [each for each in (self.absent_when, self.unknown_when, self.fails_when) if each]
 
     @property
     def verb(self) -> str:
-        """The checkers' word for the operation, or its own name where they have none."""
+        """The checkers' name for the operation, or its own name if they do not know it."""
         return verb_called(self.name) if self.means is None else self.means.verb
 
 
 @dataclass(frozen=True, slots=True)
 class Compiled:
-    """An operation as two functions of its arguments, which know what is usual."""
+    """The fast path of an operation: a request encoder and a response decoder."""
 
     requests: Callable[[str], Callable[[Arguments], bytes | None]]
-    """Returns what makes the requests to a place, as bytes; None, or any exception, where one is
-    not usual."""
+    """Returns the encoder for an address. It returns None or raises to request the slow path."""
     value: Callable[[bytes, Arguments], Any]
-    """Returns the value that an answer brings, from its bytes; raises whatever it likes where they
-    are not the whole of an answer that is plain and ok."""
+    """Extracts the value from raw bytes. It raises unless they are a complete, simple ok
+    response.
+    """
 
 
 class Unusual(Exception):
-    """An answer has to be read with care."""
+    """The fast path cannot handle this response."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -169,23 +168,24 @@ class ClientSpec:
     """The name of its protocol."""
     operations: Mapping[str, OperationSpec]
     timeout: float = 5.0
-    """Seconds an operation may take, from its first byte to its answer, over all nodes asked."""
+    """Seconds that an operation may take in total, across all nodes that it tries."""
     route: str = "sticky"
-    """sticky (stay until the node cannot be reached), any (drawn anew), each (in turn), leader (to
-    a node that is seen to lead). All but `each` go on while a node says that another is in charge.
+    """sticky (keep a node until it is unreachable), any (random), each (round robin), or leader.
+
+    All modes except `each` try another node when a node says that it is not responsible.
     """
     fail_on: frozenset[str] = frozenset()
     unknown_on: frozenset[str] = frozenset()
     headers: Mapping[str, str] = field(default_factory=dict)
     driver: str = ""
-    """The module by which a client over SQL connects."""
+    """The driver module of an SQL client."""
     connect: Callable[[Scope], dict[str, Any]] | None = None
-    """Makes the arguments by which a driver connects to a node."""
+    """Builds the arguments of the driver's connect() for a node."""
     isolation: str | None = None
     python: Callable[..., Any] | None = None
-    """The class of a python client, resolved: called with an Endpoint."""
+    """The resolved class of a Python client. It is called with an Endpoint."""
     wire: Callable[[ClientSpec], Any] | None = None
-    """Makes the protocol's own part, where that is not what `over` is known by."""
+    """A transport factory that overrides the default for `over`."""
     ok_on: frozenset[str] = frozenset()
     intercept: Callable[[Any], Any] | None = None
     """Wraps each connection, so that a control can change requests and responses."""

@@ -1,4 +1,4 @@
-"""Clients over SQL: an operation is a query, several in one transaction, or steps of one."""
+"""SQL transport. An operation is one query, a fixed transaction, or a transaction of steps."""
 
 from __future__ import annotations
 
@@ -41,9 +41,9 @@ _CALLS = {
     }.items()
 }
 _SHOWN = 200
-"""Letters of a query that makes no sense."""
+"""Number of characters of an invalid query that an error message quotes."""
 _VERBS = {step: verb for verb, step in STEPS.items()}
-"""What a step of a transaction is called, and what it does."""
+"""Maps the name of a transaction step to its verb."""
 _SYNTAX = re.compile(
     r"42601 |1064 |42000 .*SQL syntax"
     r"|SQLITE_ERROR (near .*: syntax error|incomplete input|unrecognized token)"
@@ -51,12 +51,12 @@ _SYNTAX = re.compile(
 
 
 def is_syntax_error(reply: Reply) -> bool:
-    """Say whether a query was not understood; a missing right or table is a refusal."""
+    """Return whether a query had a syntax error. A missing privilege or table does not count."""
     return _SYNTAX.match(reply.error or "") is not None
 
 
 def driver_of(spec: ClientSpec) -> ClientSpec:
-    """Return the python client that a client over SQL works through."""
+    """Return the spec of the Python client that hosts an SQL client's driver."""
     return replace(spec, over="python", operations=_CALLS)
 
 
@@ -69,14 +69,16 @@ class Job(NamedTuple):
 
 
 class Refused(Exception):
-    """A transaction is over before its time; the reply says why."""
+    """The transaction was aborted. The reply gives the reason."""
 
     def __init__(self, reply: Reply) -> None:
         self.reply = reply
 
 
 class SqlWire:
-    """`carrier` calls a `Driver` where that is; without one it is here."""
+    """Runs SQL operations. `driver_transport` reaches the `Driver`; by default it runs in a
+    thread.
+    """
 
     def __init__(self, spec: ClientSpec, carrier: Wire | None = None) -> None:
         self._spec = spec
@@ -86,9 +88,11 @@ class SqlWire:
         self._open: set[str] = set()
         self.sent = False
         self._ended = False
-        """Whether the operation's own queries have ended its transaction: no error undoes all."""
+        """True if the operation's own queries ended the transaction, so an error cannot undo it
+        all.
+        """
         self._atomicity: Atomicity | None = None
-        """What a rollback of the current transaction undoes; None for a query on its own."""
+        """The limits of rollback in the current transaction. None for an autocommitted query."""
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
         assert operation.build is not None
@@ -113,11 +117,13 @@ class SqlWire:
         )
 
     async def prepare(self, endpoint: Endpoint) -> None:
-        """Connect before a load begins; raises CannotRun where that will never succeed."""
+        """Connect before a workload starts. Raises CannotRun if the failure is permanent."""
         await self._connect(endpoint, first=True)
 
     async def say(self, endpoint: Endpoint, statement: Statement) -> Rows | Trouble:
-        """Send one query as it is, BEGIN and COMMIT too; an error has rolled back."""
+        """Send one query verbatim, including BEGIN and COMMIT. An error rolls back the
+        transaction.
+        """
         await self._connect(endpoint)
         done = await self._call(endpoint, "run", statement.pieces, statement.values)
         return Trouble(*done) if isinstance(done, Trouble) else Rows(*done)
@@ -130,10 +136,10 @@ class SqlWire:
         self._open.clear()
         await self._carrier.close()
 
-    # --- connections ----------------------------------------------------------------------------
-
     async def _connect(self, endpoint: Endpoint, *, first: bool = False) -> None:
-        """Raises NotSent, and CannotRun for what no later attempt would change."""
+        """Connect if necessary. Raises NotSent, or CannotRun for a permanent failure on `first`
+        use.
+        """
         if endpoint.node in self._open:
             return
         assert self._spec.connect is not None
@@ -142,8 +148,8 @@ class SqlWire:
         except LookupError as missing:
             raise CannotRun(
                 f"`connect` of client {self._spec.name!r}: {missing}",
-                help="`tls.ca` needs `tls` behind the port; `tls.cert` and `tls.key` need "
-                '`tls mutual` or `tls as "NAME"` in the client',
+                help="`tls.ca` needs `tls` after the port; `tls.cert` and `tls.key` need `tls "
+                'mutual` or `tls as "NAME"` in the client',
             ) from None
         trouble = await self._call(endpoint, "open", self._spec.driver, given, self._spec.isolation)
         if trouble is None:
@@ -155,14 +161,14 @@ class SqlWire:
                 wrong = "`isolation` of the client, or `at` of `play`"
             raise CannotRun(
                 f"client {self._spec.name!r} cannot connect to {endpoint.node}: {trouble.said}",
-                help=f"mend {wrong}",
+                help=f"fix {wrong}",
             )
         refusal = NotSent(trouble.said)
         refusal.word = f"{'no connection' if trouble.lasting else refusal.word}: {trouble.said}"
         raise refusal
 
     async def _call(self, endpoint: Endpoint, name: str, *arguments: Any) -> Any:
-        """Call the driver; raises NoAnswer where it is in a state that nobody foresaw."""
+        """Call a method of the driver. Raises NoAnswer if the driver raised unexpectedly."""
         shape = _CALLS[name]
         reply = await self._carrier.ask(
             endpoint, shape, dict(zip(shape.parameters, arguments, strict=True))
@@ -170,8 +176,6 @@ class SqlWire:
         if reply.outcome is not Outcome.OK:
             raise NoAnswer(reply.error or "the driver failed")
         return reply.value
-
-    # --- transactions ---------------------------------------------------------------------------
 
     def _jobs(self, request: Steps, steps: Sequence[Sequence[Any]]) -> Iterator[Job]:
         """Yield the queries of steps such as ["append", key, value]."""
@@ -181,7 +185,7 @@ class SqlWire:
             if (operation := by_verb.get(_VERBS.get(f, f))) is None:
                 raise CannotRun(
                     f"client {self._spec.name!r} has no step {f!r}",
-                    help=f"its transactions are made of {', '.join(request.operations)}",
+                    help=f"its transactions consist of {', '.join(request.operations)}",
                 )
             assert operation.means is not None
             assert operation.build is not None
@@ -192,7 +196,7 @@ class SqlWire:
             yield Job(operation, names, queries.statements)
 
     async def _run(self, endpoint: Endpoint, jobs: Sequence[Job]) -> list[Reply]:
-        """Do all or nothing; raises Refused."""
+        """Run the jobs atomically. Raises TransactionAborted."""
         alone = sum(len(job.statements) for job in jobs) == 1
         self._atomicity = None
         if not alone:
@@ -236,7 +240,7 @@ class SqlWire:
         return judged(job.operation, Outcome.OK, {**seen, **job.names}, seen)
 
     def _require(self, done: Any) -> None:
-        """Raise what a trouble means: Refused, or NoAnswer where the connection was lost."""
+        """Raise TransactionAborted for an SQL error, or NoAnswer if the connection was lost."""
         if not isinstance(done, Trouble):
             return
         names = done.names | {"connection lost"} if done.lost else done.names

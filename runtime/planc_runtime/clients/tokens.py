@@ -1,7 +1,7 @@
-"""HTTP clients that send a token, which one of the nodes has given them.
+"""HTTP transport with token authentication.
 
-It is asked for at the node that an operation goes to, before the first one, and again when a node
-does not know it any more: after a restart, or when its time is over.
+The client logs in at the target node before its first operation. It logs in again when a node
+rejects the token, for example after a restart or expiry.
 """
 
 from __future__ import annotations
@@ -18,12 +18,12 @@ from planc_runtime.interfaces.operation_outcome import Outcome
 
 UNKNOWN_TO_THE_NODE = 401
 _SHOWN = 120
-"""Characters of an answer that are quoted."""
+"""Number of characters of a response that an error message quotes."""
 
 
 @dataclass(frozen=True, slots=True)
 class Login:
-    """How a token is obtained, and the headers that a request has with it."""
+    """The login operation, and a function that builds request headers from its token."""
 
     client: ClientSpec
     operation: str
@@ -32,7 +32,7 @@ class Login:
 
 
 class NoToken(NotSent):
-    """Nobody gave a token, so that the operation itself was never sent."""
+    """The login failed, so the operation itself was never sent."""
 
     def __init__(self, reason: str, *, lasting: bool) -> None:
         super().__init__(reason)
@@ -41,12 +41,12 @@ class NoToken(NotSent):
 
 
 class TokenWire:
-    """Plays `Wire`: an HttpWire for each token."""
+    """A transport that logs in and delegates to one HttpTransport per token."""
 
     def __init__(self, spec: ClientSpec, login: Login) -> None:
         self._spec = spec
         self._login = login
-        # Its client may need a token of its own.
+        # The login client may need a token of its own.
         self._asking = (login.client.wire or HttpWire)(login.client)
         self._inner: HttpWire | None = None
         self._nodes: Sequence[Endpoint] = ()
@@ -56,12 +56,12 @@ class TokenWire:
         return self._inner is not None and self._inner.sent
 
     def meet(self, nodes: Sequence[Endpoint]) -> None:
-        """See `Led`."""
+        """See `RedirectingTransport`."""
         self._nodes = nodes
         self._asking.meet(nodes)
 
     async def prepare(self, endpoint: Endpoint) -> None:
-        """See `Prepared`: checking a password takes a server its time, on purpose."""
+        """Log in ahead of time, because servers make password checks deliberately slow."""
         if self._inner is None:
             self._inner = await self._with_token(endpoint)
 
@@ -72,7 +72,7 @@ class TokenWire:
         reply = await self._inner.ask(endpoint, operation, scope)
         if reply.fields.get("status") != UNKNOWN_TO_THE_NODE or fresh:
             return reply
-        # A 401 behind a 303 rejects only the GET that follows: the operation itself took effect.
+        # A 401 after a 303 rejects only the follow-up GET. The operation itself took effect.
         rejected = not self._inner.applied and reply.outcome is not Outcome.UNKNOWN
         await self._inner.close()
         self._inner = None
@@ -89,7 +89,7 @@ class TokenWire:
             await self._inner.close()
 
     async def _with_token(self, endpoint: Endpoint) -> HttpWire:
-        """Log in; raises NotSent, whatever became of that."""
+        """Log in. Every failure raises NotSent, because the operation itself has not been sent."""
         login = self._login
         operation = login.client.operations[login.operation]
         scope = dict(zip(operation.parameters, login.arguments, strict=True))

@@ -1,4 +1,4 @@
-"""The error of a request that has no form in its protocol."""
+"""Exception for a request that its protocol cannot encode."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Splits the whole URL of a request into the endpoint to connect to and the request to send."""
+"""Parsing of absolute request URLs into an endpoint and a request."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def _system_context(authority: str | None) -> ssl.SSLContext:
 
 
 def is_url(path: str) -> bool:
-    """Say whether a request's path is a whole URL. A URL in its query does not make it one."""
+    """Return whether a request's path is an absolute URL. A URL in its query does not count."""
     return _URL.match(path) is not None
 
 

@@ -1,20 +1,23 @@
-"""What the author of a plan can do about an operation that never began."""
+"""Suggested fixes for operations that failed at the TLS handshake or at login."""
 
 from __future__ import annotations
 
-_OWN = "start the server with {tls.cert} and {tls.key}: they hold for its node's name and addresses"
+_OWN = (
+    "start the server with {tls.cert} and {tls.key}, which are valid for its node's name and "
+    "addresses"
+)
 _OF_TLS = {
     "the server's certificate": _OWN,
-    "does not speak TLS": "start the server with TLS, or take `tls` away from its port",
-    "none is shown": 'a client shows one that says `tls mutual` or `tls as "NAME"`',
-    "does not know the authority": "let the server trust {tls.ca}",
-    "this version of TLS": "allow it in the server, or take it out of the client's `tls`",
+    "does not speak TLS": "start the server with TLS, or remove `tls` from its port",
+    "none is shown": 'add `tls mutual` or `tls as "NAME"` to the client, so that it presents a certificate',
+    "does not know the authority": "configure the server to trust {tls.ca}",
+    "this version of TLS": "enable the version in the server, or remove it from the client's `tls`",
 }
-_OF_TOKENS = "look at the name and the password behind the client's `auth call`"
+_OF_TOKENS = "check the name and the password in the client's `auth call`"
 
 
 def way_out(said: str | None) -> str:
-    """Return what to do, by the words of the trouble; nothing where they say it all."""
+    """Return a suggested fix for an error message, or an empty string if there is none."""
     if said is None:
         return ""
     if "no token: " in said:

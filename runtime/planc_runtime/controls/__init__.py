@@ -1,7 +1,7 @@
 """Controls: built-in defects that planc applies to a running system from outside.
 
-A healthy run records which controls each expectation requires (`requirements`, `conditions`). A
-control run applies one defect (`defects`) to the nodes, the links or the client boundary
-(`boundary`), and records for each expectation whether the defect reached what it checks.
-`controller` is the engine's only entry point.
+A healthy run records which controls each expectation must detect (`property_requirements`,
+`condition_requirements`). A control run applies one defect (`defects`) to the nodes, the links or
+the client requests (`interception`), and records for each expectation whether the defect reached
+what it checks. `controller` is the engine's only entry point.
 """

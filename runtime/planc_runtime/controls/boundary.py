@@ -1,4 +1,4 @@
-"""The client boundary: the point between a client and its protocol where controls intercept."""
+"""Request interception: the hook between a client and its transport where controls act."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ Arguments = tuple[Any, ...]
 
 @dataclass(frozen=True, slots=True)
 class Origin:
-    """Where a request comes from. planc's own requests, such as final reads, have neither."""
+    """The source of a request. planc's own requests, such as final reads, have an empty origin."""
 
     workload: str = ""
     line: int = 0
     """The plan's line of a call."""
     examined: bool = False
-    """Whether the plan looks at the outcome of a call instead of relying on its success."""
+    """True if the plan inspects the outcome of a call instead of relying on its success."""
 
     @property
     def from_plan(self) -> bool:

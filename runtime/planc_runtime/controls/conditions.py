@@ -1,8 +1,8 @@
-"""The requirements of plain conditions, which have no declaration.
+"""Derivation of the controls that a plain condition must detect.
 
-They follow from what a condition reads: the response to a call, or the state of nodes. A condition
-says less about its purpose than a property does, so most of its requirements are shared with the
-scenario's other checks.
+The requirements follow from what a condition reads: the response to a call, or the state of nodes.
+A condition says less about its purpose than a property does, so most of its requirements are shared
+with the scenario's other checks.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ class LoggedCall:
     def reads(self, write: LoggedCall) -> bool:
         if same_key(self.key, write.key):
             return True
-        # Only its value identifies a write without a key, and a number may be there by chance.
+        # Only its value identifies a write without a key, and a number may match by coincidence.
         if write.key or not self.body or not isinstance(write.payload, str | dict | list):
             return False
         return canonical(write.payload) in body_values(self.body)
@@ -91,7 +91,7 @@ def condition_requirements(condition: Any, line: int, log: CallLog, run: Run) ->
 
 
 def _of_responses(parts: list[Expr], calls: list[LoggedCall]) -> Iterator[Requirement]:
-    """A condition on a success must notice an error, and one on a refusal must notice a success."""
+    """Require checks of a success to detect an error, and checks of a rejection a success."""
     everything = frozenset(call.line for call in calls)
     mixed = len({call.ok for call in calls}) > 1
     for name, ok in (("error-responses", True), ("false-successes", False)):
@@ -113,7 +113,7 @@ def _is_permissive(part: Expr) -> bool:
 
 
 def _of_stored_data(calls: list[LoggedCall], log: CallLog, run: Run) -> Iterator[Requirement]:
-    """A scenario that reads back what it wrote must notice when the data is not there."""
+    """Require a scenario that reads back its writes to detect missing data."""
     pairs = [(write, read) for read in calls if (write := log.write_seen_by(read)) is not None]
     stops = [f.record.start for f in injected_faults(run) if f.kind in STOPPING_FAULTS]
     relevant = {

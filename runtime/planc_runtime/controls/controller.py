@@ -1,4 +1,4 @@
-"""The hooks that the engine calls while a scenario runs under a control or is surveyed."""
+"""Engine hooks that apply a control to a scenario, or survey the controls that it requires."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ Exchange = Callable[[], Awaitable[dict[str, Any]]]
 
 
 class Controller:
-    """Without a control, every hook leaves the run as it is."""
+    """The hooks of one scenario run. Without a control, they leave the run unchanged."""
 
     def __init__(self, run: Run, control: str | None, *, survey: bool) -> None:
         self._run = run
@@ -54,11 +54,9 @@ class Controller:
     def applies_defect(self) -> bool:
         return self._defect is not None
 
-    # --- nodes
-
     @contextmanager
     def setup(self) -> Iterator[None]:
-        """Leave the steps of `after ready` alone."""
+        """Exempt the steps of `after ready` from the control."""
         self._setting_up = True
         try:
             yield
@@ -73,8 +71,6 @@ class Controller:
         is_fault = fault.kind != "start" and fault.record.hold is not InjectionStatus.SKIPPED
         if self._defect is not None and is_fault and not self._setting_up:
             await self._defect.fault_injected(fault)
-
-    # --- requests
 
     def intercepted(self, spec: ClientSpec, client: Client, workload: str = "") -> ClientSpec:
         """Return a client whose requests pass through the control."""
@@ -126,11 +122,9 @@ class Controller:
             self._log.calls.append(call)
         return reply
 
-    # --- statements
-
     @contextmanager
     def calls_of(self, spot: Spot | None, *, examined: bool = False) -> Iterator[None]:
-        """Attribute the calls in this block to a line of the plan. None stands for planc itself."""
+        """Attribute the calls in this block to a line of the plan. None means planc itself."""
         line = self._run.line(spot).number if self._enabled else 0
         token = ORIGIN.set(Origin(line=line, examined=examined))
         try:

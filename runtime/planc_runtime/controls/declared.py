@@ -1,4 +1,4 @@
-"""The requirements of history properties and measures, as the vocabulary declares them."""
+"""Derivation of the controls that history properties and measures must detect."""
 
 from __future__ import annotations
 
@@ -71,8 +71,6 @@ class Derivation:
                 return Requirements((Requirement(settings, Subject(lines=lines)),))
         return Requirements()
 
-    # --- history properties
-
     def _property(
         self, name: str, workload: Workload | None, window: Window | None
     ) -> Requirements:
@@ -86,7 +84,7 @@ class Derivation:
         }
         if not workloads or name == _NO_LOST_WRITES:
             verbs |= {call.verb for call in self._calls.calls}
-        # Calls beside a load are often outside its history, so only the load's effects count.
+        # Calls made during a workload are often outside its history, so only its effects count.
         scoped = frozenset(w.name for w in workloads if name != _NO_LOST_WRITES)
         items = tuple(
             Requirement(
@@ -113,8 +111,6 @@ class Derivation:
         if window and window.kind not in (WindowKind.ALL, WindowKind.AFTER_HEAL):
             return f"it does not check the reads after the faults, only {window}"
         return ""
-
-    # --- measures
 
     def _limit(
         self, measure: Measure, symbol: str, limit: Any, window: Window | None, tolerance: Any = 0

@@ -1,4 +1,4 @@
-"""Decides whether a read concerns the data of a write, also between a call and an `http` step."""
+"""Matching of reads to writes by key or value, across calls and `http` steps."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The record that a run leaves for `planc mutate --controls`."""
+"""Result records that a run writes for `planc mutate --controls`."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ class Check:
     line: int
     requirements: Requirements
     reached: bool
-    """Whether the control had changed something that the expectation checks."""
+    """True if the control had changed something that the expectation checks."""
 
 
 def survey_record(

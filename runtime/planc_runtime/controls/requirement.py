@@ -1,4 +1,4 @@
-"""A requirement: one control that an expectation has to detect."""
+"""Requirement types. A requirement is one control that an expectation must detect."""
 
 from __future__ import annotations
 
@@ -52,11 +52,11 @@ class Requirement:
     settings: ControlSettings
     subject: Subject = Subject()
     shared: bool = False
-    """Whether it is enough that any check of the scenario detects the control."""
+    """True if it is enough that any check of the scenario detects the control."""
     obstacle: str = ""
-    """Why the control cannot be applied to this scenario."""
+    """The reason why the control cannot be applied to this scenario."""
     relevant: bool = True
-    """Whether this run made the requests that the control acts on. Only a healthy run can tell."""
+    """True if this run made the requests that the control acts on. It is valid for healthy runs."""
 
     @property
     def control(self) -> str:
@@ -69,4 +69,4 @@ class Requirements:
 
     items: tuple[Requirement, ...] = ()
     exempt: str = "no built-in control changes what it checks"
-    """Why there is no control, if none of the items is relevant."""
+    """The reason why no control applies, if none of the items is relevant."""

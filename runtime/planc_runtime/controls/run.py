@@ -1,4 +1,4 @@
-"""The interface that controls need from the running scenario. The engine's stage implements it."""
+"""Interface that controls require of the running scenario. The engine implements it."""
 
 from __future__ import annotations
 

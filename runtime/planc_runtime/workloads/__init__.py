@@ -1,4 +1,4 @@
-"""Load: what is asked of the system, by whom, how often, and when exactly it was asked."""
+"""Load generation: it chooses operations, schedules them on clients and records their timing."""
 
 from planc_runtime.workloads.client import Load
 from planc_runtime.workloads.drive import drive

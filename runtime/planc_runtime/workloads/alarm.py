@@ -1,7 +1,7 @@
-"""Waits that end when they should: an event loop's own timers are late by up to a millisecond.
+"""High-resolution timer for open-loop scheduling, based on timerfd.
 
-That is how exactly `epoll` takes a time-out. A timer of the kernel is a descriptor that the loop
-watches like any other, and is exact to some microseconds.
+Event loop timers fire up to a millisecond late, because that is the resolution of the `epoll`
+timeout. A timerfd is a descriptor that the loop watches, and is accurate to a few microseconds.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ _SHORTEST = 1e-6
 
 
 class _Spec(ctypes.Structure):
-    """A `struct itimerspec`: every so often, and the first time after so long."""
+    """A `struct itimerspec`: the repeat interval, then the delay of the first expiry."""
 
     _fields_ = (
         ("every_s", ctypes.c_long),
@@ -29,7 +29,9 @@ class _Spec(ctypes.Structure):
 
 
 class Alarm:
-    """Rings at one time after the other. Where there are no such timers the loop's do."""
+    """Fires at a sequence of times. It falls back to event loop timers if timerfd is
+    unavailable.
+    """
 
     def __init__(self, clock: Callable[[], float]) -> None:
         self._clock = clock
@@ -49,11 +51,11 @@ class Alarm:
 
     @property
     def exact(self) -> bool:
-        """Say whether it has a timer of the kernel."""
+        """True if a kernel timer is in use."""
         return self._timer >= 0
 
     async def each(self, times: Iterator[float], then: Callable[[float], None]) -> None:
-        """Call a function with each of these times, as soon as the clock shows it."""
+        """Call a function with each of the times, as soon as the clock reaches it."""
         if not self.exact:
             for when in times:
                 if (left := when - self._clock()) > 0:
@@ -74,12 +76,14 @@ class Alarm:
     def _ring(self) -> None:
         self._go_on()
         if self._over.done():
-            # Else it has been set anew, and the kernel has forgotten that it rang.
+            # Otherwise the timer was rearmed, which has already cleared the expiry.
             with contextlib.suppress(BlockingIOError):
                 os.read(self._timer, 8)
 
     def _go_on(self) -> None:
-        """Do what is due; no task waits for it, which would make everything some turns later."""
+        """Run the due callbacks directly. Waking a task would add several loop iterations of
+        delay.
+        """
         if self._over.done():
             return
         try:

@@ -1,7 +1,7 @@
-"""Draw the arguments of operations: keys by distribution, values that never repeat.
+"""Random generator of a workload's operations, keys and values.
 
-Every drawn value is unique in its scenario, because a history whose values differ can be judged in
-near-linear time and names the writer of whatever is read (Gibbons and Korach, 1997).
+Every generated value is unique within its scenario. A history with distinct values can be checked
+in near-linear time, and each read identifies its writer (Gibbons and Korach, 1997).
 """
 
 from __future__ import annotations
@@ -27,11 +27,13 @@ from planc_vocabulary import STEPS, Meaning, verb_called
 from planc_vocabulary.meanings import GENERATED_ROLES
 
 _NAMES = 1 << 16
-"""Names of keys that are made beforehand."""
+"""Maximum number of precomputed key names."""
 
 
 class Arguments:
-    """The argument source of one workload run; deterministic for a given random source."""
+    """The operation generator of one workload run. It is deterministic for a given random
+    source.
+    """
 
     def __init__(
         self,
@@ -63,7 +65,7 @@ class Arguments:
         self._rules = list(self._rules_for(spec, clock))
         swaps = any("old" in k.meaning.roles for k in kinds)
         self.remembers = bool(self._earlier or self._rules or swaps)
-        """Whether any operation wants to know what was seen before."""
+        """True if the generator needs the replies to earlier operations."""
 
     def next(self, process: int) -> Drawn:
         """Return the next operation of a process."""
@@ -107,7 +109,9 @@ class Arguments:
         return Kind(name, meaning, said, self._drawer(name, meaning))
 
     def _drawer(self, name: str, meaning: Meaning) -> Callable[[int], tuple[Any, ...]]:
-        """Return what draws arguments; the most common ones have functions of their own."""
+        """Return the argument generator of an operation. Common signatures have specialized
+        ones.
+        """
         if meaning.verb == "txn":
             return lambda process: (self._transaction(),)
         roles, values = meaning.roles, self._values
@@ -129,10 +133,10 @@ class Arguments:
         return arguments
 
     def saw(self, drawn: Drawn, value: Any) -> None:
-        """Remember what later operations may be about.
+        """Record a successful operation for later ones to refer to.
 
-        That is the newest value known of a key, so that a cas has a chance to succeed, and what
-        was brought.
+        The generator keeps the latest known value of each key, so that a cas can succeed, and the
+        values that the operation added.
         """
         kind, drawn_args = drawn
         self._earlier.saw(kind.name, kind.meaning, drawn_args)
@@ -170,7 +174,7 @@ class Arguments:
         return sized(next(self._values), self._spec.values, self._rng)
 
     def _transaction(self) -> list[list[Any]]:
-        """Micro-operations on lists or registers, in Elle's form: [f, key, value]."""
+        """Generate micro-operations on lists or registers, in Elle's form: [f, key, value]."""
         steps: list[list[Any]] = []
         shape = self._spec.steps
         for _ in range(self._rng.randint(shape.low, shape.high)):
@@ -184,9 +188,9 @@ class Arguments:
 def _chooser(
     kinds: Sequence[Kind], shares: Sequence[float], random: Callable[[], float]
 ) -> Callable[[], Kind]:
-    """Return what draws a kind by shares that are summed up."""
+    """Return a function that chooses an operation kind by cumulative weights."""
     whole = shares[-1]
-    # What rounding leaves above the shares is the last one's.
+    # If rounding exceeds the total weight, the last kind is chosen.
     every = (*kinds, kinds[-1])
     return lambda: every[bisect_right(shares, random() * whole)]
 
@@ -197,7 +201,7 @@ def told(name: str, meaning: Meaning) -> Meaning | None:
 
 
 def sized(number: int, shape: ValueShape, rng: random.Random) -> str:
-    """Return a text that names `number`, padded to a size drawn from the shape."""
+    """Return a string that contains `number`, padded to a random size within the shape."""
     text = str(number)
     if shape.low is None:
         return text
@@ -206,7 +210,7 @@ def sized(number: int, shape: ValueShape, rng: random.Random) -> str:
 
 
 class Keys:
-    """Names of keys, drawn as the distribution says; `name-0` is the first."""
+    """Generator of key names that follow a distribution. The first key is `name-0`."""
 
     def __init__(
         self, prefix: str, space: KeySpace, rng: random.Random, turns: Iterator[int] | None = None
@@ -225,14 +229,14 @@ class Keys:
         )
 
     def drawer(self, *, for_write: bool) -> Callable[[], str]:
-        """Return what draws the keys of one operation."""
+        """Return a function that generates the keys of one operation."""
         names, count, bits = self._names, self._space.count, self._space.count.bit_length()
         random = self._rng.getrandbits
         if not self._uniform or count > _NAMES:
             return lambda: self.draw(for_write=for_write)
 
         def draw() -> str:
-            # As `randrange` does, without its examination of arguments.
+            # This is `randrange` without its argument checks.
             while (index := random(bits)) >= count:
                 pass
             return names[index]
@@ -240,7 +244,7 @@ class Keys:
         return draw
 
     def alone(self, *, for_write: bool) -> Callable[[int], tuple[str]]:
-        """Return what draws the arguments of operations that have a key only."""
+        """Return an argument generator for operations whose only parameter is a key."""
         every, count, bits = [(name,) for name in self._names], self._space.count, 0
         random = self._rng.getrandbits
         if not self._uniform or count > _NAMES:
@@ -273,7 +277,7 @@ class Keys:
         return min(bisect_right(self._ranks, point), self._space.count - 1)
 
     def _latest(self, for_write: bool) -> int:
-        """Writes go round; reads prefer what was written last."""
+        """Choose a key index: writes go round robin, and reads prefer recently written keys."""
         if for_write or not self._recent:
             index = next(self._turn) % self._space.count
             self._recent = [i for i in self._recent if i != index] + [index]

@@ -1,4 +1,4 @@
-"""Keeps messages in one queue, so that a restart at any moment has something to lose."""
+"""Workload rule that keeps one queue non-empty, so that a restart always has something to lose."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from planc_runtime.workloads.kinds import Drawn, Rule, Substitute, key_of
 from planc_runtime.workloads.spec import LoadSpec
 
 _LEAST = 2
-"""Acknowledged messages that stay in the queue."""
+"""Minimum number of acknowledged messages that stay in the queue."""
 
 
 class Backlog(Rule):

@@ -1,4 +1,7 @@
-"""One client of a load: it asks, is told, and asks again, without a task where all is usual."""
+"""Logical workload client, which sends operations and records them in the history.
+
+The common path runs in callbacks, without an asyncio task.
+"""
 
 from __future__ import annotations
 
@@ -17,17 +20,17 @@ from planc_runtime.workloads.spec import LoadSpec
 
 @dataclass(slots=True)
 class Load:
-    """What a workload did. Rates are operations per second over `seconds`."""
+    """Counters of a workload run. Rates are computed over `seconds`."""
 
     name: str
     seconds: float = 0.0
     offered: int = 0
-    """Operations that were due; a closed loop offers what it sends."""
+    """Operations that were due. In a closed loop, this equals `sent`."""
     sent: int = 0
     given_up: int = 0
-    """Never sent: no client was free before their timeout."""
+    """Operations that were never sent, because no client was free before their timeout."""
     lags: list[float] = field(default_factory=list)
-    """How late the generator itself was with each due operation, in seconds."""
+    """The load generator's own delay for each due operation, in seconds."""
     outcomes: dict[Outcome, int] = field(default_factory=lambda: dict.fromkeys(Outcome, 0))
 
     @property
@@ -35,7 +38,7 @@ class Load:
         return bool(self.lags)
 
     def add(self, part: Load) -> None:
-        """Count in what another process did at the same time."""
+        """Merge the counters of another process that ran concurrently."""
         self.seconds = max(self.seconds, part.seconds)
         self.offered += part.offered
         self.sent += part.sent
@@ -47,7 +50,7 @@ class Load:
 
 @dataclass(slots=True)
 class Run:
-    """The moving parts that all clients of one workload run share."""
+    """The state that all clients of one workload run share."""
 
     spec: LoadSpec
     columns: Columns
@@ -56,34 +59,34 @@ class Run:
     processes: Iterator[int]
     load: Load
     tasks: asyncio.TaskGroup
-    """Where what has to be awaited is awaited."""
+    """The task group for operations on the slow path."""
     done: asyncio.Future[None]
-    """Done when no client has anything left to do."""
+    """Completes when all clients have finished."""
 
     def fail(self, trouble: Exception) -> None:
-        """End the load with what must not happen in it."""
+        """Abort the workload with an unexpected exception."""
         if not self.done.done():
             self.tasks.create_task(_raised(trouble))
 
 
 class Turns(Protocol):
-    """Says what a client does that has nothing to do."""
+    """Assigns operations to idle clients."""
 
     until: float
-    """As long as the clock shows less, a client that has been served may ask again at once."""
+    """Before this time, a client may send its next operation without consulting the scheduler."""
 
     def turn(self, client: Client) -> None:
-        """Give a client that has been woken its next operation."""
+        """Assign the next operation to a client that has just woken up."""
 
     def free(self, client: Client, now: float) -> None:
-        """Give a client that has been served its next operation."""
+        """Assign the next operation to a client whose operation succeeded."""
 
     def failed(self, client: Client, now: float) -> None:
-        """Do so after an operation that did not end ok."""
+        """Assign the next operation to a client whose operation did not succeed."""
 
 
 class Client:
-    """One logical client: it asks, is told, and asks again. No task waits for what is usual."""
+    """One logical client, with at most one operation in flight."""
 
     __slots__ = (
         "_begin", "_clock", "_connection", "_drawn", "_end", "_ending", "_host", "_index", "_next",
@@ -101,25 +104,27 @@ class Client:
         self._index = 0
         self._well = Ending(Outcome.OK)
         self._ending = Ending()
-        """How its last operations ended, ok and otherwise: most end like the one before."""
+        """Cached completion records for ok and other outcomes. Most operations repeat the last
+        one.
+        """
         self.served_ok = 0
         """Operations that ended ok."""
         self._sender: FastSender
-        """Of the operation under way, where it has one."""
+        """The fast-path sender of the operation in flight, if it has one."""
         self._senders: dict[str, FastSender] = {}
         if isinstance(connection, HasFastPath):
             for name in run.spec.mix:
                 if (sends := connection.sender(name, self)) is not None:
                     self._senders[name] = sends
-        # What every operation needs is looked up once.
+        # Attributes that every operation needs are looked up once.
         self._clock, self._next = run.clock, run.arguments.next
         self._begin, self._end = run.columns.begin, run.columns.end
         self._remembers = run.arguments.remembers
         self.heard = self._hearing()
-        """See `Asks`."""
+        """Part of the caller interface that the fast path requires."""
 
     def wake(self, pause: float = 0.0) -> None:
-        """Let it have its turn after so many seconds, on its own host."""
+        """Invoke the scheduler after a pause in seconds, in the context of this client's host."""
         loop = asyncio.get_running_loop()
         if pause > 0:
             loop.call_later(pause, self._turn, context=self._host)
@@ -127,7 +132,7 @@ class Client:
             loop.call_soon(self._turn, context=self._host)
 
     def go(self) -> None:
-        """Let it have its turn at once, on its own host."""
+        """Invoke the scheduler immediately, in the context of this client's host."""
         self._host.run(self._turn)
 
     def _turn(self) -> None:
@@ -163,7 +168,7 @@ class Client:
         run.arguments.ended(drawn, process, reply)
 
     def left(self, rest: Coroutine[Any, Any, Reply]) -> None:
-        """See `Asks`."""
+        """Part of the caller interface that the fast path requires."""
         if self._run.done.done():
             rest.close()
         else:
@@ -173,10 +178,12 @@ class Client:
         self.ended(await rest)
 
     def _hearing(self) -> Callable[[bytes], bool]:
-        """Return `heard`: what nearly every operation of a fast load comes through.
+        """Build the response handler of the fast path, which most operations of a fast workload
+        take.
 
-        Where the next one is like the last, it is ended, drawn, begun and sent right here. It does
-        what `served` and `ask` do, in one function, since Python's calls cost more than their work.
+        It records the completion, then generates, records and sends the next operation. It inlines
+        `_complete_ok` and `send_next`, because Python's call overhead exceeds the work that they
+        do.
         """
         run, turns, clock, senders = self._run, self._turns, self._clock, self._senders
         choose, go_on, remembers = run.arguments.kind, run.columns.go_on, self._remembers
@@ -222,7 +229,7 @@ class Client:
         return heard
 
     def _served(self, value: Any, node: str | None) -> None:
-        """Take the value of an operation that ended ok."""
+        """Record an operation that ended ok."""
         now, ending = self._clock(), self._well
         if ending.node != node:
             ending = self._well = Ending(Outcome.OK, None, node)
@@ -236,10 +243,10 @@ class Client:
             self._run.fail(trouble)
 
     def ended(self, reply: Reply) -> None:
-        """See `Asks`.
+        """Record the reply to the operation in flight.
 
-        A process whose operation ended unknown may not speak again: its operation may still
-        happen. A new one takes its place.
+        After an unknown outcome, the operation may still take effect, so the client continues under
+        a new process number.
         """
         outcome = reply.outcome
         if outcome is Outcome.OK:

@@ -1,10 +1,11 @@
-"""Drive load: open loop or closed loop, and say honestly what was offered.
+"""Open-loop and closed-loop workload schedulers.
 
-Open loop: operations are due at times set beforehand, whatever the system does, and their latency
-counts from that time, so that a stall is seen by all who would have waited (no coordinated
-omission; Tene, "How NOT to measure latency"). `clients` bounds how many can be under way; what
-waits for a free client grows old, and is given up, never sent, once it is older than its timeout.
-Closed loop: each client sends its next operation when it has the answer to the one before.
+In an open loop, operations are due at predetermined times regardless of the system. Latency counts
+from the due time, which avoids coordinated omission (Tene, "How NOT to measure latency"). `clients`
+limits the operations in flight. An operation that waits for a free client for longer than its
+timeout is dropped without being sent.
+
+In a closed loop, each client sends its next operation when the previous one completes.
 """
 
 from __future__ import annotations
@@ -29,8 +30,9 @@ from planc_runtime.workloads.client import Client, Load, Run
 from planc_runtime.workloads.spec import LoadSpec, Ramp
 
 BACK_OFF = 0.01
-"""Seconds that a closed-loop client waits after a failure: a dead cluster refuses at once, and
-would otherwise fill the history with nothing."""
+"""Seconds that a closed-loop client waits after a failure. A dead cluster refuses immediately,
+which would otherwise flood the history.
+"""
 
 
 async def drive(
@@ -46,13 +48,12 @@ async def drive(
     seconds: float | None,
     until: asyncio.Future[float] | None = None,
 ) -> Load:
-    """Run a workload for so many seconds, or until its operations are done; returns the load.
+    """Run a workload for a number of seconds or until its operation limit, and return its counters.
 
-    It ends earlier when `until` is done, whose result is the moment on the clock.
-
-    `connections` and `hosts` go by client: each client's operations run in the context of its
-    host. `values` and `processes` number values and processes and are shared by all workloads of
-    a scenario. Operations under way at the end are waited for: their clients time them out.
+    It ends early when `until` completes; that future's result is the end time on `clock`.
+    `connections` and `hosts` have one entry per client, and each client's operations run in the
+    context of its host. `values` and `processes` are counters that all workloads of a scenario
+    share. Operations in flight at the end are awaited until they complete or time out.
     """
     load = Load(spec.name)
     async with _nothing_looked_through(), asyncio.TaskGroup() as tasks:
@@ -84,9 +85,9 @@ async def drive(
 
 @asynccontextmanager
 async def _nothing_looked_through() -> AsyncIterator[None]:
-    """Keep the collector of garbage from all that is there before a load.
+    """Exclude existing objects from garbage collection during a workload.
 
-    To look through it takes some ten milliseconds, in which nothing is sent.
+    Scanning them takes about ten milliseconds, during which nothing is sent.
     """
     if not gc.isenabled():
         yield
@@ -99,7 +100,7 @@ async def _nothing_looked_through() -> AsyncIterator[None]:
 
 
 class ClosedLoop:
-    """Every client asks, waits for the answer, thinks, asks again."""
+    """Scheduler in which each client sends, waits for the response, thinks, and sends again."""
 
     def __init__(self, run: Run) -> None:
         self._run = run
@@ -109,7 +110,7 @@ class ClosedLoop:
         self._most = run.spec.most
         self._busy = 0
         self.until = -math.inf
-        """See `Turns`."""
+        """See `Scheduler`."""
 
     def begin(self, clients: Sequence[Client], over: float) -> None:
         self._busy, self._over = len(clients), over
@@ -119,15 +120,15 @@ class ClosedLoop:
             client.wake()
 
     def stop(self) -> None:
-        """Let every client end with what it has under way."""
+        """Start no more operations, and let those in flight finish."""
         self._over = self.until = -math.inf
 
     def turn(self, client: Client) -> None:
-        """See `Turns`."""
+        """See `Scheduler`."""
         self._ask(client, self._run.clock())
 
     def free(self, client: Client, now: float) -> None:
-        """See `Turns`."""
+        """See `Scheduler`."""
         if self._think > 0:
             client.wake(self._think)
         elif now < self._over and self._load.sent < self._most:
@@ -136,7 +137,7 @@ class ClosedLoop:
             self._rest()
 
     def failed(self, client: Client, now: float) -> None:
-        """See `Turns`."""
+        """See `Scheduler`."""
         client.wake(max(self._think, BACK_OFF))
 
     def _ask(self, client: Client, now: float) -> None:
@@ -146,17 +147,17 @@ class ClosedLoop:
             self._rest()
 
     def _rest(self) -> None:
-        """See whether it was the last client that had anything to do."""
+        """Retire a client, and finish the workload if it was the last one."""
         self._busy -= 1
         if not self._busy and not self._run.done.done():
             self._run.done.set_result(None)
 
 
 class OpenLoop:
-    """Operations are due at their times, and go to the client that has been free the longest."""
+    """Scheduler that gives each due operation to the client that has been idle the longest."""
 
     until = -math.inf
-    """See `Turns`."""
+    """See `Scheduler`."""
 
     def __init__(self, run: Run) -> None:
         self._run = run
@@ -170,7 +171,7 @@ class OpenLoop:
         self._idle.extend(clients)
 
     async def pace(self, rate: Ramp, began: float, seconds: float | None) -> None:
-        """Hand out operations at the times they are due, and note how late that was."""
+        """Dispatch operations at their due times, and record the scheduling lag."""
         run, alarm, most = self._run, Alarm(self._run.clock), self._run.spec.most
 
         def times() -> Iterator[float]:
@@ -200,16 +201,16 @@ class OpenLoop:
         self.stop()
 
     def stop(self) -> None:
-        """Let no more operations be due."""
+        """Stop offering operations."""
         self._all_given = True
         self._see_whether_done()
 
     def turn(self, client: Client) -> None:
-        """Let a client take what is due, oldest first; what is too old is given up."""
+        """Give a client the oldest due operation, dropping those that have timed out."""
         self.free(client, self._run.clock())
 
     def free(self, client: Client, now: float) -> None:
-        """See `Turns`."""
+        """See `Scheduler`."""
         while self._due:
             intended = self._due.popleft()
             if now - intended <= self._run.spec.timeout:
@@ -220,7 +221,7 @@ class OpenLoop:
         self._see_whether_done()
 
     failed = free
-    """What is due does not wait for a client to recover."""
+    """An open loop does not back off after a failure."""
 
     def _see_whether_done(self) -> None:
         run = self._run

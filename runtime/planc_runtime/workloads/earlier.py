@@ -1,8 +1,8 @@
-"""What operations refer to: who takes an element out needs one that somebody has put in.
+"""Pool of previously written values that later operations can refer to.
 
-`remove` and `contains` refer to what `add` has added. Of operations that judges have no word for,
-those refer to a value which another operation of the load brings: by the same name of the
-parameter, as in `pay(payment, amount)` and `refund(payment)`.
+`remove` and `contains` refer to elements that `add` has added. An operation that the checkers do
+not know refers to a value that another operation supplied under the same parameter name, as in
+`pay(payment, amount)` and `refund(payment)`.
 """
 
 from __future__ import annotations
@@ -18,29 +18,29 @@ from planc_vocabulary import VALUES, VERBS, Meaning
 _ELEMENT = "element of a set"
 _OF_SETS = frozenset({"remove", "contains"})
 _NEW, _TAKEN = 1 / 16, 1 / 16
-"""How often an operation gets a value that nobody knows, and one that was taken already."""
+"""The probabilities of using a new value, and of using a value that was already consumed."""
 _MOST = 1000
-"""Values that are remembered of a key."""
+"""Maximum number of values that are remembered per key."""
 
 
 @dataclass(slots=True)
 class Known:
-    """What is known under one key: there, and taken."""
+    """The available and the consumed values of one key."""
 
     there: list[Any] = field(default_factory=list)
     taken: list[Any] = field(default_factory=list)
 
 
 class Earlier:
-    """Remembers the values that operations of one load have brought."""
+    """Tracks the values that the operations of one workload have supplied."""
 
     def __init__(self, spec: LoadSpec, rng: random.Random) -> None:
         self._rng = rng
         self._brings: dict[str, list[tuple[int, str]]] = defaultdict(list)
-        """Operation -> places of the values that others refer to, and what they are called."""
+        """For each operation, the position and group of each argument that others refer to."""
         self._refers: dict[str, dict[int, str]] = defaultdict(dict)
         self._keyless: set[str] = set()
-        """What is not told apart by keys, since one of its operations has none."""
+        """Groups that are not partitioned by key, because one of their operations has no key."""
         self._known: dict[tuple[str, Any], Known] = defaultdict(Known)
         self._learn(spec)
 
@@ -54,7 +54,7 @@ class Earlier:
                         called = _called(meaning, shape.parameters[place])
                         uses[called].append((_refers(meaning), name, place))
         for called, found in uses.items():
-            # Where none is known to bring it, the first one does.
+            # If no operation is known to supply the value, the first one does.
             first = next((one for one in found if not one[0]), found[0])
             if called == _ELEMENT and first[0]:
                 continue
@@ -73,7 +73,7 @@ class Earlier:
         return name in self._refers
 
     def draw(self, name: str, meaning: Meaning, args: list[Any]) -> None:
-        """Replace new values by earlier ones in the arguments of an operation that refers."""
+        """Replace new values with earlier ones in the arguments of a referring operation."""
         for place, called in self._refers[name].items():
             known = self._of(called, meaning, args)
             chance = self._rng.random()
@@ -88,7 +88,7 @@ class Earlier:
                     _keep(known.taken, known.there.pop(at))
 
     def saw(self, name: str, meaning: Meaning, args: tuple[Any, ...]) -> None:
-        """Remember what an operation has brought."""
+        """Remember the values that an operation supplied."""
         for place, called in self._brings.get(name, ()):
             _keep(self._of(called, meaning, args).there, args[place])
 
@@ -102,7 +102,7 @@ def _called(meaning: Meaning, parameter: str) -> str:
 
 
 def _refers(meaning: Meaning) -> bool:
-    """Say whether an operation may refer: to judges, what others write is another value each."""
+    """Return whether an operation may reuse a value. Checkers require unique values in writes."""
     return meaning.verb in _OF_SETS or meaning.verb not in VERBS
 
 

@@ -1,4 +1,4 @@
-"""A drawn operation, and the interface of the rules that adjust it before it is sent."""
+"""Generated operations, and the interface of the rules that adjust them before sending."""
 
 from __future__ import annotations
 
@@ -13,28 +13,28 @@ from planc_vocabulary import Meaning
 
 @dataclass(frozen=True, slots=True)
 class Kind:
-    """What is the same of all operations of one name."""
+    """The data that all operations of one name share."""
 
     name: str
     meaning: Meaning
     said: Said
-    """What the history says of it; its meaning only where that does not follow from the rest."""
+    """The history's descriptor. It includes the meaning only if the name does not imply it."""
     arguments: Callable[[int], tuple[Any, ...]]
-    """Draws those of the next one, by its process."""
+    """Generates the arguments of the next operation for a process."""
 
 
 Drawn = tuple[Kind, tuple[Any, ...]]
-"""The next operation and its arguments."""
+"""An operation kind and its arguments."""
 
 Substitute = Callable[[str, Any, int], Drawn]
-"""Draws an operation of the mix by its verb, for a given key and process."""
+"""Generates an operation of the mix by its verb, for a given key and process."""
 
 
 class Rule:
-    """Adjusts drawn operations by what earlier responses showed. It draws no random numbers."""
+    """Adjusts generated operations based on earlier responses. It uses no random numbers."""
 
     def adjust(self, drawn: Drawn, process: int) -> Drawn:
-        """Return the operation to send instead of the drawn one."""
+        """Return the operation to send instead of the generated one."""
         return drawn
 
     def ended(self, drawn: Drawn, process: int, reply: Reply) -> None:

@@ -1,10 +1,12 @@
-"""Numbers that never repeat in a scenario, whichever of its processes draws them."""
+"""Counter whose numbers are unique across all processes of a scenario."""
 
 from __future__ import annotations
 
 
 class Numbers:
-    """Counts up. While others count along, each has its own remainder, and nobody has to ask."""
+    """An increasing counter. Forked counters use distinct residues, so they need no
+    coordination.
+    """
 
     __slots__ = ("_lent", "_reached", "_step", "following")
 
@@ -23,13 +25,15 @@ class Numbers:
         return number
 
     def lend(self, parts: int) -> list[Numbers]:
-        """Return so many others, which share with this one what is left of its numbers."""
+        """Return `parts` new counters that share the remaining numbers with this one."""
         step, self._step = self._step, self._step * (parts + 1)
         self._lent += parts
         return [Numbers(self.following + step * (part + 1), self._step) for part in range(parts)]
 
     def take_back(self, other: Numbers) -> None:
-        """Count by one again when all are back: numbers stay small enough for any column."""
+        """Merge a forked counter. After the last, the step is 1 again, which keeps numbers
+        small.
+        """
         self._reached = max(self._reached, other.following)
         self._lent -= 1
         if not self._lent:

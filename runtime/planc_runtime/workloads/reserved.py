@@ -1,11 +1,12 @@
-"""Keeps acknowledged data from being overwritten, so that its loss can be seen.
+"""Workload rules that protect some acknowledged writes from being overwritten.
 
-A register shows only its last write, and a load soon overwrites whatever a fault has destroyed.
-So a sample of the writes goes to reserved keys, each of which is written once. A key whose read
-misses an acknowledged write is held: it is not written again until a read has caught up. A stale
-replica catches up, and lost data does not.
+A register shows only its last write, and a workload soon overwrites whatever a fault has destroyed.
+A sample of the writes therefore goes to reserved keys, each of which is written once. A key whose
+read misses an acknowledged write is held: it is not written again until a read has caught up. A
+stale replica catches up, whereas lost data does not.
 
-Only the keys of drawn operations change. Their number, order and timing stay those of the seed.
+Only the keys of generated operations change. Their number, order and timing depend on the seed
+alone.
 """
 
 from __future__ import annotations
@@ -27,13 +28,13 @@ from planc_vocabulary import VALUES, Meaning
 _ADDS = frozenset({"add", "append"})
 _OVERWRITES = frozenset({"write", "cas", "delete"})
 _LONGEST_GAP = 0.5
-"""Seconds between two reserved keys that a slow load aims at: a store may flush once a second."""
+"""Target gap in seconds between reserved keys of a slow load. A store may flush once a second."""
 _FEWEST_BETWEEN = 3
 _ATTEMPTS = 5
 """Reserved writes that may fail among acknowledged ones before the load stops trying."""
 _TRANSIENT = frozenset({"408", "409", "421", "423", "425", "429"})
 _VERSIONS = 32
-"""Acknowledged writes that are remembered of each key."""
+"""Number of acknowledged writes that are remembered per key."""
 
 
 class _Sampler:
@@ -51,7 +52,7 @@ class _Sampler:
         self._attempts = _ATTEMPTS
 
     def is_due(self, process: int) -> bool:
-        """Say whether the write that a process is about to send is kept."""
+        """Return whether the write that a process is about to send should be reserved."""
         self._since += 1
         waited = self._clock() - self._last
         every = min(_FEWEST_BETWEEN, self._every) if waited >= _LONGEST_GAP else self._every
@@ -84,7 +85,7 @@ class _Sampler:
 
 class _Version(NamedTuple):
     value: int
-    """The hash of what was written: values may be large."""
+    """The hash of the written value, which may be large."""
     began: int
     ended: int
 
@@ -112,7 +113,7 @@ class ReservedKeys(Rule):
 
     @staticmethod
     def suits(spec: LoadSpec) -> bool:
-        """Say whether a load overwrites keys, and can write others instead."""
+        """Return whether a workload overwrites keys and can redirect writes to other keys."""
         meanings = [spec.operations[name].meaning for name in spec.mix if spec.mix[name]]
         return any(map(_is_movable, meanings)) and any(m.verb in _OVERWRITES for m in meanings)
 
@@ -152,13 +153,13 @@ class ReservedKeys(Rule):
             self._versions.setdefault(key, deque(maxlen=_VERSIONS)).append(version)
 
     def _is_behind(self, key: Hashable, found: Any, began: int) -> bool:
-        """Say whether a read found what an acknowledged write had replaced before it began."""
+        """Return whether a read found a value that was overwritten before the read began."""
         versions = self._versions.get(key, ())
         latest = max((each.began for each in versions if each.ended < began), default=None)
         if latest is None:
             return False
         if found is None:
-            # A delete that is still under way may explain it.
+            # A delete that is still in flight may explain it.
             return not self._deletes
         value = hash(canonical(found))
         ended = max((each.ended for each in versions if each.value == value), default=inf)
@@ -182,7 +183,7 @@ class ReservedElements(Rule):
         return drawn
 
     def keeps(self, process: int) -> bool:
-        """Say whether the operation that a process has under way adds a reserved element."""
+        """Return whether the operation that a process has in flight adds a reserved element."""
         return process in self._kept
 
     def ended(self, drawn: Drawn, process: int, reply: Reply) -> None:
@@ -196,7 +197,7 @@ def _verb(spec: LoadSpec, name: str) -> str:
 
 
 def _is_movable(meaning: Meaning) -> bool:
-    """Say whether an operation stores a value for good, and works on any key."""
+    """Return whether an operation stores a value permanently and works on any key."""
     stores = meaning.verb == "write" or meaning.verb in _ADDS
     keyed = meaning.key is not None and not VALUES.isdisjoint(meaning.roles)
     return stores and keyed and not {"token", "ttl"} & set(meaning.roles)

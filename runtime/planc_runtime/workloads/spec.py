@@ -1,4 +1,4 @@
-"""A workload with every number settled: what `drive` needs to know, and nothing of the plan."""
+"""Fully evaluated workload settings, which `drive` uses independently of the plan."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ from planc_vocabulary import Meaning, by_names
 
 @dataclass(frozen=True, slots=True)
 class Ramp:
-    """A rate that changes evenly from `start` to `end` (operations per second) in `over` seconds.
+    """A rate that changes linearly from `start` to `end` (operations per second) in `over` seconds.
 
-    After `over` it stays at `end`. A constant rate is `Ramp(r, r)`.
+    After `over`, it stays at `end`. A constant rate is `Ramp(r, r)`.
     """
 
     start: float
@@ -38,12 +38,12 @@ class Ramp:
         ramped = self.due(self.over) if self.over > 0 else 0.0
         if count >= ramped:
             if self.end <= 0:
-                raise ValueError("the rate has fallen to nothing")
+                raise ValueError("the rate has fallen to zero")
             return self.over + (count - ramped) / self.end
         if count <= 0:
             return 0.0
-        # Of the two forms of the root the one that divides by no slope, which may be next to
-        # nothing; rounding can take what is left of a rate that falls to nothing below it.
+        # This form of the quadratic root avoids dividing by the slope, which may be almost zero.
+        # Rounding can make the discriminant negative when the rate falls to zero.
         slope = (self.end - self.start) / self.over
         left = max(0.0, self.start * self.start + 2 * slope * count)
         return 2 * count / (self.start + math.sqrt(left))
@@ -61,7 +61,7 @@ class KeySpace:
     distribution: str = "uniform"
     parameter: float = 0.99
     name: str = ""
-    """What the names of the keys begin with; empty: the load's own name."""
+    """The prefix of the key names. If it is empty, the workload's name is used."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,17 +71,19 @@ class ValueShape:
     low: int | None = None
     high: int | None = None
     generated: Sequence[Any] = ()
-    """What is written instead, one after the other and then from the beginning."""
+    """Pregenerated values that are written instead, in a cycle."""
 
 
 @dataclass(frozen=True, slots=True)
 class OperationShape:
-    """An operation of the client, and what its parameters mean: that says what to put there."""
+    """A client operation and the roles of its parameters, which determine the generated
+    arguments.
+    """
 
     name: str
     parameters: tuple[str, ...]
     means: Meaning | None = None
-    """None: what its names say."""
+    """None means that the semantics are inferred from the names."""
 
     @property
     def meaning(self) -> Meaning:
@@ -90,7 +92,7 @@ class OperationShape:
 
 @dataclass(frozen=True, slots=True)
 class StepShape:
-    """What transactions are made of: from `low` to `high` steps, by shares that sum to 1."""
+    """The shape of transactions: `low` to `high` steps, with weights that sum to 1."""
 
     low: int = 1
     high: int = 4
@@ -104,9 +106,9 @@ class Reservation:
     first: int
     last: int
     sampled: bool = True
-    """Whether keys are reserved and held throughout the run. Otherwise only one write is kept."""
+    """True if keys are reserved and held throughout the run. Otherwise only one write is kept."""
     pause: float = 0.0
-    """Least number of seconds between two reserved keys."""
+    """Minimum number of seconds between two reserved keys."""
     rejected: list[str] = field(default_factory=list)
     """The load enters its reserved keys here if the store accepts only the declared ones."""
 
@@ -123,22 +125,24 @@ class LoadSpec:
     """Share of each operation; the shares sum to 1."""
     clients: int = 1
     rate: Ramp | None = None
-    """None: closed loop."""
+    """None selects a closed loop."""
     think: float = 0.0
-    """Seconds between an answer and the next request of a client, closed loop only."""
+    """Seconds between a response and the client's next request, in a closed loop."""
     keys: KeySpace = field(default_factory=KeySpace)
     values: ValueShape = field(default_factory=ValueShape)
     steps: StepShape = field(default_factory=StepShape)
     limit: int | None = None
-    """Stop after so many operations."""
+    """Maximum number of operations."""
     timeout: float = 5.0
-    """An operation that found no free client for so long is given up before it is sent."""
+    """Seconds after which an operation that has found no free client is dropped unsent."""
     part: int = 0
     parts: int = 1
-    """Where processes share a load: of the operations of all, every so many are this one's."""
+    """The number of processes that share the workload. This one sends every `parts`-th
+    operation.
+    """
     reservation: Reservation | None = None
     backlog: bool = False
-    """Whether the load keeps messages in a queue."""
+    """True if the workload keeps a backlog of messages in a queue."""
     grants: Grants | None = None
     """Shared by the loads of a scenario that acquires locks."""
 

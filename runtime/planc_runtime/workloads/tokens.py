@@ -1,7 +1,8 @@
-"""Fills the `token` of guarded writes with fencing tokens that `acquire` returned.
+"""Workload rule that fills the `token` of guarded writes with fencing tokens from `acquire`.
 
-A client keeps its tokens after it has lost the lock, as a paused process does. So the load sends
-stale tokens, which is the only way to see whether the guarded resource refuses them.
+A client keeps its tokens after it has lost the lock, as a paused process does. The workload
+therefore sends stale tokens, which is the only way to test whether the guarded resource rejects
+them.
 """
 
 from __future__ import annotations
@@ -20,7 +21,7 @@ from planc_runtime.workloads.spec import Grants, LoadSpec
 _OLD = 4
 """Every fourth write carries the token before the client's latest one."""
 _NO_TOKEN = 0
-"""Older than any grant. A made-up token that is too great would fence off the real holders."""
+"""Older than any grant. A fabricated token that is too high would fence off the real holders."""
 
 
 class Tokens(Rule):

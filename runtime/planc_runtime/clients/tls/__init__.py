@@ -1,1 +1,1 @@
-"""TLS: an authority for each scenario, handshakes on any loop, and what went wrong in words."""
+"""TLS support: a per-scenario certificate authority, handshakes and error descriptions."""

@@ -14,15 +14,15 @@ if TYPE_CHECKING:
     from cryptography import x509
 
 _BEGIN, _PAST, _FUTURE = (datetime.datetime(year, 1, 1) for year in (2000, 2001, 2049))
-"""No clock is asked: those of nodes may be wrong on purpose, and that of a simulation always is."""
+"""Validity dates are fixed, because node clocks may be skewed and the simulator's is virtual."""
 _ELSEWHERE = ("somebody-else.invalid",)
 
 
 class Authority:
     def __init__(self, *, steady: bool = False) -> None:
-        """`steady` makes signatures of one length, for runs that have to be the same byte for byte.
+        """`fixed_length` uses Ed25519, whose signatures have a constant length.
 
-        The key that this takes, Ed25519, is one that not every server can read.
+        Byte-for-byte reproducible runs need this, but not every server supports Ed25519.
         """
         try:
             import cryptography  # noqa: F401
@@ -45,15 +45,15 @@ class Authority:
         return ec.generate_private_key(ec.SECP256R1())
 
     def certify(self, key: Any, name: str, places: Iterable[str] = ()) -> str:
-        """Return a certificate in a name, which also holds for some hosts and addresses."""
+        """Issue a certificate for a common name and optional host names and IP addresses."""
         return _pem(self._signed(_name(name), key, places, _FUTURE))
 
     def outdated(self, key: Any, name: str, places: Iterable[str] = ()) -> str:
-        """Return a certificate whose time is over."""
+        """Issue an expired certificate."""
         return _pem(self._signed(_name(name), key, places, _PAST))
 
     def misnamed(self, key: Any) -> str:
-        """Return a certificate that holds for nobody here."""
+        """Issue a certificate for a name that no node has."""
         return _pem(self._signed(_name(_ELSEWHERE[0]), key, _ELSEWHERE, _FUTURE))
 
     def _signed(
@@ -92,7 +92,7 @@ class Authority:
 
 
 def key_text(key: Any) -> str:
-    """Return a private key as servers read it, without a password."""
+    """Serialize a private key as unencrypted PEM."""
     from cryptography.hazmat.primitives import serialization as s
 
     form = s.PrivateFormat.PKCS8

@@ -1,4 +1,4 @@
-"""What a failed handshake means, in words of a plan and not of OpenSSL."""
+"""TLS handshake errors, and their translation from OpenSSL codes into plain descriptions."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _REFUSALS = {
     "HANDSHAKE_FAILURE": "the server finds no terms that both sides accept",
     "UNRECOGNIZED_NAME": "the server does not know the name that it is asked for",
 }
-"""What a server says before it gives up a handshake (RFC 8446, 6.2)."""
+"""Descriptions of the alerts with which a server aborts a handshake (RFC 8446, 6.2)."""
 _OURS = {
     "WRONG_VERSION_NUMBER": "the server does not speak TLS",
     "RECORD_LAYER_FAILURE": "the server does not speak TLS",
@@ -38,7 +38,7 @@ _EXPIRED, _OTHER_NAME, _OTHER_ADDRESS = 10, 62, 64
 
 
 class NoHandshake(NotSent):
-    """Who is there was not settled, so that nothing was asked; it would be the same next time."""
+    """The handshake failed, so no request was sent. A retry would fail in the same way."""
 
     lasting = True
 
@@ -48,7 +48,7 @@ class NoHandshake(NotSent):
 
 
 class LostEarly(NoAnswer):
-    """The server has closed a new connection, and said nothing. Many do that to refuse a client."""
+    """The server closed a new connection without sending data, as many do to reject a client."""
 
     word = "connection lost right after the TLS handshake: perhaps for want of a certificate"
 
@@ -58,22 +58,23 @@ class UncleanClose(NoAnswer):
 
 
 def is_refusal(trouble: BaseException | None) -> TypeGuard[ssl.SSLError]:
-    """Say whether this is the word of a server that has not accepted a handshake.
+    """Return whether an error is a server alert that rejects the handshake.
 
-    With TLS 1.3 it comes when the client believes that all is well, and may have sent a request.
+    With TLS 1.3, the alert arrives after the client has finished its handshake and may have sent a
+    request.
     """
     return isinstance(trouble, ssl.SSLError) and _refusal(trouble) is not None
 
 
 def reason_of(trouble: OSError, terms: Terms | None) -> str:
-    """Say what went wrong with a handshake on some terms."""
+    """Describe why a handshake with the given settings failed."""
     shown = terms is not None and terms.cert is not None
     if isinstance(trouble, ssl.SSLCertVerificationError):
         return _distrust(trouble)
     if not isinstance(trouble, ssl.SSLError):
         return os.strerror(trouble.errno).lower() if trouble.errno else str(trouble)
     if (word := _refusal(trouble)) is not None:
-        # Servers without TLS 1.3 have no word of its own for a certificate that is missing.
+        # Before TLS 1.3, there is no specific alert for a missing certificate.
         wanted = not shown and word in ("BAD_CERTIFICATE", "HANDSHAKE_FAILURE")
         return _REFUSALS["CERTIFICATE_REQUIRED" if wanted else word]
     said = trouble.reason or str(trouble)
@@ -81,7 +82,7 @@ def reason_of(trouble: OSError, terms: Terms | None) -> str:
 
 
 def failure_text(error: BaseException, terms: Terms | None) -> str:
-    """Say why a request got no response, without addresses and error numbers."""
+    """Describe why a request got no response, without addresses and error numbers."""
     if isinstance(error, NotSent | NoAnswer) and error.word not in (NoAnswer.word, *_UNSPECIFIC):
         return error.word
     if isinstance(error, NotSent) and error.__cause__ is not None:

@@ -1,7 +1,7 @@
-"""TLS between a connection and its protocol, on any event loop.
+"""TLS layer between a transport and its protocol, for any event loop.
 
-asyncio's own costs more than the rest of a load, and cannot lie on connections that share one watch
-(`plugs`).
+asyncio's implementation costs more than the rest of a workload, and it cannot wrap the connections
+of `epoll_transport`.
 """
 
 from __future__ import annotations
@@ -21,11 +21,11 @@ from planc_runtime.clients.tls.reasons import (
 from planc_runtime.clients.tls.terms import Terms
 
 _MOST = 1 << 18
-"""Bytes that are taken at a time; a record has 16 KiB."""
+"""Maximum read size in bytes. A TLS record has at most 16 KiB."""
 
 
 async def connect_secured(inner: Talks, terms: Terms, host: str, port: int | None) -> None:
-    """Connect a protocol, and return when hands are shaken; raises OSError and NoHandshake."""
+    """Connect a protocol and complete the handshake. Raises OSError or HandshakeFailed."""
     secured = Secured(inner, terms, host)
     try:
         await connect(lambda: secured, host, port)
@@ -36,20 +36,22 @@ async def connect_secured(inner: Talks, terms: Terms, host: str, port: int | Non
 
 
 class Secured(asyncio.Protocol):
-    """Plays the protocol to the network, and the network to the protocol."""
+    """Adapter that acts as a protocol towards the network and as a transport towards its
+    protocol.
+    """
 
     def __init__(self, inner: Talks, terms: Terms, host: str) -> None:
         self.ready: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        """Done when hands are shaken; NoHandshake says why not."""
+        """Completes after the handshake, or fails with HandshakeFailed."""
         self._inner = inner
         self._terms = terms
         self._in, self._out = ssl.MemoryBIO(), ssl.MemoryBIO()
         self._tls = terms.context().wrap_bio(self._in, self._out, server_hostname=host)
         self._network: Any = None
         self._answered = False
-        """Whether the other side has said anything but its part of the handshake."""
+        """True once the peer has sent application data."""
 
-    # --- what the protocol knows as its transport -------------------------------------------------
+    # The following methods form the transport interface for the inner protocol.
 
     def write(self, data: bytes) -> None:
         self._tls.write(data)
@@ -59,7 +61,7 @@ class Secured(asyncio.Protocol):
         if self._network is not None:
             self._network.abort()
 
-    # --- what the network calls -------------------------------------------------------------------
+    # The following methods implement asyncio.Protocol.
 
     def connection_made(self, transport: Any) -> None:
         self._network = transport
@@ -89,7 +91,7 @@ class Secured(asyncio.Protocol):
         except ssl.SSLWantReadError:
             self._flush()
         except ssl.SSLError as trouble:
-            # The server is told why, too.
+            # Send the alert, so that the server also learns the reason.
             self._flush()
             self._fail(reason_of(trouble, self._terms))
             self._network.abort()
@@ -107,7 +109,7 @@ class Secured(asyncio.Protocol):
             self.ready.set_exception(NoHandshake(reason))
 
     def _read(self) -> None:
-        """Hand on what has come, all of it at once."""
+        """Decrypt all buffered data and pass it on in one call."""
         parts, over = [], False
         try:
             while data := self._tls.read(_MOST):

@@ -1,4 +1,4 @@
-"""asyncio's own streams, with or without TLS."""
+"""Helper that opens asyncio streams with or without TLS."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from planc_runtime.clients.tls.terms import Terms
 async def open_streams(
     address: str, port: int | None, tls: Terms | None, *, limit: int = 1 << 16
 ) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
-    """Connect to an address; raises OSError, and NoHandshake where somebody is there."""
+    """Connect to an address. Raises OSError, or HandshakeFailed if only the handshake fails."""
     if tls is None:
         return await asyncio.open_connection(address, port, limit=limit)
     try:

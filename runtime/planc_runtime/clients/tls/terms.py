@@ -1,4 +1,4 @@
-"""How one side shakes hands: whom it trusts, what it shows, and which version it speaks."""
+"""TLS configuration of a client: trusted authority, certificate and protocol version."""
 
 from __future__ import annotations
 
@@ -11,38 +11,40 @@ from pathlib import Path
 
 @dataclass(frozen=True, slots=True)
 class Terms:
-    """Paths of files; `endpoint.tls` of a client in Python."""
+    """TLS file paths and version. Python clients receive this as `endpoint.tls`."""
 
     ca: str
-    """The certificate of the authority that is trusted."""
+    """The certificate of the trusted authority."""
     cert: str | None = None
-    """What is shown when somebody asks who this is; None: nothing."""
+    """The client certificate, or None if the client presents none."""
     key: str | None = None
     version: str | None = None
-    """The only one that is spoken, such as "1.2"."""
+    """The only permitted protocol version, such as "1.2"."""
 
     def context(self) -> ssl.SSLContext:
-        """Return what Python's own libraries take as `ssl`."""
+        """Return an SSLContext for the `ssl` argument of Python libraries."""
         return _context(self, self.authority())
 
     def authority(self) -> str:
-        """Return the certificate that is trusted: the next scenario has another one, here too."""
+        """Read the trusted certificate. The next scenario writes a different one to the same
+        path.
+        """
         return Path(self.ca).read_text("ascii")
 
 
 @lru_cache(maxsize=64)
 def _context(terms: Terms, authority: str) -> ssl.SSLContext:
-    """Making one costs as much as 30 requests."""
+    """Build a context. It is cached because building one costs as much as 30 requests."""
     context = ssl.create_default_context(cadata=authority)
     if terms.cert is not None:
         context.load_cert_chain(terms.cert, terms.key)
     if terms.version is not None:
         version = ssl.TLSVersion[f"TLSv{terms.version.replace('.', '_')}".removesuffix("_0")]
         if version < ssl.TLSVersion.TLSv1_2:
-            # What is out of use is refused by OpenSSL itself, unless it is told to allow it.
+            # OpenSSL rejects obsolete versions at its default security level.
             context.set_ciphers("ALL:@SECLEVEL=0")
         with warnings.catch_warnings():
-            # That is known, and why the plan asks for it.
+            # The plan requests the deprecated version deliberately.
             warnings.simplefilter("ignore", DeprecationWarning)
             context.minimum_version = context.maximum_version = version
     return context

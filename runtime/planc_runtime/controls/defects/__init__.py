@@ -1,4 +1,4 @@
-"""The implementation of each control."""
+"""Registry of the defect class that implements each control."""
 
 from __future__ import annotations
 

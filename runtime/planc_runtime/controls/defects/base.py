@@ -17,7 +17,7 @@ from planc_vocabulary.controls.catalog import CONTROLS
 from planc_vocabulary.controls.settings import ControlSettings
 
 _ROUND_TRIP = 0.001
-"""The least time that an invented response takes. A closed loop would otherwise never yield."""
+"""Minimum duration of a synthetic response. A closed loop would otherwise never yield."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,7 +35,7 @@ class Defect:
     """Passes everything through unchanged. Subclasses override the hooks that they need."""
 
     idle = "no request was affected"
-    """Why the control is not applied if it has had no effect."""
+    """The reason to report if the defect has had no effect."""
 
     def __init__(self, settings: ControlSettings, run: Run) -> None:
         self.settings = settings
@@ -47,13 +47,13 @@ class Defect:
         self._successes: dict[str, tuple[Reply, float]] = {}
 
     async def nodes_ready(self, nodes: Sequence[ControlledNode]) -> None:
-        """Called when the nodes of new clusters are ready."""
+        """React when the nodes of new clusters are ready."""
 
     async def fault_injected(self, fault: ActiveFault) -> None:
-        """Called after each fault has been applied."""
+        """React after a fault has been injected."""
 
     async def finish(self) -> None:
-        """Called after the last expectation."""
+        """Clean up after the last expectation."""
 
     def neutralized(self) -> str:
         """Return why the effects did not produce the defect, or an empty string if they did."""
@@ -67,7 +67,7 @@ class Defect:
         return await self.send(request)
 
     def observe(self, request: Request, reply: Reply) -> None:
-        """Called with every request and the response that its client receives."""
+        """Observe a request and the response that its client receives."""
 
     async def handle(self, request: Request) -> Reply:
         reply = await (self.alter(request) if self.applies_to(request) else request.send())
@@ -75,7 +75,7 @@ class Defect:
         return reply
 
     async def send(self, request: Request) -> Reply:
-        """Send a request, and keep a successful response as the model for invented ones."""
+        """Send a request, and keep a successful response as the model for synthetic ones."""
         start = self.now()
         reply = await request.send()
         if succeeded(reply):
@@ -111,7 +111,7 @@ def succeeded(reply: Reply) -> bool:
 
 
 def response_fields(status: int, text: str) -> dict[str, Any]:
-    """Return the fields of an invented response, for a plan that looks at them."""
+    """Return the fields of a synthetic response, for a plan that inspects them."""
     return {"status": status, "code": status, "headers": {}, "text": text, "json": {}}
 
 

@@ -125,7 +125,7 @@ class NoRecovery(Defect):
         for node in self.run.patients():
             node.held_down = True
         await _kill_all(self.run)
-        self.run.note("the control no-recovery has stopped all nodes for good")
+        self.run.note("the control no-recovery has stopped all nodes permanently")
 
 
 class IsolatedReplicas(Defect):
