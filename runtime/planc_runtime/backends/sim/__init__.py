@@ -1,6 +1,6 @@
-"""The backend `sim`: a deterministic event loop with virtual time and an in-memory network.
+"""The `sim` backend: a deterministic event loop with virtual time and an in-memory network.
 
-Ordinary asyncio code runs in it unmodified. docs/internals/simulator.md tells how the parts fit.
+It runs ordinary asyncio code unmodified. docs/internals/simulator.md describes its design.
 """
 
 from planc_runtime.backends.sim.backend import SimBackend

@@ -1,4 +1,4 @@
-"""The backend `sim`: a scenario as a function of its plan, its code and its seed."""
+"""Entry point of the `sim` backend. A run depends only on its plan, its code and its seed."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from planc_runtime.interfaces.backend import Settings, World
 T = TypeVar("T")
 
 _ATTEMPTS = 3
-"""How often a deadlocked scenario is cancelled, each time in the hope that it tidies up."""
+"""Number of times that a deadlocked scenario is cancelled, so that its cleanup can finish."""
 
 
 class SimBackend:
@@ -31,15 +31,15 @@ class SimBackend:
     def execute(self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
         """Run `main(world)` in virtual time.
 
-        Raises Deadlock when nothing is scheduled while main still waits (main is cancelled first,
-        so that it can tidy up), and Livelock when virtual time does not advance.
+        Raises Deadlock if nothing is scheduled while `main` still waits; `main` is cancelled first
+        so that it can clean up. Raises Livelock if virtual time does not advance.
         """
         with install(), dataclasses_compiled_once(), GARBAGE.in_turn():
             return _execute(settings, main)
 
 
 def _execute(settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
-    """Make a world, run `main` in it, and keep nothing of it."""
+    """Create a world, run `main` in it, and dispose of it."""
     traced = os.environ.get(tracing.WANTED)
     loop = tracing.TracedLoop(settings.directory / tracing.NAME) if traced else SimLoop()
     world = SimWorld(settings, loop)
@@ -54,7 +54,7 @@ def _execute(settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
 
 
 def _run(loop: SimLoop, world: SimWorld, main: Callable[[World], Awaitable[T]]) -> T:
-    """Run the loop until main is done; when the loop itself fails, cancel main and go on."""
+    """Run the loop until `main` finishes. If the loop itself fails, cancel `main` and continue."""
     task = loop.create_task(_in_world(world, main), name="scenario")
     trouble: BaseException | None = None
     for _ in range(_ATTEMPTS):

@@ -1,7 +1,8 @@
-"""Tasks of nodes that died in the background: nobody has asked how they ended.
+"""Detection of node tasks that failed with an exception that was never retrieved.
 
-asyncio says so only when the last reference to a task is gone, which is often never. Here the tasks
-are looked through once in a virtual second, and those that nobody has asked until the end are told.
+asyncio reports such a task only when it is garbage collected, which often never happens. The
+simulator scans the tasks once per virtual second, and reports those whose exception is still
+unretrieved when their process ends.
 """
 
 from __future__ import annotations
@@ -16,25 +17,25 @@ if TYPE_CHECKING:
     from planc_runtime.backends.sim.process import Process
 
 PAUSE = 1.0
-"""Virtual seconds between two looks."""
+"""Virtual seconds between two scans."""
 
 
 class Background:
-    """What is known of the dead tasks of one world."""
+    """Tracks the failed tasks of one world."""
 
     def __init__(self) -> None:
         self.told: list[str] = []
-        """A sentence for each."""
+        """Remarks for the report, one per failed task or other notable event."""
         self._seen: dict[SimTask[Any], float] = {}
-        """By when it was dead."""
+        """The time at which each failure was first seen."""
 
     def look(self, now: float) -> None:
-        """Note those that have died since the last look."""
+        """Record the tasks that have failed since the last scan."""
         for task in _dead():
             self._seen.setdefault(task, now)
 
     def tell(self, process: Process, now: float) -> None:
-        """Tell of the tasks of a process whose end has come, in its log too."""
+        """Report the failed tasks of an ending process, in the remarks and in its log."""
         self.look(now)
         for task in [task for task in self._seen if task.process is process]:
             by = self._seen.pop(task)
@@ -43,7 +44,7 @@ class Background:
                 self.note(process, task, task.exception(), by)
 
     def note(self, process: Process, task: Any, trouble: BaseException | None, by: float) -> None:
-        """Write down that a task has died of an exception."""
+        """Report that a task failed with an exception."""
         if trouble is None or isinstance(trouble, ProcessGone):
             return
         said = "".join(traceback.format_exception_only(trouble)).strip()
@@ -51,11 +52,11 @@ class Background:
         told = f"the background task {name} of {process.name} died by {by:.3f} s: {said}"
         self.told.append(told)
         stack = "".join(traceback.format_exception(trouble))
-        process.say(f"planc: {told}; nobody had asked how it ended\n{stack}")
+        process.say(f"planc: {told}; its exception was never retrieved\n{stack}")
 
 
 def _dead() -> list[SimTask[Any]]:
-    """Return the tasks of nodes that ended by an exception, in order of creation."""
+    """Return the node tasks that have an unretrieved exception, in creation order."""
     return sorted((task for task in made() if _unasked(task) and task.process.is_node), key=hash)
 
 

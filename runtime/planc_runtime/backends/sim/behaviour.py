@@ -1,7 +1,7 @@
-"""What differs between the versions of the simulator.
+"""Feature switches for the versions of the simulator.
 
 Saved findings pin a seed. A change that alters what a seed does to a working service therefore
-needs a new version and a switch here; the older versions keep their behaviour.
+needs a new version and a switch here. Older versions keep their behaviour.
 """
 
 from __future__ import annotations

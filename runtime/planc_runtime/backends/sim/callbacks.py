@@ -1,8 +1,8 @@
-"""What the simulated loop schedules: callbacks that know whose they are and when they are due.
+"""Callback and timer handles of the simulated event loop.
 
-asyncio's own handles carry a context but no owner, and its timer heap breaks ties arbitrarily. Here
-every callback belongs to one process, so that a kill can drop it and a pause can hold it back, and
-it carries the virtual instant it is due at, apart from the time that its owner's clock will show.
+asyncio's handles have a context but no owner, and its timer heap breaks ties arbitrarily. Here
+every callback belongs to one process, so a kill can drop it and a pause can hold it. Its due time
+is in virtual time, independent of its owner's clock.
 """
 
 from __future__ import annotations
@@ -16,10 +16,10 @@ if TYPE_CHECKING:
 
 
 class Callback:
-    """A callback of one process; what `call_soon` and `call_at` return.
+    """A callback of one process, as returned by `call_soon` and `call_at`.
 
-    It has the methods of asyncio's handles without being one: millions are made, and theirs cost
-    several times as much to make.
+    It has the methods of asyncio.Handle but does not inherit from it, because a run creates
+    millions and asyncio's are several times as expensive.
     """
 
     __slots__ = ("args", "call", "context", "dropped", "due", "process", "queued")
@@ -39,14 +39,14 @@ class Callback:
         self.process = process
         self.due = due
         self.queued = queued
-        """Whether it stands in the loop's heap of timers."""
+        """True while it is in the loop's timer heap."""
         self.dropped = False
 
     def cancel(self) -> None:
         if self.dropped:
             return
         self.dropped = True
-        # A cancelled timer may wait long; what it would have called need not live so long.
+        # A cancelled timer may stay in the heap for long, so release what it references.
         self.call = _nothing
         self.args = ()
         if self.queued:
@@ -56,7 +56,7 @@ class Callback:
         return self.dropped
 
     def when(self) -> float:
-        """The time that the owner's monotonic clock will show."""
+        """Return the due time on the owner's monotonic clock."""
         return self.process.machine.clock.monotonic(self.due)
 
     def __repr__(self) -> str:
@@ -64,10 +64,10 @@ class Callback:
 
 
 class Timer(Callback):
-    """A callback due when its owner's clock shows a time, however fast that clock runs."""
+    """A callback that is due by its owner's clock, whatever that clock's drift."""
 
     __slots__ = ()
 
 
 def _nothing() -> None:
-    """Stand in for the callback of a cancelled timer."""
+    """Do nothing. This replaces the callback of a cancelled timer."""

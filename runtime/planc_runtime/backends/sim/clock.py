@@ -1,31 +1,30 @@
-"""The clocks of one simulated machine, as functions of the virtual time of the world.
+"""Monotonic and wall clocks of a simulated host, as functions of virtual time.
 
-Two clocks, as on a real machine: the monotonic one counts from the machine's boot and never goes
-back; the wall clock can be wrong (`offset`) and can be set. A drift makes both run fast or slow,
-timers included, since a machine sleeps by the same crystal.
+The monotonic clock counts from boot and never goes back. The wall clock can have an `offset`. Drift
+changes the rate of both clocks and of the host's timers, as a bad oscillator does.
 """
 
 from __future__ import annotations
 
 EPOCH = 1_767_225_600.0
-"""The wall clock at the beginning of every world: 2026-01-01 00:00:00 UTC."""
+"""The wall clock time at the start of every simulation: 2026-01-01 00:00:00 UTC."""
 
 
 class Clock:
-    """Convert between virtual time and what one machine believes the time to be."""
+    """Converts between virtual time and one host's clocks."""
 
     __slots__ = ("_gained", "anchor", "base", "drift", "offset", "reads")
 
     def __init__(self, boot: float = 0.0) -> None:
         self.anchor = 0.0
-        """The virtual instant at which the clock began to run at its present rate."""
+        """The virtual time at which the clock began to run at its current rate."""
         self.base = boot
-        """What the monotonic clock showed then."""
+        """The monotonic clock's value at `anchor`."""
         self._gained = 0.0
         self.drift = 0.0
         self.offset = 0.0
         self.reads = 0
-        """How often a program was told the wall clock, or a timer went by a clock that drifts."""
+        """Number of wall clock reads, plus monotonic clock reads under drift."""
 
     def monotonic(self, virtual: float) -> float:
         if self.drift:
@@ -37,22 +36,22 @@ class Clock:
         return EPOCH + virtual + self.offset + self.gained(virtual)
 
     def gained(self, virtual: float) -> float:
-        """Seconds by which drift has moved the wall clock."""
+        """Return the seconds by which drift has moved the wall clock."""
         return self._gained + (virtual - self.anchor) * self.drift
 
     def span(self, seconds: float) -> float:
-        """Virtual seconds that pass while this machine counts `seconds`."""
+        """Return the virtual seconds that pass while this host counts `seconds`."""
         return seconds / (1.0 + self.drift) if self.drift else seconds
 
     def virtual(self, monotonic: float) -> float:
-        """The virtual instant at which the monotonic clock shows `monotonic`."""
+        """Return the virtual time at which the monotonic clock shows `monotonic`."""
         return self.anchor + self.span(monotonic - self.base)
 
     def set_drift(self, drift: float, virtual: float) -> None:
-        """Change the rate from now on.
+        """Change the clock rate from now on.
 
-        With the drift gone the wall clock is right again (a time service has set it); the
-        monotonic clock keeps what it gained, for it must never jump.
+        When the drift is removed, the wall clock is corrected, as NTP would do. The monotonic clock
+        keeps what it gained, because it must never jump.
         """
         gained = self.gained(virtual)
         self.base = self.monotonic(virtual)

@@ -1,11 +1,11 @@
-"""Compiled code that is needed again: by the next incarnation, and by the next run.
+"""Bytecode cache that is shared by the incarnations of nodes and by forked runs.
 
-Each incarnation of a node executes its modules afresh, and gets code of its own: the interpreter
-writes into code what it has learned of the globals and classes that it meets, and of those every
-incarnation has its own. What is kept here is compiled code as bytes, from which copies are made.
+Each incarnation executes its modules again and needs its own code objects, because the interpreter
+specializes code for the globals and classes that it sees. The cache therefore stores marshalled
+code and returns copies.
 
-A process that forks for each run shares with its forks what any of them has compiled, and learns
-which installed packages they import.
+A fork server shares the cache with its children, and learns from it which installed packages they
+import.
 """
 
 from __future__ import annotations
@@ -23,24 +23,26 @@ from types import CodeType
 from typing import Any
 
 _ABOVE = 256
-"""Lower numbers of descriptors may be given to others in a fork."""
+"""Lowest descriptor number for the cache file. A forked child may reassign lower ones."""
 _LENGTH = struct.Struct("=I")
 
 
 class Compiled:
-    """Bytes of code by their key, which `marshal` can write: a text, a file's name and time."""
+    """Marshalled code by key. A key is any marshallable value, such as source text or file
+    stats.
+    """
 
     def __init__(self) -> None:
         self._codes: dict[Any, bytes] = {}
         self._file: int | None = None
-        """Where forks write what they have compiled, one record after the other."""
+        """Descriptor of the append-only file through which forked processes share records."""
         self._read = 0
         self._modules: dict[str, None] = {}
 
     def share(self) -> None:
-        """Share with processes that are forked from now on, and among them, where that is possible.
+        """Share the cache with processes that are forked from now on, and among them.
 
-        Where it is not, each of them compiles for itself.
+        If the shared file cannot be created, each process compiles for itself.
         """
         if self._file is not None:
             return
@@ -49,7 +51,7 @@ class Compiled:
             self._file = fcntl.fcntl(made, fcntl.F_DUPFD_CLOEXEC, _ABOVE)
 
     def code(self, key: Any, compiled: Callable[[], CodeType | None]) -> CodeType | None:
-        """Return a new copy of code, which is compiled where nobody has done it yet."""
+        """Return a fresh copy of the code for a key, compiling it on a cache miss."""
         if key not in self._codes:
             self._learn()
         if key not in self._codes:
@@ -59,25 +61,25 @@ class Compiled:
         return found
 
     def want(self, module: str) -> None:
-        """Tell who forks that runs import a module which they could have from him."""
+        """Ask the fork server to preload a module that runs import."""
         if module not in self._modules:
             self._modules[module] = None
             self._tell(module, None)
 
     def wanted(self) -> list[str]:
-        """Return the modules that runs have told of, in the order of their imports."""
+        """Return the modules that runs have asked to preload, in import order."""
         self._learn()
         return list(self._modules)
 
     def _learn(self) -> None:
-        """Read what others have written."""
+        """Read the records that other processes have appended."""
         if self._file is None:
             return
         while len(head := os.pread(self._file, _LENGTH.size, self._read)) == _LENGTH.size:
             (length,) = _LENGTH.unpack(head)
             record = os.pread(self._file, length, self._read + _LENGTH.size)
             if len(record) < length:
-                # Somebody is writing it.
+                # Another process is still writing this record.
                 return
             self._read += _LENGTH.size + length
             key, data = marshal.loads(record)
@@ -89,7 +91,7 @@ class Compiled:
     def _tell(self, key: Any, data: bytes | None) -> None:
         if self._file is not None:
             record = marshal.dumps((key, data))
-            # Without memory for it the next fork compiles it again.
+            # If the write fails, the next child compiles the code again.
             with contextlib.suppress(OSError):
                 os.write(self._file, _LENGTH.pack(len(record)) + record)
 
@@ -99,14 +101,14 @@ COMPILED = Compiled()
 
 @contextmanager
 def dataclasses_compiled_once() -> Iterator[None]:
-    """Compile the methods that `dataclass` writes once, and not for each incarnation."""
+    """Cache the methods that `dataclass` generates, so that incarnations do not recompile them."""
 
     def execute(text: str, *namespaces: dict[str, Any]) -> None:
         code = COMPILED.code(text, lambda: compile(text, "<string>", "exec", dont_inherit=True))
         assert code is not None
         exec(code, *namespaces)
 
-    # Seen by the functions of that module, before the built-in one.
+    # A module global shadows the builtin for the functions of that module.
     vars(dataclasses)["exec"] = execute
     try:
         yield

@@ -1,4 +1,4 @@
-"""The TCP handshake: from a connect() to two transports, or to the error that the kernel gives."""
+"""Simulated TCP handshake, which ends in a pair of transports or in the kernel's error."""
 
 from __future__ import annotations
 
@@ -20,14 +20,14 @@ if TYPE_CHECKING:
     from planc_runtime.backends.sim.loop import SimLoop
 
 ATTEMPTS = 7
-"""How often a SYN is sent, at 0, 1, 3, 7, 15, 31, 63 s; Linux gives up after 127 s."""
+"""Number of SYNs, sent at 0, 1, 3, 7, 15, 31 and 63 s. Linux gives up after 127 s."""
 ACCEPT_RETRY = 1.0
-"""Seconds that asyncio waits when it cannot accept for want of descriptors."""
+"""Seconds that asyncio waits before it retries an accept that failed with EMFILE."""
 _HEADERS = 66
 
 
 class Handshake:
-    """One connect(): await `connected` for the client's transport."""
+    """One connection attempt. `connected` resolves to the client's transport."""
 
     def __init__(self, loop: SimLoop, process: Process, address: str, port: int) -> None:
         self.loop = loop
@@ -61,7 +61,7 @@ class Handshake:
             self.loop.kernel_at(arrival, self._syn_arrived, self._target, now + timeout)
 
     def _syn_arrived(self, target: Machine, retry: float) -> None:
-        """At the server: refuse, or make both ends and answer."""
+        """Handle a SYN at the server: refuse it, or create both ends and respond."""
         if self.process.dead:
             return
         network, client = self.loop.network, self.process.machine
@@ -90,7 +90,7 @@ class Handshake:
         self.loop.at(answer, self._established, (near,), self.process.context, self.process)
 
     def _note(self, link: Link, sent: float, arrived: float | None, about: str) -> None:
-        """Tell of an attempt that comes to nothing; one that succeeds is followed by its data."""
+        """Log a failed attempt. A successful one is visible through its data."""
         if self.loop.network.messages.between_nodes(link):
             self.loop.network.messages.note(link, sent, arrived, b"", about)
 
@@ -128,7 +128,7 @@ class Handshake:
 
 
 def _flight(link: Any, now: float) -> float | None:
-    """When a single packet arrives; None when it is lost."""
+    """Return the arrival time of a single packet, or None if it is lost."""
     link.counts["sent"] += 1
     if link.cut or (link.lost and link.random.random() < link.lost):
         link.lose()
@@ -137,7 +137,7 @@ def _flight(link: Any, now: float) -> float | None:
 
 
 def accept(listener: Listener, transport: StreamTransport) -> None:
-    """Run in the server's process: give the connection its protocol."""
+    """Attach a protocol to a queued connection. This runs in the server's process."""
     loop = listener.process.loop
     if transport not in listener.queue:
         return
@@ -148,7 +148,7 @@ def accept(listener: Listener, transport: StreamTransport) -> None:
     protocol = listener.factory()
     if listener.tls is not None:
         shaken: asyncio.Future[None] = loop.create_future()
-        # As with a real socket: a client that could not shake hands is nothing to a server.
+        # As with a real socket, a client's failed handshake is not an error for the server.
         shaken.add_done_callback(lambda done: done.cancelled() or done.exception())
         protocol = tls_protocol(loop, protocol, listener.tls, shaken, listener.tls_timeouts)
     transport.attach(protocol, copy_context(), listener.server)
@@ -156,7 +156,7 @@ def accept(listener: Listener, transport: StreamTransport) -> None:
 
 
 class _Telling(sslproto.SSLProtocol):
-    """Says why it gives a handshake up: asyncio forgets to, other servers do not."""
+    """Sends the TLS alert when a handshake fails. Real servers do this, but asyncio does not."""
 
     _process_outgoing: Callable[[], None]
 
@@ -174,7 +174,7 @@ def tls_protocol(
     timeouts: tuple[float | None, float | None],
     server_hostname: str | None = None,
 ) -> Any:
-    """Put asyncio's own TLS between a transport and a protocol."""
+    """Insert asyncio's TLS layer between a transport and a protocol."""
     protocol_type: Any = _Telling
     return protocol_type(
         loop,

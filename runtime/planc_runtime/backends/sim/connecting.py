@@ -1,4 +1,4 @@
-"""The part of the loop's interface that opens things: connections, servers, UDP endpoints."""
+"""Event loop mixin that creates TCP connections, servers and UDP endpoints."""
 
 from __future__ import annotations
 
@@ -42,20 +42,18 @@ else:
 
 
 class Connecting(_Base):
-    """Mixed into SimLoop."""
+    """The networking methods of SimLoop."""
 
     def __init__(self) -> None:
         super().__init__()
         self._connected: WeakKeyDictionary[Any, StreamTransport] = WeakKeyDictionary()
-        """Connections made through a socket of the caller's, until they get a protocol."""
+        """Connections made through a caller's socket that do not have a protocol yet."""
         self._prebound: WeakKeyDictionary[Any, Listener] = WeakKeyDictionary()
-        """The ports that programs have bound with sockets of their own."""
+        """The ports that programs have bound with their own sockets."""
 
     def process(self) -> Process:
-        """The process whose code runs now."""
+        """Return the process whose code is running."""
         return PROCESS.get() or self.controller
-
-    # --- names --------------------------------------------------------------------------------
 
     async def getaddrinfo(  # type: ignore[override]
         self,
@@ -75,8 +73,6 @@ class Connecting(_Base):
     async def getnameinfo(self, sockaddr: Any, flags: int = 0) -> tuple[str, str]:
         return names.reverse(self.network, sockaddr[0]), str(sockaddr[1])
 
-    # --- TCP ----------------------------------------------------------------------------------
-
     async def create_connection(
         self,
         protocol_factory: Callable[[], Any],
@@ -92,7 +88,7 @@ class Connecting(_Base):
         ssl_shutdown_timeout: float | None = None,
         **_ignored: Any,
     ) -> tuple[Any, Any]:
-        """Connect as asyncio does; the addresses of a name are tried one after the other."""
+        """Connect as asyncio does, trying the addresses of a name in order."""
         if sock is not None:
             transport = self._connected.pop(sock)
             transport.sock.inherit(sock)
@@ -151,7 +147,7 @@ class Connecting(_Base):
         start_serving: bool = True,
         **_ignored: Any,
     ) -> Any:
-        """Bind in the running process; None and wildcards mean all addresses of its machine."""
+        """Bind in the running process. None and wildcards mean all addresses of its host."""
         process = self.process()
         if process.machine.denies_descriptor():
             raise OSError(errno.EMFILE, os.strerror(errno.EMFILE))
@@ -173,7 +169,7 @@ class Connecting(_Base):
         return server
 
     def _bind(self, hosts: list[str | None], port: Any, reuse: Reuse) -> Places:
-        """Bind every address of the hosts, or none."""
+        """Bind every address of the host names. If one fails, release them all."""
         process = self.process()
         places = Places(process)
         passive: Any = {"type": socket.SOCK_STREAM, "flags": socket.AI_PASSIVE}
@@ -189,7 +185,7 @@ class Connecting(_Base):
         return places
 
     def bind_socket(self, sock: socket.socket, host: Any, port: int) -> Listener:
-        """Hold a port for a program's own socket, until that is closed or collected."""
+        """Reserve a port for a program's own socket until the socket is closed or collected."""
         listener = self._prebound[sock] = self._bind(_hosts(host), port, reuse_of(sock)).taken[0]
         listener.watch = ref(sock, lambda _: listener.close())
         return listener
@@ -198,7 +194,7 @@ class Connecting(_Base):
         return self._prebound.get(sock)
 
     def _take_over(self, sock: socket.socket) -> Places:
-        """Return the port of a program's own socket, which now belongs to a server."""
+        """Transfer the port of a program's own socket to a server."""
         if sock not in self._prebound:
             host, port = sock.getsockname()[:2]
             return self._bind([host], port, reuse_of(sock))
@@ -210,7 +206,7 @@ class Connecting(_Base):
     def _start_serving(
         self, factory: Any, sock: Any, tls: Any, server: Any, backlog: int, *timeouts: float | None
     ) -> None:
-        """Called by asyncio's server object, for each of its sockets."""
+        """Start accepting on a socket. asyncio's Server calls this for each of its sockets."""
         listener = sock.owner
         listener.factory, listener.server, listener.tls = factory, server, tls
         listener.tls_timeouts = (timeouts[0], timeouts[1])
@@ -220,8 +216,6 @@ class Connecting(_Base):
 
     def _stop_serving(self, sock: Any) -> None:
         sock.owner.close()
-
-    # --- UDP ----------------------------------------------------------------------------------
 
     async def create_datagram_endpoint(
         self,
@@ -233,7 +227,9 @@ class Connecting(_Base):
         reuse_port: bool | None = None,
         **_ignored: Any,
     ) -> tuple[Any, Any]:
-        """Bind a UDP port of the running process; without a local address any port will do."""
+        """Bind a UDP port of the running process. Without a local address, use an ephemeral
+        port.
+        """
         process = self.process()
         if sock is not None:
             local_addr = sock.getsockname()

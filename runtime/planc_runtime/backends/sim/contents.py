@@ -1,7 +1,7 @@
-"""What the medium holds of one file, as opposed to what the page cache shows.
+"""Durability model of one file: its contents on the medium, as opposed to the page cache.
 
-A sync makes the file durable as it is, however it was written. The writes that the simulator sees
-only save it from reading the whole file again at every sync.
+A sync makes the file's current contents durable, however they were written. The simulator records
+the writes that it sees only to avoid rereading the whole file at every sync.
 """
 
 from __future__ import annotations
@@ -11,34 +11,34 @@ from dataclasses import dataclass, field
 from planc_runtime.backends.sim.realfs import content
 
 PAGE = 4096
-"""The unit in which Linux writes a file back, and in which it gives up after an error."""
+"""The unit in which Linux writes a file back, and in which it drops data after an error."""
 KEPT_WRITES = 1 << 20
-"""Bytes of a file's unsynced writes that are kept in memory beside the file."""
+"""Maximum bytes of unsynced writes that are kept in memory per file."""
 
 
 @dataclass(eq=False)
 class File:
-    """A file that a node has changed; like an inode, it is the same under every name."""
+    """A file that a node has changed. Like an inode, it is the same object under every name."""
 
     durable: bytearray
     mode: int
     modified: float | None = None
-    """By the clock of its machine; None while no program has changed it."""
+    """Modification time by the host's clock, or None if no program has changed the file."""
     unsynced: bool = False
     mapped: bool = False
-    """Whether it can be written through memory, which no call reveals."""
+    """True if it has a writable memory mapping, whose writes the simulator cannot see."""
     renamed: bool = False
-    """Whether one of its names may not be durable."""
+    """True if one of its names may not be durable."""
     dropped: dict[int, bytes] = field(default_factory=dict)
     """Pages that a failed sync has marked clean: number -> content, without trailing zeros."""
     size: int = field(init=False)
-    """The size that the observed calls have left."""
+    """The file size according to the observed calls."""
     _floor: int = field(init=False)
-    """The least size since the last sync: the medium's bytes beyond it were truncated away."""
+    """The minimum size since the last sync. The medium's bytes beyond it were truncated away."""
     _writes: list[tuple[int, bytes]] = field(default_factory=list)
     _room: int = KEPT_WRITES
     _reread_from: int | None = None
-    """From this offset on, `_writes` is not all that has changed."""
+    """The offset from which `_writes` is incomplete, so that a sync must reread the file."""
 
     def __post_init__(self) -> None:
         self.size = self._floor = len(self.durable)
@@ -56,7 +56,7 @@ class File:
             self.size = end
 
     def changed(self, start: int, end: int) -> None:
-        """Record a write whose bytes are not at hand. It makes dropped pages dirty again."""
+        """Record a write whose bytes are unavailable. It makes dropped pages dirty again."""
         self.reread(min(start, self.size))
         self.size = max(self.size, end)
         if self.dropped:
@@ -75,13 +75,13 @@ class File:
             self._reread_from = offset
 
     def forget_writes(self) -> None:
-        """Stop relying on the recorded writes, since the file was changed beneath them."""
+        """Discard the recorded writes, because the file was changed in another way."""
         if self._writes:
             self.reread(min(offset for offset, _ in self._writes))
             self._writes.clear()
 
     def sync(self, path: str, size: int) -> None:
-        """Make the file durable, except for its dropped pages; `path` is a way to open it."""
+        """Make the file durable, except for its dropped pages. `path` is any path that opens it."""
         if self.mapped or size != self.size:
             self.reread(0)
         if self._reread_from is None:
@@ -126,14 +126,14 @@ class File:
                 self.dropped[page] = data
 
     def damaged(self, size: int) -> None:
-        """Cut the file off in the page cache and on the medium alike."""
+        """Truncate the file in both the page cache and the medium."""
         self.forget_writes()
         del self.durable[size:]
         self.size, self._floor = size, min(size, self._floor)
         self.dropped = {page: data for page, data in self.dropped.items() if page * PAGE < size}
 
     def reset(self) -> None:
-        """Forget the page cache: the file is what the medium holds."""
+        """Discard the page cache state, so that the file equals its durable contents."""
         self.dropped.clear()
         self.mapped = self.renamed = False
         self._clean(len(self.durable))

@@ -1,4 +1,4 @@
-"""UDP as a process sees it. A packet that finds nobody is lost without a word, as on a network."""
+"""Simulated UDP transport. A datagram without a receiver is dropped."""
 
 from __future__ import annotations
 
@@ -19,13 +19,13 @@ if TYPE_CHECKING:
     from planc_runtime.backends.sim.network import Network
 
 RECEIVE_BUFFER = 212_992
-"""Bytes that a socket keeps for a program that does not read: Linux's default."""
+"""Linux's default size in bytes of a socket's receive buffer."""
 LARGEST = 65_507
-"""Bytes of payload that an IPv4 datagram can hold."""
+"""Maximum payload in bytes of an IPv4 datagram."""
 
 
 class Datagram:
-    """A packet on its way: knows its link, so that a cut can take it out of flight."""
+    """A datagram in flight. It references its link, so that a partition can drop it."""
 
     __slots__ = ("address", "content", "incoming", "port", "sender", "source", "target")
 
@@ -40,7 +40,7 @@ class Datagram:
         self.content = b""
 
     def arrive(self) -> None:
-        """In the kernel of the target: hand it to whoever has the port."""
+        """Deliver the datagram to the socket that is bound to its port. This runs in the kernel."""
         flow = (self.sender.network.seed, self.source)
         bound = self.target.ports.find("udp", self.address, self.port, flow)
         if isinstance(bound, DatagramTransport):
@@ -51,11 +51,11 @@ class Datagram:
             self.sender.unreachable(self.target)
 
     def withdrawn(self, timer: Callback) -> None:
-        """Lost: nobody repeats a datagram."""
+        """Drop the datagram. UDP does not retransmit."""
 
 
 class DatagramTransport(asyncio.DatagramTransport):
-    """A bound UDP port, connected to one remote address or to none."""
+    """A bound UDP port, optionally connected to one remote address."""
 
     reuse = Reuse()
     listening = False
@@ -118,14 +118,14 @@ class DatagramTransport(asyncio.DatagramTransport):
             self.network.loop.kernel_at(now + seconds, packet.arrive)
 
     def name_towards(self, address: str) -> tuple[str, int]:
-        """The source address that the receiver sees."""
+        """Return the source address that the receiver sees."""
         if self.address != "0.0.0.0":
             return self.address, self.port
         own = "127.0.0.1" if address.startswith("127.") else self.process.machine.address
         return own, self.port
 
     def arrived(self, data: bytes, source: tuple[str, int]) -> bool:
-        """Take a packet from the kernel; False when the program reads too slowly for it."""
+        """Queue a datagram for the program. Returns False if the receive buffer is full."""
         if self._remote is not None and source != self._remote:
             return True
         if self._unread + len(data) > RECEIVE_BUFFER:
@@ -140,7 +140,7 @@ class DatagramTransport(asyncio.DatagramTransport):
             self._protocol.datagram_received(data, source)
 
     def unreachable(self, target: Machine) -> None:
-        """An ICMP answer comes back; only a connected socket is told of it."""
+        """Return an ICMP port-unreachable error, which only a connected socket receives."""
         back = self.network.link(target.name, self.process.machine.name)
         if self._remote is not None and not back.cut:
             now = self.network.loop.now

@@ -1,17 +1,16 @@
-"""What a simulated machine's disk holds, and what of it would survive a power cut.
+"""Disk model of a simulated host, which tracks the data that would survive a power loss.
 
-The data directory shows what programs see: the page cache. Beside it the disk keeps what has
-become durable, by a model close to ext4 but without its luck, so that a program that relies on luck
-fails:
+The real data directory acts as the page cache. The model keeps the durable state separately. It is
+close to ext4 but grants only what is guaranteed, so a program that relies on more fails:
 
-- content is durable up to the last sync of the file, except for pages that a failed sync dropped;
-- a sync of a file makes its name durable too (a new file, or one renamed before);
-- other changes of names (rename, link, unlink) are durable after fsync of their directory; a name
-  made durable that way belongs to an empty file when the content was never synced;
-- directories themselves are durable as soon as they are made.
+- File contents are durable up to the last sync, except for pages that a failed sync dropped.
+- Syncing a file also makes its name durable, whether the file is new or was renamed.
+- Other name changes (rename, link, unlink) are durable after an fsync of their directory. Such a
+  name refers to an empty file if the contents were never synced.
+- Directories are durable as soon as they are created.
 
-Files are known by inode, from the moment a node first changes one. What planc or the scenario
-writes into the data directory is durable as it lies there.
+Files are tracked by inode from the first time that a node changes them. Whatever planc or the
+scenario writes into the data directory is durable immediately.
 """
 
 from __future__ import annotations
@@ -60,22 +59,23 @@ class Loss:
     bytes: int
     names: int
     seen: int = 0
-    """Files that had been changed, and syncs, since the world began."""
+    """Number of changed files and names, plus all syncs since the simulation began."""
 
 
 class Disk:
-    """One machine's disk. Paths are absolute; `root` is the data directory."""
+    """The disk of one host. Paths are absolute, and `root` is the data directory."""
 
     def __init__(self) -> None:
         self.root = ""
         self.counts: Counter[str] = Counter()
-        """Calls: syncs; those that were delayed, or failed; writes refused for want of room; and
-        how often it was asked how much there is, and there was none."""
+        """Counts of all, delayed and failed syncs, of ENOSPC errors, and of statvfs on a full
+        disk.
+        """
         self.flips = 0
         self.unseen: set[str] = set()
-        """Databases that are written past this disk; see `sqlite.connecting`."""
+        """Databases whose writes bypass this model; see `sqlite.connect`."""
         self.unmodelled: list[str] = []
-        """What nodes have done that makes the result of a power cut unknown."""
+        """Descriptions of node behaviour that makes the result of a power loss unknown."""
         self.external: set[Key] = set()
         """Files that the scenario has opened for writing since the node last started."""
         self.full = self.fails_sync = False
@@ -84,7 +84,7 @@ class Disk:
         self._inodes: Inodes = {}
         self._entries = Entries()
         self._stamps: dict[Key, tuple[int, int]] = {}
-        """Size and time of change of each file when the node last started or ended."""
+        """Size and modification time of each file when the node last started or ended."""
         self._running = False
 
     def mount(self, root: Path) -> None:
@@ -93,7 +93,7 @@ class Disk:
     def holds(self, path: str) -> bool:
         return bool(self.root) and (path.startswith(self.root + os.sep) or path == self.root)
 
-    # --- faults -------------------------------------------------------------------------------
+    # The following methods apply disk faults.
 
     def add(self, rule: DiskRule) -> None:
         self._rules.append(rule)
@@ -114,17 +114,17 @@ class Disk:
             self.counts["refused"] += 1
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
 
-    # --- what programs do ---------------------------------------------------------------------
+    # The following methods record the calls of programs.
 
     def known(self, key: Key) -> File | None:
-        """Return a file that was touched before; any other is durable as it lies there."""
+        """Return a tracked file, or None. An untracked file is durable in its current state."""
         inode = self._inodes.get(key)
         return inode if isinstance(inode, File) else None
 
     def touch(self, path: str, found: os.stat_result, *, trusted: bool = False) -> File | None:
-        """Know a file from now on, durable as it lies there; None if it is none of this disk.
+        """Start tracking a file, with its current contents as durable.
 
-        It is `trusted` where it does not matter who has written it so far.
+        Returns None for a file outside this disk. `trusted` skips the check for unobserved writes.
         """
         key = key_of(found)
         file = self.known(key)
@@ -141,7 +141,7 @@ class Disk:
         return file
 
     def created(self, number: int) -> File | None:
-        """Know the file that was just made and opened; None if it lies elsewhere."""
+        """Start tracking a file that was just created. Returns None if it is outside this disk."""
         found, path = real.fstat(number), path_of(number)
         self._reuse(found)
         if not self.holds(path):
@@ -153,7 +153,9 @@ class Disk:
         return file
 
     def replaced(self, old: Key, number: int) -> None:
-        """Let a new real file stand for a known one; see `files.make_way`."""
+        """Move a tracked file to a new real inode; see
+        `file_descriptors.unlink_before_truncate`.
+        """
         file, found = self._inodes.pop(old), real.fstat(number)
         self._reuse(found)
         self._inodes[key_of(found)] = file
@@ -238,7 +240,7 @@ class Disk:
         paths = locate(self._inodes, self.root)
         return [(one, path) for one, path in paths.items() if isinstance(one, File)]
 
-    # --- changes that no patched call has made ------------------------------------------------
+    # The following methods handle changes that bypassed the patched calls.
 
     def note_unmodelled(self, what: str) -> None:
         if what not in self.unmodelled:
@@ -274,7 +276,7 @@ class Disk:
             self.note_unmodelled(f"C code called write() on {path[len(self.root) + 1 :]}")
 
     def _adopt_external(self) -> None:
-        """Take what the scenario has written or removed for durable."""
+        """Treat the files that the scenario has written or removed as durable."""
         present = {
             key_of(found)
             for _, found in tree(self.root)
@@ -289,10 +291,10 @@ class Disk:
             if folder in paths and self._inode_at(f"{paths[folder]}/{name}")[0] != difference.now:
                 del self._entries.pending[folder, name]
 
-    # --- what befalls it ----------------------------------------------------------------------
+    # The following methods damage the stored data.
 
     def lose_unsynced(self) -> Loss:
-        """Make the data directory what a power cut would have left."""
+        """Reset the data directory to the state that a power loss would leave."""
         self._adopt_external()
         losses = []
         for file, path in self._files():
@@ -315,7 +317,7 @@ class Disk:
         return Loss(sum(map(bool, losses)), sum(losses), names, seen)
 
     def flip_bits(self, glob: str, count: int, draw: random.Random) -> list[tuple[str, int]]:
-        """Flip bits, in the page cache and on the medium alike; returns (relative name, bit)."""
+        """Flip bits in both the page cache and the medium. Returns (relative name, bit) pairs."""
         self.flips += 1
         root = Path(self.root)
         sizes = {
@@ -333,7 +335,7 @@ class Disk:
         return flipped
 
     def damaged(self, changes: Sequence[Change]) -> None:
-        """Follow what befell files, in the page cache and on the medium alike."""
+        """Apply file damage that was done to the real files to the durable state as well."""
         for change in changes:
             path = os.path.join(self.root, change.file)
             if change.after is not None and (file := self._injected(path)) is not None:
@@ -359,7 +361,7 @@ class Disk:
         self._injected(path)
 
     def _injected(self, path: str) -> File | None:
-        """Return a known file that a fault has changed; that does not make it durable."""
+        """Return a tracked file that a fault has changed, without making it durable."""
         found = real.stat(path)
         if (file := self.known(key_of(found))) is not None:
             self.external.discard(key_of(found))
@@ -372,7 +374,7 @@ def _stamp(found: os.stat_result) -> tuple[int, int]:
 
 
 def _beyond_common(now: bytes, durable: bytearray) -> int:
-    """Bytes of the page cache behind the part that agrees with the medium."""
+    """Return the number of cached bytes after the prefix that agrees with the medium."""
     agreed, most = 0, min(len(now), len(durable))
     for step in (PAGE, 1):
         while (

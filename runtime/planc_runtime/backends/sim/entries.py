@@ -1,7 +1,6 @@
-"""The names of a disk that are not durable, and how a power cut puts the durable ones back.
+"""Durability model of directory entries, and their restoration after a power loss.
 
-A name is an entry of a folder, and folders are known by identity rather than by path: a folder
-that is renamed takes its entries along.
+Directories are tracked by identity rather than by path, so a renamed directory keeps its entries.
 """
 
 from __future__ import annotations
@@ -30,7 +29,7 @@ Inodes = dict[Key, File | Folder]
 
 @dataclass
 class Difference:
-    """What an entry holds on the medium and in the cache; None is nothing."""
+    """The durable and the current target of an entry. None means that the entry does not exist."""
 
     durable: Inode | None
     now: Inode | None
@@ -50,7 +49,7 @@ class Entries:
                 inode.renamed = True
 
     def sync_file(self, file: File, entry: Entry) -> None:
-        """Make one name of a file durable; the names that it has lost are gone with that."""
+        """Make one name of a file durable, together with the removal of its earlier names."""
         self.pending.pop(entry, None)
         self._retire(file)
         file.renamed = any(one.now is file for one in self.pending.values())
@@ -60,14 +59,14 @@ class Entries:
             self._settle(entry)
 
     def made_folder(self, entry: Entry) -> None:
-        """A new folder is durable at once, and so is the rename that made room for it."""
+        """Make a new folder durable immediately, together with any rename that freed its name."""
         displaced = self._settle(entry)
         if displaced is not None:
             for other in [key for key, one in self.pending.items() if one.now == displaced]:
                 self.made_folder(other)
 
     def _settle(self, entry: Entry) -> Inode | None:
-        """Make an entry durable as it is; return what the medium held there."""
+        """Make an entry durable, and return its previous durable target."""
         difference = self.pending.pop(entry, None)
         if difference is None:
             return None
@@ -83,7 +82,7 @@ class Entries:
                 del self.pending[entry]
 
     def restore(self, root: str, inodes: Inodes) -> None:
-        """Put the durable names back; files and folders that are made again enter `inodes`."""
+        """Restore the durable names. Recreated files and folders are added to `inodes`."""
         if not self.pending:
             return
         aside = f"{root}.aside"
@@ -107,7 +106,7 @@ class Entries:
 
 
 def locate(inodes: Inodes, *roots: str) -> dict[Inode, str]:
-    """Return one path of each known file and folder."""
+    """Return one path of each tracked file and folder."""
     found = ((key_of(one), path) for root in roots for path, one in tree(root))
     return {inodes[key]: path for key, path in found if key in inodes}
 

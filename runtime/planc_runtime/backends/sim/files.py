@@ -1,4 +1,7 @@
-"""Open files of simulated nodes: they feed the disk model and suffer its faults."""
+"""File descriptors and file objects of simulated nodes.
+
+They report writes and syncs to the disk model, and raise the errors of disk faults.
+"""
 
 from __future__ import annotations
 
@@ -19,11 +22,11 @@ WRITING_MODES = frozenset("wax+")
 WRITING_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
 
 descriptors: dict[int, Descriptor] = {}
-"""By number, of all nodes of the running simulation."""
+"""The open descriptors of all nodes in the running simulation, by number."""
 
 
 class Descriptor:
-    """An open descriptor of a node, however it was obtained; raises EBADF for a closed one."""
+    """An open descriptor of a node. The constructor raises EBADF if it is closed."""
 
     def __init__(self, process: Process, number: int) -> None:
         self.process = process
@@ -34,24 +37,26 @@ class Descriptor:
         self.mode: int = found.st_mode
         self.appends = bool(flags & os.O_APPEND)
         self.syncs = bool(flags & os.O_DSYNC)
-        """Whether every write is durable when it returns; O_SYNC includes O_DSYNC."""
+        """True if every write is durable when it returns. O_SYNC includes O_DSYNC."""
         self._file = self.disk.known(self.key)
 
     @property
     def file(self) -> File | None:
-        """The file behind it, once any descriptor has changed that."""
+        """The tracked file, or None until some descriptor has changed it."""
         if self._file is None:
             self._file = self.disk.known(self.key)
         return self._file
 
     def duplicate(self, number: int) -> Descriptor:
-        """Return the descriptor for a copy of this one, which knows its file even if unlinked."""
+        """Wrap a duplicate of this descriptor. It keeps the tracked file even if that is
+        unlinked.
+        """
         copy = Descriptor(self.process, number)
         copy._file = self.file
         return copy
 
     def register(self) -> Descriptor:
-        """Have the kernel close it when the process is gone."""
+        """Register the descriptor, so that it is closed when its process ends."""
         descriptors[self.number] = self
         self.process.adopt(self)
         return self
@@ -62,11 +67,11 @@ class Descriptor:
         self.process.disown(self)
 
     def release(self) -> None:
-        """The process is gone: the kernel closes."""
+        """Close the descriptor because its process has ended."""
         if descriptors.get(self.number) is self:
             del descriptors[self.number]
-            # A file object may have taken the number over, as where Python keeps a module's
-            # bytecode, and have closed it long ago: by now it may be somebody else's.
+            # A file object may have taken over the number and closed it, as Python does when it
+            # caches bytecode. The number may then belong to another file.
             if (found := status(self.number)) is not None and key_of(found) == self.key:
                 real.close(self.number)
 
@@ -74,7 +79,7 @@ class Descriptor:
         return int(real.fstat(self.number).st_size)
 
     def sync(self) -> None:
-        """Do what fsync, fdatasync and msync do."""
+        """Implement fsync, fdatasync and msync."""
         if not begin_sync(self.process, self._drop_dirty_pages):
             return
         if stat.S_ISDIR(self.mode):
@@ -121,21 +126,21 @@ class Descriptor:
             self.sync_write()
 
     def sync_write(self) -> None:
-        """Finish a write that syncs by itself."""
+        """Complete a synchronous write."""
         if self.process.loop.behaviour.strict_files:
             self.sync()
         elif self.file is not None:
             self.disk.sync_file(self.file, self.number)
 
     def truncated(self) -> None:
-        """Record that the size was set; a hole needs no room."""
+        """Record a size change. A hole needs no disk space."""
         if self.file is not None:
             self.file.truncated(self.size())
             self.file.modified = self.process.wall_now()
 
 
 def begin_sync(process: Process, on_failure: Callable[[], None] = lambda: None) -> bool:
-    """Wait on a slow disk and raise EIO on a failing one; False when the process is dead."""
+    """Wait on a slow disk and raise EIO on a failing one. Returns False if the process is dead."""
     disk = process.machine.disk
     if disk.delay:
         disk.counts["delayed"] += 1
@@ -159,7 +164,7 @@ def descriptor_of(process: Process, number: int, *, syncing: bool = False) -> De
 
 
 def open_path(process: Process, path: str, flags: int, mode: int = 0o666) -> int:
-    """Do what open(2) does, and record what that creates or truncates."""
+    """Implement open(2), and record the file that it creates or truncates."""
     if not flags & WRITING_FLAGS:
         return int(real.open(path, flags, mode))
     disk, found = process.machine.disk, status(path)
@@ -182,10 +187,10 @@ def open_path(process: Process, path: str, flags: int, mode: int = 0o666) -> int
 
 
 def make_way(path: str) -> bool:
-    """Remove a file that is about to be emptied, where nobody can tell; say whether it is gone.
+    """Unlink a file that is about to be truncated, if that is unobservable. Returns whether it did.
 
-    File systems write a file out at once that was emptied, or that takes the place of another. On a
-    busy disk that is a hundred times what the rest takes, and no real power cut matters here.
+    Real file systems flush a file immediately after it is truncated or replaces another. On a busy
+    disk that is a hundred times slower than the rest, and real durability does not matter here.
     """
     found = real.lstat(path)
     plain = stat.S_ISREG(found.st_mode) and found.st_nlink == 1 and found.st_size > 0
@@ -197,7 +202,7 @@ def make_way(path: str) -> bool:
 
 
 def make_way_for(old: str, new: str) -> None:
-    """Remove a file that another one is about to replace; see `make_way`."""
+    """Unlink a file that a rename is about to replace; see `unlink_before_truncate`."""
     coming, there = status(old, follow=False), status(new, follow=False)
     if coming is None or there is None:
         return
@@ -207,7 +212,7 @@ def make_way_for(old: str, new: str) -> None:
 
 
 class NodeFile(io.FileIO):
-    """An open file of a node. After the node's death it takes data and keeps nothing."""
+    """An open file of a node. After the node has died, writes are discarded."""
 
     def __init__(self, process: Process, file: Any, mode: str, closefd: bool, opener: Any) -> None:
         def open_itself(path: str, flags: int) -> int:
@@ -248,7 +253,7 @@ class NodeFile(io.FileIO):
         super().close()
 
     def release(self) -> None:
-        """The process is gone: the kernel closes; what the buffers above still hold is lost."""
+        """Close the file because its process has ended. Data in Python's buffers is lost."""
         self.close()
 
     def __hash__(self) -> int:
@@ -258,7 +263,7 @@ class NodeFile(io.FileIO):
 def layered(
     raw: NodeFile, mode: str, buffering: int, text: tuple[str | None, str | None, str | None]
 ) -> Any:
-    """Return what `open()` does: the same layers as everywhere, on a node's file."""
+    """Wrap a node's raw file in the buffering and text layers that `open()` uses."""
     binary = "b" in mode
     if buffering == 0:
         if not binary:

@@ -1,4 +1,4 @@
-"""When garbage is collected: in a run by its loop, and between runs before it piles up."""
+"""Garbage collection policy: the loop collects during a run, and this module between runs."""
 
 from __future__ import annotations
 
@@ -8,17 +8,17 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 _GROWTH = 1.25
-"""Of the heap, after which all of it is looked through: Python's own rule."""
+"""Heap growth factor that triggers a full collection, as in Python's own rule."""
 
 
 class Garbage:
     def __init__(self) -> None:
         self._least = sys.maxsize
-        """Blocks in use before a run, since all was last looked through."""
+        """Smallest number of allocated blocks before a run, since the last full collection."""
 
     @contextmanager
     def in_turn(self) -> Iterator[None]:
-        """Leave collections to the loop; what was there before is not looked at."""
+        """Disable automatic collection, and freeze the objects that already exist."""
         self._sweep()
         enabled = gc.isenabled()
         gc.disable()
@@ -32,9 +32,10 @@ class Garbage:
                 gc.enable()
 
     def _sweep(self) -> None:
-        """Collect what outlived its run by a moment.
+        """Collect objects that briefly outlived an earlier run.
 
-        Python never would: it takes the collection at the end of each run for a full one.
+        Python would never do so, because it counts the collection at the end of each run as a full
+        one.
         """
         blocks = sys.getallocatedblocks()
         if blocks > self._least * _GROWTH:

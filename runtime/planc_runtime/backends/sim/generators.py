@@ -1,4 +1,4 @@
-"""Asynchronous generators: whose they are, and what becomes of one that is dropped half-way."""
+"""Event loop mixin that tracks async generators per process and finalizes abandoned ones."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _MANY = 256
 
 
 class Generators(_Base):
-    """Mixed into SimLoop: the hooks that the interpreter calls for each generator."""
+    """The async generator hooks of SimLoop."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -35,13 +35,13 @@ class Generators(_Base):
             self._many = 2 * len(self._generators) + _MANY
 
     def _asyncgen_finalizer_hook(self, agen: Any) -> None:
-        """Close a generator that was dropped half-way, as its process; a dead one does nothing."""
+        """Close an abandoned generator in its own process, unless that process is dead."""
         _, process = self._generators.pop(id(agen), (None, self.controller))
         if not process.dead and not self.is_closed():
             context = process.context.copy()
             self.call_soon(lambda: self.create_task(agen.aclose()), context=context)
 
     def generators_of(self, process: Process) -> list[Any]:
-        """The asynchronous generators that a process has begun and not finished."""
+        """Return the unfinished async generators of a process."""
         alive = [(reference(), owner) for reference, owner in self._generators.values()]
         return [agen for agen, owner in alive if agen is not None and owner is process]

@@ -1,7 +1,7 @@
-"""The part of the loop's interface that leaves the loop: threads, signals, children, descriptors.
+"""Event loop mixin for executors and signal handlers, which belong to the calling process.
 
-Executors are threads of their process, signals belong to it. What a simulation has no equivalent
-for is refused with a message that says what to do instead.
+Methods that have no simulated equivalent, such as subprocesses, raise an error that suggests an
+alternative.
 """
 
 from __future__ import annotations
@@ -24,15 +24,15 @@ else:
 
 
 class Inline(_Base):
-    """Mixed into SimLoop."""
+    """The executor and signal methods of SimLoop."""
 
     def run_in_executor(  # type: ignore[override]
         self, executor: Any, func: Callable[..., Any], *args: Any
     ) -> asyncio.Future[Any]:
-        """Have a node's threads call it; for the scenario and its clients, call now.
+        """Run a function in a node's simulated thread, or immediately for the scenario and clients.
 
-        Theirs is the time that the call spent (that of `time.sleep`) and no more: so that planc's
-        own work takes none.
+        An immediate call takes only the virtual time that it spends in `time.sleep`, so planc's own
+        work takes none.
         """
         process = PROCESS.get() or self.controller
         if process.is_node:
@@ -82,7 +82,7 @@ class Inline(_Base):
         return future
 
     def set_default_executor(self, executor: Any) -> None:
-        """Set that of the process whose code asks."""
+        """Set the default executor of the calling process."""
         (PROCESS.get() or self.controller).executor = executor
 
     def add_signal_handler(  # type: ignore[override]

@@ -1,9 +1,9 @@
-"""Which installed packages each node has for itself, and which all nodes share.
+"""Policy that decides which installed packages are shared by all nodes and which are per node.
 
-A package that keeps something in its modules must be each node's own. Importing one again takes
-time, however, and what is written in C exists once in an interpreter, so these are shared: the
-standard library; what planc and pytest work with; packages with parts in C; and, for speed, the
-packages of which it is known that a program cannot tell whether others use them too.
+A package with module-level state must be imported once per node. However, importing is slow, and a
+C extension can be loaded only once per interpreter. These packages are therefore shared: the
+standard library, planc and pytest with their dependencies, packages with C extensions, and packages
+that are known to hold no application state.
 """
 
 from __future__ import annotations
@@ -26,23 +26,23 @@ _UNNOTICED = frozenset({
     "typing_inspection", "ujson", "uvicorn", "uvloop", "websockets", "wsproto", "yaml", "yarl",
     "zstandard",
 })  # fmt: skip
-"""They keep caches and constants in their modules, and nothing that a program puts there."""
+"""These packages keep only caches and constants in their modules."""
 _NOT_BEFORE_A_FORK = frozenset({"google", "grpc", "uvloop"})
-"""They start threads, or keep what a fork breaks."""
+"""These packages start threads or hold state that a fork breaks."""
 
 
 def outlives_forks(top: str) -> bool:
-    """Say whether a package can be imported once for all runs of a process that forks for each."""
+    """Return whether a fork server can import a package once for all of its runs."""
     return top in _UNNOTICED and top not in _NOT_BEFORE_A_FORK
 
 
 def stays_shared(top: str) -> bool:
-    """Say whether a top-level module is shared whatever it is made of."""
+    """Return whether a top-level module is shared even if it is pure Python."""
     return top in PLANC or top in _OF_TESTS or top in _UNNOTICED or top in sys.stdlib_module_names
 
 
 def in_c(spec: ModuleSpec) -> bool:
-    """Say whether a top-level module or package has parts that only exist once."""
+    """Return whether a top-level module or package contains C extensions."""
     if spec.origin and spec.origin.endswith(tuple(EXTENSION_SUFFIXES)):
         return True
     return any(_has_extensions(folder) for folder in spec.submodule_search_locations or ())
@@ -58,5 +58,5 @@ def _has_extensions(folder: str) -> bool:
 
 
 def is_installed(path: str) -> bool:
-    """Say whether a file came with an installed package: nobody works on it."""
+    """Return whether a file belongs to an installed package, as opposed to the user's project."""
     return f"{os.sep}site-packages{os.sep}" in path or f"{os.sep}dist-packages{os.sep}" in path

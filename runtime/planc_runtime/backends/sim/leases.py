@@ -1,4 +1,4 @@
-"""Troubles in force: each a lease that knows how to take itself away, once."""
+"""Handles of active simulated faults, and the injection of link faults."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from planc_runtime.interfaces.fault_rules import LinkRule
 
 
 class SimLease:
-    """Undone by `heal`; a second heal changes nothing and repeats the evidence of the first."""
+    """An active fault. Healing is idempotent: later calls return the evidence of the first."""
 
     def __init__(self, evidence: Evidence, undo: Callable[[], Evidence]) -> None:
         self._evidence = evidence
@@ -32,12 +32,12 @@ class SimLease:
 
 
 def missed(evidence: Evidence) -> SimLease:
-    """A lease on nothing: the trouble could not be applied."""
+    """Return the handle of a fault that could not be applied."""
     return SimLease(evidence, lambda: skipped(evidence.proof))
 
 
 def impairment(network: Network, pairs: Iterable[tuple[str, str]], rule: LinkRule) -> SimLease:
-    """Install a link rule; the proof of its heal is what happened to packets meanwhile."""
+    """Install a link rule. Healing it reports what happened to packets while it was active."""
     ordered = sorted(pairs)
     if not ordered:
         return missed(skipped("there is no link between these nodes"))
@@ -51,9 +51,11 @@ def impairment(network: Network, pairs: Iterable[tuple[str, str]], rule: LinkRul
     def undo() -> Evidence:
         network.relieve(links, rule)
         met = _met(links, before)
-        told = ", ".join(f"{count} {name}" for name, count in sorted(met.items())) or "none met it"
+        told = ", ".join(f"{count} {name}" for name, count in sorted(met.items())) or (
+            "none affected"
+        )
         healed = installed(
-            f"{_names(links)} free of it since {network.loop.now:.3f} s; packets: {told}", **met
+            f"{_names(links)} healed at {network.loop.now:.3f} s; packets: {told}", **met
         )
         effect = fault_effects.of_links(rule, _names(links), {**met, "reset": reset})
         return replace(healed, effect=effect)
@@ -89,4 +91,4 @@ def _words(rule: LinkRule) -> str:
         words.append(f"at most {rule.rate:g} bit/s")
     if rule.retransmit is not None:
         words.append(f"TCP retransmits every {rule.retransmit:g} s at the latest")
-    return ", ".join(words) or "no trouble"
+    return ", ".join(words) or "no impairment"

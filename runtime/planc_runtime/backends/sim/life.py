@@ -1,4 +1,4 @@
-"""One incarnation of a node: from the call of its main to the moment when all of it is gone."""
+"""One incarnation of a node: the simulated process from the call of `main` until its exit."""
 
 from __future__ import annotations
 
@@ -18,18 +18,18 @@ from planc_runtime.backends.sim.trouble import ProcessGone
 from planc_runtime.interfaces.node import NodeInfo
 
 LOOKS = 2_000
-"""How often a program may look at a clock until time passes for that alone."""
+"""Number of clock reads at one instant after which a program counts as busy-waiting."""
 LOOK = 2e-6
-"""Virtual seconds that each further look takes."""
+"""Virtual seconds that each further clock read takes."""
 
 _HARMLESS = frozenset({signal.SIGCHLD, signal.SIGCONT, signal.SIGURG, signal.SIGWINCH})
-"""Signals that do nothing to a process which has no handler for them."""
+"""Signals that are ignored by default."""
 
 Main = Callable[[NodeInfo], Awaitable[Any]]
 
 
 class Life(Process):
-    """A node's process. `exited` is done when it is gone; its value is the exit status."""
+    """The process of a node. `exited` resolves to its exit status."""
 
     is_node = True
 
@@ -39,19 +39,19 @@ class Life(Process):
         super().__init__(name, machine, loop, seed, pid)
         self.log = log
         self.wrote: Callable[[int, float], None] = lambda size, now: None
-        """Told of each whole line: how long the log is, and when."""
+        """Called after each complete log line with the log's size and the time."""
         self._size = log.tell()
         self.exited: asyncio.Future[int] = loop.create_future()
         self.began = loop.now
         self.remains = Remains()
         self.ended_with = (0, 0)
-        """Tasks and open connections or ports at the end."""
+        """Numbers of tasks and of open resources at exit."""
         self._main: asyncio.Task[int] | None = None
         self._looked_at = -1.0
         self._looks = 0
 
     def asked(self) -> float:
-        """Let time pass for a program that does nothing but look at a clock until it has."""
+        """Return the time for a clock read, and advance it if the program is busy-waiting."""
         now = self.loop.now
         if self.busy_until > now:
             now = self.busy_until
@@ -66,7 +66,7 @@ class Life(Process):
         return self._looked_at
 
     def begin(self, main: Main, info: NodeInfo) -> None:
-        """Schedule main as the first thing that the process does."""
+        """Schedule `main` as the first task of the process."""
         self.loop.create_task(self._live(main, info), name="planc", context=self.context.copy())
 
     async def _live(self, main: Main, info: NodeInfo) -> None:
@@ -78,7 +78,7 @@ class Life(Process):
         self.exit(status)
 
     async def _guard(self, main: Main, info: NodeInfo) -> int:
-        """Turn the end of main into an exit status, as an interpreter does."""
+        """Run `main` and convert its result to an exit status, as the interpreter does."""
         try:
             await main(info)
         except asyncio.CancelledError:
@@ -95,7 +95,7 @@ class Life(Process):
         return 0
 
     async def _wind_up(self) -> None:
-        """Cancel what main left behind and close its generators, as asyncio.run does."""
+        """Cancel the remaining tasks and close the async generators, as asyncio.run does."""
         rest = [task for task in self.loop.tasks_of(self) if task is not asyncio.current_task()]
         for task in rest:
             task.cancel()
@@ -104,7 +104,7 @@ class Life(Process):
         await asyncio.gather(*(one.aclose() for one in generators), return_exceptions=True)
 
     def deliver(self, number: int) -> None:
-        """Take a signal, in a turn of the process's own."""
+        """Handle a signal. This runs as a callback of the process."""
         handler = self.signals.get(number)
         if handler is not None:
             handler()
@@ -114,11 +114,11 @@ class Life(Process):
             self.exit(-number)
 
     def signal(self, number: int) -> None:
-        """Send a signal from outside; a paused process sees it when it is resumed."""
+        """Send a signal from outside. A paused process receives it when it is resumed."""
         self.loop.call_soon(self.deliver, number, context=self.context.copy())
 
     def say(self, text: str) -> None:
-        """Write to the node's log; what a dead process says is lost."""
+        """Write to the node's log. The output of a dead process is discarded."""
         if not self.dead:
             data = text.encode("utf-8", "backslashreplace")
             self.log.write(data)
@@ -127,7 +127,7 @@ class Life(Process):
                 self.wrote(self._size, self.now())
 
     def exit(self, status: int) -> None:
-        """Be gone at once, without any cleanup. Idempotent."""
+        """Terminate immediately without running any cleanup code. This is idempotent."""
         if self.dead:
             return
         self.loop.background.tell(self, self.loop.now)
@@ -144,14 +144,16 @@ class Life(Process):
             self.exited.set_result(status)
 
     def bury(self) -> None:
-        """Dispose of the remains after the run, where nothing they do has an effect any more."""
+        """Dispose of leftover tasks after the run, when their cleanup code can have no effect."""
         super().bury()
         self.context.copy().run(self.remains.dispose)
 
 
 @dataclass
 class Remains:
-    """What a kill left: kept until the run is over, so that none of its cleanup code takes part."""
+    """The tasks and callbacks of a killed process. Holding them keeps their cleanup from
+    running.
+    """
 
     tasks: list[asyncio.Task[Any]] = field(default_factory=list)
     callbacks: list[Callback] = field(default_factory=list)
@@ -170,4 +172,4 @@ class Remains:
 
 
 _PERSISTENCE = 100
-"""How often a coroutine may refuse to be closed."""
+"""Maximum number of attempts to close a coroutine that ignores GeneratorExit."""

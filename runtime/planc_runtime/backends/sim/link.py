@@ -1,9 +1,9 @@
-"""One direction between two machines: when a packet arrives, or whether.
+"""Model of a one-way network link between two hosts: latency, loss and other impairments.
 
-Rules add up: delays and jitters are summed, chances combined as those of independent troubles, the
-lowest rate holds. TCP's segments are never lost for good, since TCP repeats them: loss and
-corruption become the time that the repetition takes, a cut becomes a wait until it is healed.
-Datagrams suffer literally.
+Rules combine: delays and jitters add up, probabilities combine as independent events, and the
+lowest rate applies. TCP never loses a segment permanently. Loss and corruption become
+retransmission delay, and a partition becomes a wait until it is healed. Datagrams are actually
+lost, duplicated, reordered or corrupted.
 """
 
 from __future__ import annotations
@@ -18,36 +18,39 @@ from planc_runtime.backend_support.delay_threshold import FELT
 from planc_runtime.interfaces.fault_rules import LinkRule
 
 RTO = 0.2
-"""Linux's least retransmission timeout, in seconds; doubled with each attempt."""
+"""Linux's minimum retransmission timeout in seconds. It doubles with each attempt."""
 RTO_MAX = 1.0
 """Cap of the back-off. Linux waits up to 120 s, which hides how fast a system itself recovers."""
 SEGMENT = 1460
 """Bytes of payload in one Ethernet frame."""
 NEAR = (0.000_02, 0.000_05)
 FAR = (0.000_2, 0.001)
-"""Least and greatest latency in seconds: within a machine, and between two in one data centre."""
+"""Minimum and maximum latency in seconds, within a host and between hosts of one data centre."""
 
 
 @dataclass(slots=True)
 class Stalled:
-    """Segments of one connection that wait for a cut to be healed."""
+    """Segments of one connection that wait for a partition to be healed."""
 
     since: float
     segments: list[tuple[Callable[..., object], tuple[Any, ...]]] = field(default_factory=list)
 
 
 class Link:
-    """From one machine to another; the way back is a link of its own."""
+    """The link from one host to another. The reverse direction is a separate link."""
 
     def __init__(self, source: str, target: str, seed: str) -> None:
         self.source = source
         self.target = target
         self.random = random.Random(f"{seed}/link/{source}/{target}")
         self.boundaries = random.Random(f"{seed}/link/{source}/{target}/boundaries")
-        """Decides where reads end. It is a stream of its own, so that latencies stay the same."""
+        """Random source for read boundaries. It is separate so that it does not change
+        latencies.
+        """
         self.counts: Counter[str] = Counter()
-        """Packets: sent, cut off, dropped, delayed, held up, duplicated, reordered, corrupted; and
-        connections refused."""
+        """Packet counts (sent, cut off, dropped, delayed, held up, duplicated, reordered,
+        corrupted), and the number of refused connections.
+        """
         self.stalled: dict[Any, Stalled] = {}
         self._rules: list[LinkRule] = []
         self._least, greatest = NEAR if source == target else FAR
@@ -79,15 +82,15 @@ class Link:
         self.reorder = any_of([rule.reorder for rule in rules])
         self.corrupt = any_of([rule.corrupt for rule in rules])
         self.lost = any_of([self.loss, self.corrupt])
-        """The chance that a segment does not arrive: TCP takes a corrupted one for lost."""
+        """The probability that a segment does not arrive. TCP treats a corrupted one as lost."""
         self.stops = self.cut or self.lost >= 1.0
         self.rate = min((rule.rate for rule in rules if rule.rate is not None), default=None)
         caps = [rule.retransmit for rule in rules if rule.retransmit is not None]
         self.longest = min(caps, default=RTO_MAX)
-        """Where the back-off of a retransmission stops to grow."""
+        """The upper limit of the retransmission back-off, in seconds."""
 
     def latency(self, now: float, size: int) -> float:
-        """Seconds on the way, for a packet that is neither lost nor held."""
+        """Return the transit time in seconds of a packet that is neither lost nor stalled."""
         seconds = self._least + self._spread * self.random.random()
         if self.impaired:
             if self.delay or self.jitter:
@@ -100,9 +103,10 @@ class Link:
         return seconds
 
     def segment(self, now: float, size: int) -> float:
-        """Seconds until a TCP segment of `size` bytes arrives, its repetitions included.
+        """Return the seconds until a TCP segment of `size` bytes arrives, including
+        retransmissions.
 
-        Not for a link that stops: over that, none ever arrives.
+        Do not call this on a link that delivers nothing.
         """
         self.counts["sent"] += 1
         if not self.impaired:
@@ -113,12 +117,12 @@ class Link:
         if self.reorder and self.random.random() < self.reorder:
             self.counts["reordered"] += 1
             seconds += self._least + self._spread
-        # Its receiver discards what it has already: nothing comes of it but the count.
+        # The receiver discards a duplicate segment, so it is only counted.
         self._hit("duplicated", self.duplicate)
         return seconds
 
     def _repetitions(self, frames: int) -> float:
-        """Seconds until all frames have come through: the lost are sent again, later each time."""
+        """Return the seconds that exponential back-off adds until all frames have arrived."""
         seconds, timeout = 0.0, min(RTO, self.longest)
         while True:
             frames = sum(self.random.random() < self.lost for _ in range(frames))
@@ -129,7 +133,7 @@ class Link:
             timeout = min(timeout * 2, self.longest)
 
     def lose(self, packets: int = 1) -> None:
-        """Count packets that did not arrive for what keeps them from it."""
+        """Count lost packets under the impairment that caused the loss."""
         if self.cut:
             self.counts["cut off"] += packets
             return
@@ -139,7 +143,7 @@ class Link:
             self.counts["corrupted"] += packets
 
     def datagrams(self, now: float, data: bytes) -> list[tuple[float, bytes]]:
-        """The copies of a datagram that arrive: (seconds on the way, content)."""
+        """Return the copies of a datagram that arrive, as (transit seconds, content) pairs."""
         self.counts["sent"] += 1
         if not self.impaired:
             return [(self._least + self._spread * self.random.random(), data)]
@@ -172,7 +176,7 @@ class Link:
 
 
 def any_of(chances: list[float]) -> float:
-    """The chance that at least one of independent troubles strikes."""
+    """Return the probability that at least one of several independent events occurs."""
     none = 1.0
     for chance in chances:
         none *= 1.0 - chance
@@ -180,7 +184,7 @@ def any_of(chances: list[float]) -> float:
 
 
 def next_attempt(since: float, healed: float, longest: float = RTO_MAX) -> float:
-    """The first retransmission after a cut, of a segment first sent at `since`."""
+    """Return the time of the first retransmission after a heal, for a segment sent at `since`."""
     instant, timeout = since, min(RTO, longest)
     while instant < healed:
         instant += timeout

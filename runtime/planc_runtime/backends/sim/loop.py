@@ -1,8 +1,8 @@
-"""The event loop of a simulation: virtual time, one order for everything, a gate per process.
+"""Deterministic event loop with virtual time, shared by all simulated processes.
 
-It runs the callbacks of all processes in the order in which they became due (ties: in the order in
-which they were scheduled) and moves the virtual time to the next one when nothing is left to do.
-Nothing here waits: a simulated hour takes as long as its callbacks.
+It runs callbacks in order of their due time, and breaks ties by scheduling order. When nothing is
+due, it advances virtual time to the next timer. It never sleeps, so a simulated hour takes only as
+long as its callbacks.
 """
 
 from __future__ import annotations
@@ -31,16 +31,16 @@ if TYPE_CHECKING:
     from planc_runtime.backends.sim.network import Network
 
 _NEVER_ASKED = " exception was never retrieved"
-"""What asyncio says of a task that it forgets."""
+"""The suffix of asyncio's message for a failed task that is garbage collected."""
 LIVELOCK = 5_000_000
-"""Callbacks at one instant of virtual time after which the simulation is taken to be stuck."""
+"""Number of callbacks at one virtual instant after which the simulation counts as livelocked."""
 COLLECT_EVERY = 5_000
-"""Timers between two collections of young garbage; every tenth collection is a full one."""
+"""Number of timers between two young-generation collections. Every tenth collection is full."""
 FULL_COLLECTION_EVERY = 10
 
 
 class SimLoop(Schedule, Tasking, Connecting, Inline, Generators, asyncio.BaseEventLoop):
-    """Run processes in virtual time. `kernel` and `controller` are set before it runs."""
+    """Runs processes in virtual time. `kernel` and `controller` must be set before it runs."""
 
     kernel: Process
     controller: Process
@@ -51,28 +51,26 @@ class SimLoop(Schedule, Tasking, Connecting, Inline, Generators, asyncio.BaseEve
         super().__init__()
         restart_numbering()
         self.processes: list[Process] = []
-        """Those that live, the kernel's excepted."""
+        """The live processes, except for the kernel."""
         self.active: Process | None = None
         self.modules = ModuleSwitch()
         self.livelock = LIVELOCK
         self.halted: PlancError | None = None
-        """What ended the run from outside of its callbacks."""
+        """The error that ended the run from outside its callbacks."""
         self.refused: list[NotSupported] = []
-        """What nodes have asked for in vain, whether they took note or not."""
+        """Unsupported operations that nodes attempted, even if they caught the exception."""
         self.background = Background()
         self._next_look = background.PAUSE
         self._next_collection = COLLECT_EVERY
         self._collections = 0
         self.suspensions = 0
-        """How often the loop has run inside a blocking call."""
+        """Number of times that the loop has been re-entered from a blocking call."""
         self._depth = 0
         self._stop_wanted = False
         self.set_debug(False)
 
-    # --- running ------------------------------------------------------------------------------
-
     def _run_once(self) -> None:
-        """Run what is due and move the time on, over and over, until the loop is stopped."""
+        """Run due callbacks and advance virtual time until the loop is stopped."""
         due, timers, kernel = self._due, self._timers, self.kernel
         spins = 0
         while not self._stopping:
@@ -112,7 +110,9 @@ class SimLoop(Schedule, Tasking, Connecting, Inline, Generators, asyncio.BaseEve
                 raise Livelock(self.now, due)
 
     def run_beside(self, process: Process) -> None:
-        """Run all other processes, from inside a blocking call of one, until its time has come."""
+        """Run the other processes from inside a blocking call of one, until that call is due to
+        end.
+        """
         tasks: Any = asyncio.tasks
         if (task := asyncio.current_task(self)) is not None:
             tasks._leave_task(self, task)
@@ -126,12 +126,12 @@ class SimLoop(Schedule, Tasking, Connecting, Inline, Generators, asyncio.BaseEve
                 self._stopping = False
                 self.controller.context.copy().run(self._run_once)
         except (StandStill, Livelock) as error:
-            # The node's code, through which this would pass, must not catch it.
+            # The error must not propagate through the node's code, which could catch it.
             stuck = error if isinstance(error, Livelock) else None
             self.halt(stuck or Deadlock(self.now, self.tasks_of()))
             raise ProcessGone from None
         finally:
-            # A call further out may have become due meanwhile: its turn comes after this callback.
+            # An outer blocking call may have become due. It resumes after this callback.
             self._stopping = self._stop_wanted or self._depth > 1
             self._depth -= 1
             process.end_suspension()
@@ -140,7 +140,7 @@ class SimLoop(Schedule, Tasking, Connecting, Inline, Generators, asyncio.BaseEve
                 tasks._enter_task(self, task)
 
     def interrupt(self) -> None:
-        """Return to the innermost `run_beside` after the present callback."""
+        """Return to the innermost `run_nested` after the current callback."""
         self._stopping = True
 
     def stop(self) -> None:
@@ -154,7 +154,7 @@ class SimLoop(Schedule, Tasking, Connecting, Inline, Generators, asyncio.BaseEve
             self._stop_wanted = False
 
     def run_callback(self, handle: Callback) -> None:
-        """Run one callback now, whatever its gate says."""
+        """Run one callback now, even if its process is blocked."""
         if handle.dropped:
             return
         if handle.process is not self.active:
@@ -173,10 +173,10 @@ class SimLoop(Schedule, Tasking, Connecting, Inline, Generators, asyncio.BaseEve
                 self.modules.switch(process.space)
 
     def _failed(self, handle: Callback, trouble: BaseException) -> None:
-        """A callback raised: the end of a node, a user's Ctrl-C, or a message for the log."""
+        """Handle a callback's exception: a node's exit, the user's Ctrl-C, or an error to log."""
         process = handle.process
         if isinstance(trouble, (ProcessGone, asyncio.CancelledError)):
-            # The streams of Python 3.11 let the latter out of a done-callback of theirs.
+            # Python 3.11's streams let CancelledError escape from a done-callback.
             return
         if isinstance(trouble, KeyboardInterrupt) or not process.is_node:
             if isinstance(trouble, (KeyboardInterrupt, SystemExit)):
@@ -188,14 +188,14 @@ class SimLoop(Schedule, Tasking, Connecting, Inline, Generators, asyncio.BaseEve
         handle.context.run(self.call_exception_handler, context)
 
     def set_exception_handler(self, handler: Any) -> None:
-        """Set that of the process whose code asks."""
+        """Set the exception handler of the calling process."""
         (PROCESS.get() or self.controller).exception_handler = handler
 
     def get_exception_handler(self) -> Any:
         return (PROCESS.get() or self.controller).exception_handler
 
     def call_exception_handler(self, context: dict[str, Any]) -> None:
-        """Tell the process that the trouble belongs to; a dead one is not told."""
+        """Pass an error to the handler of the process that owns it, unless that process is dead."""
         concerned = context.get("task") or context.get("future")
         process = getattr(concerned, "process", None) or PROCESS.get() or self.controller
         if process.dead:
@@ -208,38 +208,38 @@ class SimLoop(Schedule, Tasking, Connecting, Inline, Generators, asyncio.BaseEve
             process.context.copy().run(super().call_exception_handler, context)
 
     def progress(self) -> object:
-        """Return what differs as long as the simulation goes on."""
+        """Return a value that changes whenever the simulation makes progress."""
         return self.now, self._sequence, self.active
 
     def halt(self, trouble: PlancError) -> None:
-        """End the run, whatever its callbacks make of it."""
+        """End the run with an error that callbacks cannot catch."""
         self.halted = self.halted or trouble
         self.stop()
 
     def _collect(self) -> None:
-        """Collect garbage cycles at points that only the run decides.
+        """Collect reference cycles at deterministic points.
 
-        Collecting calls finalizers and drops weak references. The interpreter would do it when it
-        has made so many objects, which depends on everything that it did before.
+        Collection runs finalizers and clears weak references. The interpreter triggers it by
+        allocation counts, which depend on everything that it did before the run.
         """
         self._next_collection = self._sequence + COLLECT_EVERY
         self._collections += 1
         gc.collect(2 if self._collections % FULL_COLLECTION_EVERY == 0 else 1)
 
-    # --- what the base class expects of a loop with a selector ------------------------------------
+    # BaseEventLoop requires the following methods of a selector loop.
 
     def _timer_handle_cancelled(self, handle: asyncio.TimerHandle) -> None:
         self.timer_cancelled()
 
     def _write_to_self(self) -> None:
-        """Nothing sleeps that had to be woken."""
+        """Do nothing, because this loop never sleeps."""
 
     def _process_events(self, event_list: list[Any]) -> None:
-        """No selector, no events."""
+        """Do nothing, because this loop has no selector."""
 
 
 def exit_code(trouble: SystemExit) -> int:
-    """What the shell would see of `sys.exit(...)`."""
+    """Return the exit status that a shell would see for `sys.exit(...)`."""
     if trouble.code is None:
         return 0
     return trouble.code & 0xFF if isinstance(trouble.code, int) else 1

@@ -1,4 +1,4 @@
-"""A machine of the simulation: what outlives the processes that run on it."""
+"""Simulated host: the clock, ports, disk and resource limits that outlive its processes."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from planc_runtime.interfaces.fault_rules import ResourceRule
 
 
 class Machine:
-    """A host with an address, clocks, and the ports that its processes have bound."""
+    """A host with an address, clocks, a disk, and the ports that its processes have bound."""
 
     def __init__(self, name: str, address: str, boot: float) -> None:
         self.name = name
@@ -21,14 +21,15 @@ class Machine:
         self.disk = Disk()
         self.rules: list[ResourceRule] = []
         self.cost = 0.0
-        """Virtual seconds that each callback takes here; above zero while throttled."""
+        """Virtual seconds that each callback takes. It is above zero while the CPU is throttled."""
         self.names_failing = 0
-        """How many troubles keep names from being looked up."""
+        """Number of active faults that block name resolution."""
         self.counts: Counter[str] = Counter()
-        """What programs here were denied: `starved` of descriptors, names `unresolved`, `stopped`
-        for want of processor."""
+        """Counts of denied descriptors (`starved`), failed lookups (`unresolved`) and throttled
+        callbacks (`stopped`).
+        """
         self.healed_at = 0.0
-        """When a fault of its disk, its resources or its names last ended."""
+        """The time at which a disk, resource or DNS fault was last healed."""
 
     @property
     def resolves(self) -> bool:
@@ -40,17 +41,17 @@ class Machine:
 
     @property
     def is_denying(self) -> bool:
-        """Whether a fault makes calls of its programs fail."""
+        """True if an active fault makes system calls fail."""
         return self.disk.full or self.disk.fails_sync or self.files_exhausted or not self.resolves
 
     @property
     def denials(self) -> int:
-        """How many calls have failed because of such a fault."""
+        """The number of calls that have failed because of such a fault."""
         disk = sum(self.disk.counts[name] for name in ("failed", "refused", "asked"))
         return disk + self.counts["starved"] + self.counts["unresolved"]
 
     def denies(self, what: str, lacking: bool) -> bool:
-        """Say whether a program that asks for something is denied it, and count that."""
+        """Return whether a request for a resource is denied, and count the denial."""
         self.counts[what] += lacking
         return lacking
 

@@ -1,7 +1,7 @@
-"""Who said what to whom: the messages between the nodes of a scenario, the newest of them.
+"""Log of the most recent messages between the nodes of a scenario.
 
-A message is what a program writes at one instant to one connection, or a datagram. Clients and the
-observer are left out: what they ask stands in the history.
+A message is a datagram, or the data that a program writes to one connection at one instant. Traffic
+of clients and of the observer is omitted; the history records client requests.
 """
 
 from __future__ import annotations
@@ -17,25 +17,25 @@ if TYPE_CHECKING:
     from planc_runtime.backends.sim.link import Link
 
 KEPT = 10_000
-"""Messages of one scenario."""
+"""Maximum number of messages that are kept per scenario."""
 _BEGINNING = 512
-"""Bytes of a message that are kept for its text."""
+"""Number of leading bytes that are kept of each message."""
 
 
 @dataclass(slots=True)
 class Message:
     sent: float
     arrived: float | None
-    """None where it was lost."""
+    """None if the message was lost."""
     source: str
     target: str
     beginning: bytes
     size: int
     about: str = ""
-    """What it is where it has no content."""
+    """A description for a message without content."""
 
     def add(self, data: bytes, arrived: float | None) -> None:
-        """Take more that was written at the same instant."""
+        """Append data that was written at the same instant."""
         self.beginning += data[: max(0, _BEGINNING - len(self.beginning))]
         self.size += len(data)
         self.arrived = arrived
@@ -54,19 +54,19 @@ class Message:
 class Messages:
     def __init__(self) -> None:
         self.nodes: set[str] = set()
-        """Between whom messages are kept."""
+        """The hosts between which messages are logged."""
         self.total = 0
         self._kept: deque[Message] = deque(maxlen=KEPT)
 
     def between_nodes(self, link: Link) -> bool:
-        """Say whether what goes over a link is kept: not what a node tells itself."""
+        """Return whether a link's traffic is logged. A node's loopback traffic is not."""
         nodes = self.nodes
         return link.source in nodes and link.target in nodes and link.source != link.target
 
     def note(
         self, link: Link, sent: float, arrived: float | None, data: bytes, about: str = ""
     ) -> Message:
-        """Keep a message."""
+        """Log a message."""
         found = Message(
             sent, arrived, link.source, link.target, data[:_BEGINNING], len(data), about
         )
@@ -75,13 +75,13 @@ class Messages:
         return found
 
     def cut_off(self, links: Collection[tuple[str, str]], now: float) -> None:
-        """Note that what was on its way over these links is lost."""
+        """Mark the messages that are in flight on these links as lost."""
         for message in self._kept:
             on_its_way = message.arrived is not None and message.arrived > now
             if on_its_way and (message.source, message.target) in links:
                 message.arrived = None
 
     def rows(self) -> Iterator[dict[str, Any]]:
-        """Yield them in the order in which they were sent."""
+        """Yield the messages in the order in which they were sent."""
         for message in sorted(self._kept, key=lambda each: each.sent):
             yield message.as_json()

@@ -1,13 +1,12 @@
-"""What an interpreter holds once, and each process must have for itself.
+"""Per-process isolation of imported modules and environment variables.
 
-A program's modules are its memory: each incarnation of a node imports them afresh, those of the
-folders of `Launch.path` and those of installed packages (which of these are shared: `installed`).
-They stand in `sys.modules` only while their process runs (that is where pickle, dataclasses and
-typing look), so that replicas of one service have stores of their own. Environment variables are
-exchanged in the same way.
+Modules hold a program's state, so each incarnation of a node imports its own copies, both from the
+folders of `Launch.path` and from installed packages (`shared_packages` lists the exceptions). They
+are in `sys.modules`, where pickle, dataclasses and typing look for them, only while their process
+runs. Environment variables are swapped in the same way.
 
-Most turns are planc's own, between two of nodes: it looks at no modules but by an import. So those
-of the last node stay until planc imports something or another node runs.
+Most callbacks belong to planc, which uses `sys.modules` only when it imports something. The last
+node's modules therefore stay in place until planc imports or another node runs.
 """
 
 from __future__ import annotations
@@ -35,8 +34,8 @@ from planc_runtime.backends.sim.installed import (
 from planc_runtime.backends.sim.process import current
 
 _SHARED = (
-    "planc: parts of the installed package {} are written in C: on sim all nodes share it, and what"
-    " it keeps in its modules outlives a crash\n"
+    "planc: parts of the installed package {} are written in C, so on sim all nodes share it and "
+    "its module state survives a crash\n"
 )
 
 
@@ -44,17 +43,17 @@ _kinds: dict[frozenset[str], frozenset[str]] = {}
 
 
 class PrivateState:
-    """What one process has imported for itself, and its environment variables."""
+    """The private modules and environment variables of one process."""
 
     def __init__(self, folders: tuple[Path, ...], environment: Mapping[str, str]) -> None:
         self.folders = [str(folder) for folder in folders]
         self.names: set[str] = set()
-        """Of its modules."""
+        """The names of its private modules."""
         self.modules: dict[str, ModuleType] = {}
         self.kind: object = None
-        """The same for all processes that have modules of the same names."""
+        """An interned key that is identical for processes with the same module names."""
         self.imported = False
-        """Whether something was imported that is not yet in `modules`."""
+        """True if something was imported that is not yet in `modules`."""
         self.environment: dict[Any, Any] = {
             **_variables(),
             **{os.fsencode(name): os.fsencode(value) for name, value in environment.items()},
@@ -64,7 +63,9 @@ class PrivateState:
         self._in_the_way: tuple[int, list[str]] = (0, [])
 
     def in_the_way(self) -> list[str]:
-        """Name the common modules that this process must not see, as it has or gets its own."""
+        """Return the loaded modules that must be hidden because this process needs its own
+        copies.
+        """
         if self._in_the_way[0] != len(sys.modules):
             names = [name for name in sys.modules if self._owns(name.partition(".")[0])]
             self._in_the_way = len(sys.modules), names
@@ -77,19 +78,19 @@ class PrivateState:
         return self._owned[top]
 
     def find(self, name: str) -> importlib.machinery.ModuleSpec | None:
-        """Where a top-level module lies in the folders; None when it is not theirs."""
+        """Find a top-level module in the process's folders. Returns None if it is not there."""
         if name in PLANC or name in sys.builtin_module_names:
             return None
         spec = importlib.machinery.PathFinder.find_spec(name, self.folders)
         if spec is not None and _is_namespace(spec):
-            # As on any import path, a mere folder yields to a real package found later on.
+            # As on any import path, a regular package takes precedence over a namespace package.
             installed = importlib.machinery.PathFinder.find_spec(name)
             if installed is not None and not _is_namespace(installed):
                 return None
         return spec
 
     def collect(self) -> None:
-        """Take note of what is in `sys.modules` under its names, while it is switched in."""
+        """Copy the process's modules from `sys.modules`. The process must be switched in."""
         self.imported = False
         self.modules = {name: sys.modules[name] for name in self.names if name in sys.modules}
         names = frozenset(self.modules)
@@ -97,26 +98,26 @@ class PrivateState:
 
 
 class ModuleSwitch(MetaPathFinder):
-    """Keeps `sys.modules` that of the process which runs. Installed first on `sys.meta_path`."""
+    """Swaps `sys.modules` to match the running process. It must be first on `sys.meta_path`."""
 
     def __init__(self) -> None:
         self._in: PrivateState | None = None
         self._hidden: dict[str, ModuleType] = {}
-        """Common modules that stand in the way of a node's."""
+        """Shared modules that are hidden because a node has its own copies."""
         self._environment = _variables()
         self.hosts_authors = False
-        """Whether Python of the plan's author runs among the test's own modules."""
+        """True if user code runs in the test's process and therefore needs the test's modules."""
         self._left = False
-        """Whether planc runs while those of a node are still there."""
+        """True while planc runs with a node's modules still switched in."""
 
     def host_authors(self) -> None:
-        """Keep to the test's own modules whenever planc runs, from now on."""
+        """Switch to the test's modules whenever planc runs, from now on."""
         self.hosts_authors = True
         if self._left:
             self.switch(None)
 
     def leave(self) -> None:
-        """Let planc run, and exchange modules only if it imports something."""
+        """Switch to planc lazily: modules are swapped only if it imports something."""
         if self.hosts_authors:
             self.switch(None)
         elif self._in is not None and not self._left:
@@ -129,7 +130,7 @@ class ModuleSwitch(MetaPathFinder):
         return builtins.__import__(*args, **keywords)
 
     def switch(self, space: PrivateState | None) -> None:
-        """Show the modules of a process; None is the test's own."""
+        """Switch in the modules of a process. None selects the test's own."""
         before = self._in
         if self._left:
             self._left = False
@@ -143,7 +144,7 @@ class ModuleSwitch(MetaPathFinder):
             if before.imported:
                 before.collect()
             if space is not None and space.kind is before.kind is not None:
-                # Replicas of one service: each name just changes its module.
+                # Replicas of one service have the same module names, so an update is enough.
                 sys.modules.update(space.modules)
                 self._in = space
                 return
@@ -160,15 +161,13 @@ class ModuleSwitch(MetaPathFinder):
 
     @contextmanager
     def acting_as(self, space: PrivateState | None) -> Iterator[None]:
-        """Import as a process outside of its turn."""
+        """Temporarily switch in a process's modules outside of its callbacks."""
         before = self._in
         self.switch(space)
         try:
             yield
         finally:
             self.switch(before)
-
-    # --- MetaPathFinder -----------------------------------------------------------------------
 
     def find_spec(
         self, name: str, path: Sequence[str] | None, target: ModuleType | None = None
@@ -197,7 +196,7 @@ class ModuleSwitch(MetaPathFinder):
     def _own(
         self, space: PrivateState, name: str, spec: importlib.machinery.ModuleSpec | None
     ) -> importlib.machinery.ModuleSpec | None:
-        """Let a process have a module for itself."""
+        """Register a module as private to a process."""
         if spec is not None:
             space.names.add(name)
             space.imported = True
@@ -209,7 +208,7 @@ class ModuleSwitch(MetaPathFinder):
     def _common(
         self, space: PrivateState, name: str, path: Sequence[str] | None
     ) -> importlib.machinery.ModuleSpec | None:
-        """Import a module that all share with what all share, whoever is the first to want it."""
+        """Load a shared module against the shared modules, whichever process imports it first."""
         spec = self._elsewhere(name, path)
         if spec is None or spec.loader is None or isinstance(spec.loader, type):
             return spec
@@ -221,7 +220,7 @@ class ModuleSwitch(MetaPathFinder):
             def call(argument: Any) -> Any:
                 with self.acting_as(None):
                     made = real(argument)
-                # What was half imported when this began may fail yet.
+                # A private import that was in progress when this one began may still fail.
                 space.imported = True
                 return made
 
@@ -234,7 +233,7 @@ class ModuleSwitch(MetaPathFinder):
     def _elsewhere(
         self, name: str, path: Sequence[str] | None
     ) -> importlib.machinery.ModuleSpec | None:
-        """Ask all other finders."""
+        """Find a module with the other finders on `sys.meta_path`."""
         for finder in sys.meta_path:
             if finder is not self and (spec := finder.find_spec(name, path)) is not None:
                 return spec
@@ -242,7 +241,7 @@ class ModuleSwitch(MetaPathFinder):
 
 
 class CachingLoader(importlib.machinery.SourceFileLoader):
-    """Reads or compiles a source once for all incarnations that execute it."""
+    """Loader that reads or compiles a source file once for all incarnations."""
 
     def get_code(self, fullname: str) -> CodeType | None:
         stat = os.stat(self.path)
@@ -254,7 +253,7 @@ class CachingLoader(importlib.machinery.SourceFileLoader):
 
 
 class OrderingLoader(CachingLoader):
-    """Compiles what is worked on with ordered sets."""
+    """Loader for the user's own modules, which are compiled to use ordered sets."""
 
     def compiled(self, fullname: str) -> CodeType | None:
         code: CodeType = ordered.compile_ordered(self.get_data(self.path), self.path)
@@ -270,7 +269,7 @@ def _variables() -> dict[Any, Any]:
 
 
 def _set_variables(variables: dict[Any, Any]) -> None:
-    """Exchange what `os.environ` shows; the object itself is held by many."""
+    """Replace the contents of `os.environ`, because other modules hold references to the object."""
     os.environ._data = variables  # type: ignore[attr-defined]
 
 
@@ -279,7 +278,7 @@ def _is_namespace(spec: importlib.machinery.ModuleSpec) -> bool:
 
 
 def _is_private(top: str) -> bool:
-    """Say whether nodes have a package of their own that somebody else has imported already."""
+    """Return whether an already imported package must be imported again for each node."""
     spec = getattr(sys.modules.get(top), "__spec__", None)
     return spec is not None and not (stays_shared(top) or in_c(spec))
 
@@ -289,7 +288,7 @@ _listdir = os.listdir
 
 
 def _names_in(folder: str) -> list[str]:
-    """List a folder of the author's: to ask there for each module that there is takes too long."""
+    """List a folder once, because probing it for every loaded module is too slow."""
     try:
         return _listdir(folder)
     except OSError:
@@ -297,7 +296,7 @@ def _names_in(folder: str) -> list[str]:
 
 
 def resolve(entry: str) -> Any:
-    """Import what `package.module:callable` names.
+    """Import the callable that `package.module:callable` names.
 
     Raises ModuleNotFoundError for a missing module and AttributeError for a missing callable.
     """

@@ -1,4 +1,4 @@
-"""Name resolution: the machines of the world, numeric addresses, and nothing else."""
+"""Simulated name resolution. It resolves only simulated hosts, localhost and numeric addresses."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def resolve(
     type: int = 0,
     flags: int = 0,
 ) -> list[Info]:
-    """Answer like getaddrinfo(3), for one machine; raises socket.gaierror."""
+    """Implement getaddrinfo(3) for one host. Raises socket.gaierror."""
     if isinstance(host, bytes):
         host = host.decode("idna")
     address = _address(network, asking, host, flags)
@@ -79,7 +79,7 @@ def _port(port: bytes | str | int | None) -> int:
 
 
 def reverse(network: Network, address: str) -> str:
-    """The name of the machine with an address; the address itself when there is none."""
+    """Return the name of the host that has an address, or the address itself if there is none."""
     for machine in network.machines.values():
         if machine.address == address:
             return machine.name

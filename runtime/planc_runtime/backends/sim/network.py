@@ -1,4 +1,4 @@
-"""The network between the machines: addresses, links, and the packets that are on their way."""
+"""Simulated network: host addresses, links, and the packets in flight."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 class Network:
-    """All machines by name and address, and the links between them."""
+    """All hosts by name and address, and the links between them."""
 
     def __init__(self, loop: SimLoop, seed: str) -> None:
         self.loop = loop
@@ -32,7 +32,7 @@ class Network:
         self._by_address[machine.address] = machine
 
     def at(self, address: str, seen_from: Machine) -> Machine | None:
-        """The machine with an address; loopback is the asking machine itself."""
+        """Return the host that has an address. A loopback address means the calling host."""
         if is_loopback(address) or address in {"0.0.0.0", "::"}:
             return seen_from
         return self._by_address.get(address)
@@ -45,10 +45,8 @@ class Network:
             return link
 
     def packets(self) -> int:
-        """How many packets have been sent over all links."""
+        """Return the number of packets that have been sent over all links."""
         return sum(link.counts["sent"] for link in self._links.values())
-
-    # --- packets ------------------------------------------------------------------------------
 
     def send_segment(
         self,
@@ -57,9 +55,9 @@ class Network:
         args: tuple[Any, ...],
         size: int,
     ) -> tuple[float, float | None]:
-        """Carry something of a connection to its other end, in order, whatever the link does.
+        """Deliver a TCP segment to the other end of its connection, preserving order.
 
-        Returns when it is sent, and when it arrives; None while it does not.
+        Returns the send time and the arrival time. The arrival time is None while the link is down.
         """
         link, now = sender.link, self.loop.now
         if sender.process.busy_until > now:
@@ -78,10 +76,8 @@ class Network:
         self.loop.at(arrival, arrive, args, receiver.context, receiver.gate)
         return now, arrival
 
-    # --- troubles -----------------------------------------------------------------------------
-
     def impair(self, pairs: Iterable[tuple[str, str]], rule: LinkRule) -> list[Link]:
-        """Install a rule; what is on its way over a link that is now cut does not arrive."""
+        """Install a link rule. Packets in flight on a link that it cuts do not arrive."""
         links = [self.link(source, target) for source, target in sorted(pairs)]
         for link in links:
             link.add(rule)
@@ -94,7 +90,7 @@ class Network:
         return links
 
     def relieve(self, links: Iterable[Link], rule: LinkRule) -> None:
-        """Take one rule away; what waited for a cut to end is sent again, TCP's back-off later."""
+        """Remove a link rule. Stalled segments are retransmitted after TCP's back-off."""
         for link in links:
             link.remove(rule)
             if not link.stops:
@@ -116,7 +112,7 @@ class Network:
             self.messages.note(sender.link, attempt, sender.last_arrival, said)
 
     def _withdraw(self, cut: set[int]) -> None:
-        """Take packets out of flight."""
+        """Remove the packets that are in flight on the cut links."""
 
         def due(timer: Callback) -> float | None:
             flight = getattr(getattr(timer.call, "__self__", None), "incoming", None)
@@ -128,7 +124,7 @@ class Network:
             transport.withdrawn(timer)
 
     def connections(self, links: Iterable[Link]) -> list[StreamTransport]:
-        """The open connections that send over these links."""
+        """Return the open connections that send over these links."""
         wanted = set(map(id, links))
         resources: list[Any] = [
             resource for process in self.loop.processes for resource in process.resources

@@ -1,4 +1,4 @@
-"""A node of the simulation, as the engine handles it."""
+"""Simulated node: the implementation of the backend's Node interface."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ class SimNode:
         self.files = LocalFiles(placement)
         self.machine = machine
         self.life: Life | None = None
-        """The last incarnation, dead or alive."""
+        """The most recent incarnation, whether it is alive or dead."""
         self._lives = 0
         self._policy = StopPolicy()
         self._asked = NodeState.CRASHED
@@ -58,7 +58,7 @@ class SimNode:
     async def start(self, launch: Launch) -> Evidence:
         """Start a new incarnation; see `Node.start`."""
         if self.running is not None:
-            return skipped(f"{self._placement.name} runs already", pid=self.running.pid)
+            return skipped(f"{self._placement.name} is already running", pid=self.running.pid)
         if launch.entry is None:
             raise NotSupported(
                 "sim",
@@ -73,10 +73,10 @@ class SimNode:
         if main is not None:
             life.begin(main, launch.info)
         self._world.report("started", self._placement.name, pid=life.pid)
-        return installed(f"process {life.pid} runs since {self._world.now():.3f} s", pid=life.pid)
+        return installed(f"process {life.pid} started at {self._world.now():.3f} s", pid=life.pid)
 
     def _load(self, life: Life, entry: str) -> Main | None:
-        """Import the program in its process; one that fails at import dies of it."""
+        """Import the program in its process. An import error terminates the process."""
         module = entry.partition(":")[0]
         assert life.space is not None
         try:
@@ -91,7 +91,7 @@ class SimNode:
             life.exit(1)
             raise CannotRun(
                 f"node {self._placement.name!r}: there is no module {missing.name!r}",
-                help=f"it is looked for in {', '.join(map(str, life.space.folders))}",
+                help=f"the search path is {', '.join(map(str, life.space.folders))}",
             ) from None
         except AttributeError as trouble:
             if trouble.__traceback__ is None or trouble.__traceback__.tb_next is None:
@@ -107,7 +107,7 @@ class SimNode:
             return None
 
     async def stop(self) -> Evidence:
-        """End it as its StopPolicy says; see `Node.stop`."""
+        """Stop the node according to its StopPolicy; see `Node.stop`."""
         life = self.running
         if life is None:
             return self._down_already()
@@ -123,7 +123,7 @@ class SimNode:
         return self._ended(life, f"{spent:.3f} s after {means}", signal=means)
 
     async def kill(self) -> Evidence:
-        """SIGKILL; see `Node.kill`."""
+        """Kill the node with SIGKILL; see `Node.kill`."""
         life = self.running
         if life is None:
             return self._down_already()
@@ -138,13 +138,13 @@ class SimNode:
         return await asyncio.shield(self.life.exited)
 
     def _down_already(self) -> Evidence:
-        return skipped(f"{self._placement.name} was {self.state.value} already")
+        return skipped(f"{self._placement.name} was already {self.state.value}")
 
     def _ended(self, life: Life, how: str, signal: str) -> Evidence:
         tasks, resources = life.ended_with
         return installed(
-            f"process {life.pid} gone at {self._world.now():.3f} s, {how}: {tasks} tasks and"
-            f" {resources} sockets and files ended with it",
+            f"process {life.pid} exited at {self._world.now():.3f} s, {how}: {tasks} tasks and "
+            f"{resources} sockets and files ended with it",
             pid=life.pid,
             tasks=tasks,
             resources=resources,

@@ -1,9 +1,8 @@
-"""Sets that iterate in the order of insertion, for the code of simulated nodes.
+"""Insertion-ordered sets, and the compiler pass that makes node code use them.
 
-A set iterates in the order of its members' hashes: those of strings differ between interpreters
-(PYTHONHASHSEED), those of plain objects are addresses in memory. A node that loops over a set would
-make the run depend on them. So node modules are compiled with these two in the place of `set` and
-`frozenset` wherever a set is made; they are sets to everybody who looks.
+A set iterates in hash order. String hashes differ between interpreters (PYTHONHASHSEED), and plain
+objects hash by address, so a node that iterates over a set would be nondeterministic. Node modules
+are therefore compiled to construct these subclasses instead of `set` and `frozenset`.
 """
 
 from __future__ import annotations
@@ -16,7 +15,7 @@ T = TypeVar("T")
 
 
 class OrderedSet(set[T]):
-    """A set that remembers in which order its members came."""
+    """A set that iterates in insertion order."""
 
     __slots__ = ("_order",)
 
@@ -46,7 +45,7 @@ class OrderedSet(set[T]):
         del self._order[member]
 
     def pop(self) -> T:
-        """Remove the oldest member: a set promises an arbitrary one."""
+        """Remove the oldest member. The contract of `set.pop` allows any member."""
         for member in self._order:
             self.remove(member)
             return member
@@ -99,7 +98,7 @@ class OrderedSet(set[T]):
 
 
 class OrderedFrozenSet(frozenset[T]):
-    """A frozenset that remembers in which order its members came."""
+    """A frozenset that iterates in insertion order."""
 
     __slots__ = ("_order",)
     _order: dict[T, None]
@@ -145,7 +144,7 @@ _OPERATORS = {
 
 
 def _give_operators(type_: Any) -> None:
-    """Make `|`, `&`, `-` and `^` what the methods are, from either side and in place."""
+    """Define `|`, `&`, `-` and `^`, with their reflected and in-place forms, from the methods."""
 
     def of(method: str, *, reflected: bool, in_place: bool) -> Any:
         def operate(self: Any, other: Any) -> Any:
@@ -171,18 +170,18 @@ _give_operators(OrderedSet)
 _give_operators(OrderedFrozenSet)
 
 
-# --- compiling ----------------------------------------------------------------------------------
+# The rest of this module rewrites source code to use the ordered sets.
 
 _STAND_INS = {"set": "__planc_set__", "frozenset": "__planc_frozenset__"}
 GLOBALS = {"__planc_set__": OrderedSet, "__planc_frozenset__": OrderedFrozenSet}
-"""What a module compiled by `compile_ordered` must find among its globals."""
+"""The globals that a module compiled by `compile_ordered` requires."""
 _DEFINITIONS = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
 _MAKING = (ast.Set, ast.SetComp)
 _ABOUT_TYPES = frozenset({"isinstance", "issubclass", "cast", "TypeVar", "NewType"})
 
 
 def compile_ordered(source: bytes | str, path: str) -> Any:
-    """Compile a module so that the sets it makes are ordered; lines stay where they are."""
+    """Compile a module so that the sets it creates are ordered. Line numbers are preserved."""
     tree = ast.parse(source, path)
     if any(isinstance(node, _MAKING) or _names_a_set(node) for node in ast.walk(tree)):
         tree = ast.fix_missing_locations(_Ordering(_bound_names(tree)).visit(tree))
@@ -194,7 +193,7 @@ def _names_a_set(node: ast.AST) -> bool:
 
 
 def _bound_names(tree: ast.AST) -> set[str]:
-    """The names that a module gives a meaning of its own, methods of classes excepted."""
+    """Return the names that a module binds itself, except for method names."""
     bound: set[str] = set()
     methods: set[int] = set()
     for node in ast.walk(tree):
@@ -214,7 +213,7 @@ def _bound_names(tree: ast.AST) -> set[str]:
 
 
 class _Ordering(ast.NodeTransformer):
-    """Replaces what makes a set; leaves annotations, checks of types and `in {...}` alone."""
+    """Rewrites set construction. Annotations, type checks and `in {...}` stay unchanged."""
 
     def __init__(self, own: set[str]) -> None:
         self._own = own
@@ -253,7 +252,7 @@ class _Ordering(ast.NodeTransformer):
 
 
 def _only_looks_up(operator: ast.cmpop, right: ast.expr) -> bool:
-    """`x in {...}`: nobody sees the order, and the compiler makes it a constant."""
+    """Return whether this is `x in {...}`, where order is invisible and the set is a constant."""
     return isinstance(operator, (ast.In, ast.NotIn)) and isinstance(right, ast.Set)
 
 

@@ -1,4 +1,4 @@
-"""The ports of a machine: who holds them, and who may share them, by the rules of socket(7)."""
+"""Port table of a host, with the binding and sharing rules of socket(7)."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ class Bound(Protocol):
 
 @dataclass(eq=False, slots=True)
 class Accepted:
-    """The hold of an accepted connection on its listener's port; it can outlive both."""
+    """An accepted connection's claim on its listener's port. It can outlive both sockets."""
 
     address: str
     port: int
@@ -65,14 +65,14 @@ class Ports:
         return found[-1] if found else None
 
     def is_free(self, kind: str, port: int, wanted: Bound, now: float) -> bool:
-        """Say whether a socket may hold a port; both bind() and listen() ask."""
+        """Return whether a socket may use a port. Both bind() and listen() check this."""
         holders = [one for one in self._bound.get((kind, port), ()) if one is not wanted]
         if kind == "tcp":
             holders += [one for one in self._accepted if one.port == port and one.until > now]
         return not any(_conflict(wanted, one) for one in holders)
 
     def bind(self, kind: str, port: int, bound: Bound, now: float) -> bool:
-        """Take a port; False when it is taken."""
+        """Bind a port. Returns False if it is in use."""
         free = self.is_free(kind, port, bound, now)
         if free:
             self._bound.setdefault((kind, port), []).append(bound)
@@ -94,7 +94,7 @@ class Ports:
         return self._accepted[-1]
 
     def ephemeral(self, kind: str) -> int:
-        """The next free port, in turn, as kernels do to keep late packets apart."""
+        """Return the next free port in rotation, as kernels do to avoid confusing late packets."""
         while True:
             port = self.next_ephemeral
             self.next_ephemeral = port + 1 if port < LAST_PORT else FIRST_EPHEMERAL

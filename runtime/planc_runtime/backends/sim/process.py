@@ -1,8 +1,8 @@
-"""A process of the simulation: one incarnation of a node, a load client, or the controller.
+"""Simulated process: an incarnation of a node, a workload client, or the controller.
 
-Whatever code schedules, opens or draws belongs to the process in whose context it runs; that is all
-that tells nodes apart. A process runs freely unless its gate is shut (`blocked`): it is paused, a
-blocking call or a throttled processor keeps it busy, or it is dead.
+Callbacks, open resources and random numbers belong to the process in whose context the code runs.
+Nothing else distinguishes one node from another. A process is `blocked`, and its callbacks are
+held, while it is paused, dead, in a blocking call, or CPU-throttled.
 """
 
 from __future__ import annotations
@@ -24,13 +24,13 @@ if TYPE_CHECKING:
 
 
 class Resource(Protocol):
-    """Something that the kernel closes when its process is gone."""
+    """A resource that the kernel closes when its process ends."""
 
     def release(self) -> None: ...
 
 
 class Process:
-    """One run of a program on a machine. See the module's text for `blocked`."""
+    """One run of a program on a host. The module docstring explains `blocked`."""
 
     is_node = False
 
@@ -41,33 +41,35 @@ class Process:
         self.pid = pid
         self.random = random.Random(f"{seed}/random")
         self.entropy = random.Random(f"{seed}/entropy")
-        """What the operating system's generator gives: apart, so that seeding can't touch it."""
+        """The source of OS randomness. It is separate so that `random.seed` does not affect it."""
         self.blocked = False
         self.dead = False
         self.pauses = 0
         self.cost = 0.0
-        """Virtual seconds that each callback takes; above zero while the processor is throttled."""
+        """Virtual seconds that each callback takes. It is above zero while the CPU is throttled."""
         self.busy_until = 0.0
         self.held: deque[Callback] = deque()
         self.handlers: dict[int, Any] = {}
-        """What `signal.getsignal` answers."""
+        """The handlers that `signal.getsignal` returns."""
         self.last_uuid = 0
         self.exception_handler: Any = None
         self.space: PrivateState | None = None
-        """Its own modules and variables; a process without sees those of the test's interpreter."""
+        """Its private modules and environment. With None, it uses those of the test's
+        interpreter.
+        """
         self.resources: dict[Resource, None] = {}
         self.signals: dict[int, Callable[[], object]] = {}
-        """Signal number -> what the program asked to be called."""
+        """The callback for each signal number that the program handles."""
         self.executor: Any = None
-        """What `set_default_executor` was given."""
+        """The executor that was passed to `set_default_executor`."""
         self.cwd = ""
-        """Its working directory, once it has left the data directory."""
+        """Its working directory. It is empty while that is the data directory."""
         self.suspended = False
-        """Whether the loop runs inside a blocking call of this process; see `retries`."""
+        """True while the loop runs nested in a blocking call of it; see `blocking_retries`."""
         self.denials = machine.denials
-        """Those of its machine when it last slept."""
+        """The host's count of denied calls when the process last slept."""
         self.spins = (0.0, 0)
-        """An instant, and how many of its calls in a row have failed at it."""
+        """A virtual time, and the number of consecutive calls that failed at that time."""
         self._threads: Threads | None = None
         self._seed = seed
         self._draining = False
@@ -75,12 +77,12 @@ class Process:
         self.context.run(self.enter)
 
     def enter(self) -> None:
-        """Make the running context one of this process."""
+        """Bind the current context to this process."""
         PROCESS.set(self)
 
     @property
     def threads(self) -> Threads:
-        """Those beside the one of its event loop. Most processes have none."""
+        """The process's simulated threads. They are created lazily, because most have none."""
         if self._threads is None:
             from planc_runtime.backends.sim.threads import Threads
 
@@ -92,12 +94,14 @@ class Process:
         return self._threads is not None
 
     def now(self) -> float:
-        """Virtual time as this process sees it: ahead of the world's while a call blocks it."""
+        """Return this process's virtual time, which is ahead of the loop's during a blocking
+        call.
+        """
         now = self.loop.now
         return self.busy_until if self.busy_until > now else now
 
     def asked(self) -> float:
-        """What `now` is to a program that looks at a clock."""
+        """Return the virtual time for a program that reads a clock."""
         now = self.loop.now
         return self.busy_until if self.busy_until > now else now
 
@@ -113,11 +117,13 @@ class Process:
         return clock.wall(self.asked())
 
     def wall_now(self) -> float:
-        """What the machine's clock says to its kernel, which no wrong time misleads."""
+        """Return the wall clock for kernel use, which does not count as a read by the program."""
         return self.machine.clock.wall(self.now())
 
     def occupy(self, seconds: float) -> None:
-        """Spend time in a blocking call: nothing else of the thread that calls runs meanwhile."""
+        """Spend virtual time in a blocking call. Nothing else runs in the calling thread
+        meanwhile.
+        """
         if self._threads is not None and self._threads.spend(seconds):
             return
         if seconds > 0:
@@ -150,15 +156,15 @@ class Process:
         self._drain_soon()
 
     def deliver(self, number: int) -> None:
-        """Take a signal. Only nodes do."""
+        """Handle a signal. Only nodes implement this."""
         raise SystemExit(-number)
 
     def exit(self, status: int) -> None:
-        """End by itself. Only nodes do."""
+        """Exit with a status. Only nodes implement this."""
         raise SystemExit(status)
 
     def end(self) -> None:
-        """Be gone at once: whatever was scheduled is dropped, the kernel closes what was open."""
+        """Terminate immediately, dropping held callbacks and closing open resources."""
         self.dead = self.blocked = True
         self.held.clear()
         if self.loop.behaviour.socket_states:
@@ -171,30 +177,32 @@ class Process:
             self.loop.interrupt()
 
     def bury(self) -> None:
-        """Dispose of the threads that it left, after the run."""
+        """Dispose of leftover threads after the run."""
         if self._threads is not None:
             self._threads.bury()
 
     def hold(self, callback: Callback) -> None:
-        """Keep a callback that is due until the gate opens; of a dead process nothing is kept."""
+        """Hold a due callback until the process is unblocked. A dead process's callback is
+        dropped.
+        """
         if not self.dead:
             self.held.append(callback)
             self._drain_soon()
 
     def end_suspension(self) -> None:
-        """Go on with the blocked callback; what was held meanwhile runs after it."""
+        """Resume the blocked callback. Callbacks that were held meanwhile run after it."""
         self.suspended = False
         self._drain_soon()
 
     def _drain_soon(self) -> None:
         if not (self._draining or self.pauses or self.dead or self.busy_until == math.inf):
             self._draining = True
-            # A copy of the context, since the loop may run again inside what was held.
+            # Use a copy of the context, because a held callback may re-enter the loop.
             kernel, due = self.loop.kernel, max(self.busy_until, self.loop.now)
             self.loop.at(due, self._drain, (), kernel.context.copy(), kernel)
 
     def _drain(self) -> None:
-        """Run what was held, one by one, for as long as nothing shuts the gate again."""
+        """Run the held callbacks in order until the process is blocked again."""
         self._draining = False
         while not (self.dead or self.pauses):
             if self.busy_until > self.loop.now:
@@ -216,5 +224,5 @@ PROCESS: contextvars.ContextVar[Process | None] = contextvars.ContextVar("proces
 
 
 def current() -> Process | None:
-    """The process whose code runs now; None outside a simulation."""
+    """Return the process whose code is running, or None outside a simulation."""
     return PROCESS.get()

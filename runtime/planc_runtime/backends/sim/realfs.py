@@ -1,4 +1,4 @@
-"""The real file system, for the disk model itself: none of these calls passes through a patch."""
+"""Unpatched file system access for the disk model."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ real: Any = SimpleNamespace(**vars(os))
 REAL_OPEN = io.open
 
 Key = tuple[int, int]
-"""Device and inode: what identifies a file for as long as it exists."""
+"""Device and inode number, which identify a file for as long as it exists."""
 
 
 def key_of(found: os.stat_result) -> Key:
@@ -22,7 +22,7 @@ def key_of(found: os.stat_result) -> Key:
 
 
 def status(path: str | int, *, follow: bool = True) -> os.stat_result | None:
-    """Return what is at a path or behind a descriptor; None when there is nothing."""
+    """Stat a path or descriptor. Returns None if that fails."""
     try:
         found: os.stat_result = real.stat(path, follow_symlinks=follow)
     except OSError:
@@ -31,18 +31,18 @@ def status(path: str | int, *, follow: bool = True) -> os.stat_result | None:
 
 
 def reopening(number: int) -> str:
-    """Return a path that opens the file behind a descriptor, whatever its name and mode are."""
+    """Return a path that reopens a descriptor's file, whatever its name and mode are."""
     return f"/proc/self/fd/{number}"
 
 
 def path_of(number: int) -> str:
-    """Return the present path of an open file or folder; raises EBADF as a call on it would."""
+    """Return the current path of an open file or folder. Raises EBADF for a closed descriptor."""
     real.fstat(number)
     return str(real.readlink(reopening(number)))
 
 
 def resolved(path: str) -> str:
-    """Return a path without symbolic links; raises OSError when it leads nowhere."""
+    """Resolve the symbolic links in a path. Raises OSError if it does not exist."""
     number = real.open(path, os.O_PATH)
     try:
         return path_of(number)

@@ -1,7 +1,7 @@
-"""What a simulation has no equivalent for is refused by name, with what to do instead.
+"""Errors for operations that the simulator does not support, each with a suggested alternative.
 
-The refusal is kept: a service that catches it and goes on is not the one that runs elsewhere, and
-the verdict has to say so.
+Every such error is also recorded. A service that catches it and continues does not behave as it
+would in production, and the verdict must reflect that.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from planc_runtime.errors import NotSupported
 
 
 def refuse(process: Process | None, what: str, help: str) -> NoReturn:
-    """Raise NotSupported."""
+    """Raise NotSupported, and record it if a node made the call."""
     if process is None or not process.is_node:
         raise NotSupported("sim", what, help=help)
     trouble = NotSupported("sim", f"{what} in node {process.name!r}", help=help)
@@ -22,7 +22,7 @@ def refuse(process: Process | None, what: str, help: str) -> NoReturn:
 
 
 def refusing(what: str, help: str) -> Any:
-    """A function that a process calls in vain, whatever it passes."""
+    """Return a per-process replacement function that always raises NotSupported."""
 
     def call(process: Process, *_: Any, **__: Any) -> NoReturn:
         refuse(process, what, help)
@@ -31,7 +31,7 @@ def refusing(what: str, help: str) -> Any:
 
 
 def refusing_method(what: str, help: str) -> Any:
-    """The same as a method, for whose code asks."""
+    """Return a method that raises NotSupported for the calling process."""
 
     def call(*_: Any, **__: Any) -> NoReturn:
         refuse(PROCESS.get(), what, help)

@@ -1,11 +1,12 @@
-"""Retry loops that block a node's event loop until a fault has ended.
+"""Support for retry loops that block a node's event loop until a fault is healed.
 
-A blocking call normally moves only the node's own time ahead, and the world follows when the
-callback has returned. A callback that retries until a fault ends would never return. So when a node
-sleeps after a fault has denied it something, the rest of the world runs inside that call.
+A blocking call normally advances only the node's own time, and the simulation catches up after the
+callback returns. A callback that retries until a fault is healed would never return. When a node
+sleeps after a fault has made one of its calls fail, the rest of the simulation therefore runs
+nested inside that sleep.
 
-Such calls nest like any others: of two nodes that wait at once, the first goes on only after the
-second. Where that would hide the end of its fault from it, the scenario is skipped.
+If two nodes wait at once, the first resumes only after the second. If that would hide the healing
+of its fault from the first, the scenario is skipped.
 """
 
 from __future__ import annotations
@@ -19,14 +20,14 @@ if TYPE_CHECKING:
     from planc_runtime.backends.sim.process import Process
 
 SPINS = 1_000
-"""Failed calls at one instant after which a node is taken to retry without sleeping."""
+"""Number of failed calls at one instant after which a node counts as retrying without sleep."""
 SPIN = 0.005
 """Virtual seconds that each further failed call takes."""
 _HELP = "retry with `await asyncio.sleep`, or in a thread, or run the plan with --on local"
 
 
 def sleep(process: Process, seconds: float) -> None:
-    """Do what `time.sleep` does."""
+    """Implement `time.sleep`."""
     if not _blocks_event_loop(process) or not seconds:
         process.occupy(seconds)
     elif process.has_threads and not process.machine.is_denying:
@@ -37,7 +38,7 @@ def sleep(process: Process, seconds: float) -> None:
 
 
 def denied(process: Process) -> None:
-    """Let time pass for a node that repeats a failing call without ever sleeping."""
+    """Advance time for a node that repeats a failing call without sleeping."""
     if not process.loop.behaviour.blocking_retries:
         return
     at, count = process.spins
@@ -48,7 +49,7 @@ def denied(process: Process) -> None:
 
 
 def catch_up(process: Process) -> bool:
-    """Run the world up to the node's own time if it waits for a fault to end; say if it ran."""
+    """Run the simulation up to the node's time if it waits for a heal. Returns whether it ran."""
     machine, loop = process.machine, process.loop
     if not (machine.is_denying and _blocks_event_loop(process)):
         return False
@@ -66,7 +67,9 @@ def catch_up(process: Process) -> bool:
 
 
 def _blocks_event_loop(process: Process) -> bool:
-    """Say whether a node's callback runs; its import runs inside a step of the scenario."""
+    """Return whether the node's event loop is running. Its import runs in a scenario step
+    instead.
+    """
     loop = process.loop
     if not (process.is_node and loop.behaviour.blocking_retries and loop.active is process):
         return False

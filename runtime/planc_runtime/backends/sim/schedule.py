@@ -1,7 +1,7 @@
-"""When things are due: the queue of callbacks that are, and the heap of those that will be.
+"""Event loop mixin with the ready queue and the timer heap.
 
-Every callback has a place in one order: by the instant it is due at, then by when it was scheduled.
-What a process asks for is due by the clock of its machine; what the network brings is not.
+Callbacks are totally ordered by due time and then by scheduling order. A process's timers follow
+its host's clock, whereas network events follow virtual time.
 """
 
 from __future__ import annotations
@@ -27,12 +27,12 @@ else:
     _Base = object
 
 QUANTUM = 1e-9
-"""The least time that a timer in the future takes, so that rounding can't stop the clock."""
+"""The minimum delay of a future timer, so that rounding cannot stop the clock."""
 _PURGE_ABOVE = 256
 
 
 class Schedule(_Base):
-    """Mixed into SimLoop. `now` is the virtual time in seconds."""
+    """The scheduling methods of SimLoop. `now` is the virtual time in seconds."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -43,7 +43,7 @@ class Schedule(_Base):
         self._sequence = 0
 
     def time(self) -> float:
-        """The monotonic clock of the machine whose code asks."""
+        """Return the monotonic clock of the calling process's host."""
         return (PROCESS.get() or self.controller).monotonic()
 
     def call_soon(  # type: ignore[override]
@@ -74,7 +74,7 @@ class Schedule(_Base):
         clock = process.machine.clock
         due = start + (clock.span(delay) if clock.drift else delay)
         if process.is_node:
-            # Its clock must show that the time is over, also where sums are rounded.
+            # The node's clock must show that the delay has elapsed, despite rounding.
             due += QUANTUM
         handle = Timer(callback, args, context, process, due, True)
         self._sequence += 1
@@ -108,18 +108,18 @@ class Schedule(_Base):
         context: Context,
         process: Process,
     ) -> Callback:
-        """Schedule for an instant of virtual time, as a network does; a past one means now."""
+        """Schedule a callback at a virtual time, ignoring host clocks. A past time means now."""
         handle = Callback(callback, args, context, process, due, True)
         self._sequence += 1
         heappush(self._timers, (due, self._sequence, handle))
         return handle
 
     def kernel_at(self, due: float, callback: Callable[..., object], *args: Any) -> Callback:
-        """Schedule something that no process does and no gate holds back."""
+        """Schedule a kernel callback, which belongs to no node and is never held."""
         return self.at(due, callback, args, self.kernel.context, self.kernel)
 
     def has_due(self) -> bool:
-        """Say whether other callbacks run at this instant."""
+        """Return whether other callbacks are ready at this instant."""
         return bool(self._due)
 
     def timer_cancelled(self) -> None:
@@ -128,7 +128,9 @@ class Schedule(_Base):
             self.rearrange(lambda timer: None if timer.dropped else timer.due)
 
     def rearrange(self, due: Callable[[Callback], float | None]) -> list[Callback]:
-        """Ask for each timer when it is due now; None takes it out. Returns those taken out."""
+        """Reschedule each timer at `due(timer)`. Remove and return those for which it returns
+        None.
+        """
         kept: list[tuple[float, int, Callback]] = []
         out: list[Callback] = []
         for _, sequence, timer in sorted(self._timers):
@@ -145,7 +147,7 @@ class Schedule(_Base):
         return out
 
     def retime(self, machine: Machine, change: Callable[[], None]) -> None:
-        """Change the rate of a machine's clock; its timers keep the times that it will show."""
+        """Change a host's clock rate. Its timers keep their deadlines on that host's clock."""
         shown = {
             id(timer): timer.when()
             for _, _, timer in self._timers
@@ -161,11 +163,11 @@ class Schedule(_Base):
         self.rearrange(due)
 
     def drop(self, process: Process) -> list[Callback]:
-        """Take out every timer of a process that is about to be dead."""
+        """Remove and return every timer of a process that is about to die."""
         return self.rearrange(lambda timer: None if timer.process is process else timer.due)
 
     def _next_timer(self) -> Callback:
-        """Take the timer that is due next; raises StandStill when there is none."""
+        """Pop the next timer. Raises NothingScheduled if there is none."""
         timers = self._timers
         while timers:
             handle = heappop(timers)[2]

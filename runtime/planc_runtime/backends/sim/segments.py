@@ -1,8 +1,8 @@
-"""Where TCP cuts a stream into reads.
+"""TCP segmentation, which decides how a byte stream is split into reads.
 
-As on Linux, a write that fits into one segment arrives whole, a longer run of bytes can end at
-any segment boundary, and bytes that have arrived together are read together. The reads of one
-arrival happen at the same virtual instant, so that splitting does not shift any timing.
+As on Linux, a write that fits into one segment arrives whole, a longer run of bytes can end at any
+segment boundary, and bytes that have arrived together are read together. The reads of one arrival
+happen at the same virtual instant, so splitting does not change any timing.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from random import Random
 MSS = 1448
 """Bytes of payload in one segment: an Ethernet frame without its IP and TCP headers."""
 CHUNK = 65_536
-"""The most that one read of the receiver gives."""
+"""Maximum number of bytes that one read returns."""
 INITIAL_WINDOW = 10
 """Segments that a new connection sends before it waits for an acknowledgement (RFC 6928)."""
 _BURST_SECONDS = 0.001

@@ -1,8 +1,8 @@
-"""Sockets of the simulation: names for the ends of connections, and what is bound to a port.
+"""Simulated socket objects and TCP listeners.
 
-Libraries ask a transport for its socket, to read addresses, set options, or poll it for a peer that
-has hung up; none of them may touch the real network. A SimSocket answers those questions. Its
-descriptor is a number that no real file has.
+Libraries get a transport's socket to read addresses, set options, or poll for a closed peer.
+SimSocket supports these uses without touching the real network. Its descriptor is a number that no
+real file has.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from planc_runtime.backends.sim.streams import StreamTransport
 
 FIRST_DESCRIPTOR = 1 << 24
-"""Above any descriptor that the operating system gives."""
+"""This is above any descriptor that the operating system assigns."""
 
 _descriptors = itertools.count(FIRST_DESCRIPTOR)
 open_sockets: WeakValueDictionary[int, SimSocket] = WeakValueDictionary()
@@ -36,11 +36,11 @@ MAX_BACKLOG = 4096
 """Linux's default for net.core.somaxconn."""
 _LINGER = (socket.SOL_SOCKET, socket.SO_LINGER)
 _LINGER_FIELDS = struct.Struct("ii")
-"""Whether close() lingers, and for how many seconds."""
+"""The fields of SO_LINGER: the on/off flag and the time in seconds."""
 
 
 class SimSocket:
-    """As much of a socket as code that leaves the input and output to asyncio asks for."""
+    """The subset of the socket interface that code needs when asyncio performs the I/O."""
 
     def __init__(
         self,
@@ -89,7 +89,7 @@ class SimSocket:
         return raw.ljust(size[0], b"\0")[: size[0]]
 
     def inherit(self, other: SimSocket | socket.socket) -> None:
-        """Take over the options that matter from a listener, or from a program's own socket."""
+        """Copy the relevant options from a listener or from a program's own socket."""
         if isinstance(other, SimSocket):
             self._options.update(other._options)
         else:
@@ -97,7 +97,7 @@ class SimSocket:
 
     @property
     def resets_on_close(self) -> bool:
-        """Whether SO_LINGER is on with a time of zero."""
+        """True if SO_LINGER is on with a time of zero."""
         if _LINGER not in self._options:
             return False
         lingers, seconds = _LINGER_FIELDS.unpack(self.getsockopt(*_LINGER, _LINGER_FIELDS.size))
@@ -112,10 +112,10 @@ class SimSocket:
             self.owner.shutdown(reading=how != socket.SHUT_WR, writing=how != socket.SHUT_RD)
 
     def setblocking(self, flag: bool) -> None:
-        """Nothing blocks."""
+        """Do nothing, because a simulated socket never blocks."""
 
     def settimeout(self, seconds: float | None) -> None:
-        """Nothing blocks."""
+        """Do nothing, because a simulated socket never blocks."""
 
     def gettimeout(self) -> float:
         return 0.0
@@ -124,7 +124,7 @@ class SimSocket:
         self.owner.listen(backlog)
 
     def close(self) -> None:
-        """A transport closes, not its socket."""
+        """Do nothing. Only closing the transport closes the connection."""
 
     def detach(self) -> int:
         return self._descriptor
@@ -143,7 +143,7 @@ class Listener:
     context: Context
     sock: SimSocket
     factory: Any = None
-    """Of protocols; None until the server serves."""
+    """The protocol factory, or None until the server starts serving."""
     server: Any = None
     tls: Any = None
     tls_timeouts: tuple[float | None, float | None] = (None, None)
@@ -155,7 +155,7 @@ class Listener:
     backing: socket.socket | None = None
     """The program's own socket, once a server has taken it over."""
     watch: object = None
-    """Until then, a weak reference that frees the port when that socket is collected."""
+    """Before that, a weak reference that frees the port when the socket is collected."""
 
     def listen(self, backlog: int) -> None:
         ports, loop = self.process.machine.ports, self.process.loop
@@ -167,7 +167,7 @@ class Listener:
 
     @property
     def is_full(self) -> bool:
-        """Whether a SYN is dropped. Linux queues one connection more than the backlog."""
+        """True if a new SYN is dropped. Linux queues one connection more than the backlog."""
         return len(self.queue) > self.backlog and self.process.loop.behaviour.socket_states
 
     def shutdown(self, *, reading: bool, writing: bool) -> None:
@@ -197,13 +197,13 @@ class Listener:
 
 @dataclass
 class Places:
-    """Which addresses of its machine a process wants to bind."""
+    """The listeners that one server binds on its host."""
 
     process: Process
     taken: list[Listener] = field(default_factory=list)
 
     def bind(self, address: str, port: int, reuse: Reuse) -> Listener:
-        """Take a port (0: any) for connections; raises OSError as bind() does."""
+        """Bind a TCP port, or any free one for 0. Raises OSError as bind() does."""
         process, machine = self.process, self.process.machine
         if not machine.owns(address):
             raise bind_error(errno.EADDRNOTAVAIL, address, port)
@@ -240,12 +240,12 @@ def bind_error(number: int, address: str, port: int) -> OSError:
 
 
 def normalized(host: str | None) -> str:
-    """One name for every way to say "all addresses of this machine"."""
+    """Normalize every spelling of the wildcard address to 0.0.0.0."""
     return "0.0.0.0" if host is None or host in WILDCARDS else host
 
 
 def server_of(loop: asyncio.AbstractEventLoop, listeners: list[Listener], **parts: Any) -> Any:
-    """asyncio's own server object, over simulated sockets."""
+    """Create an asyncio Server over simulated sockets."""
     sockets: Any = [listener.sock for listener in listeners]
     return asyncio.base_events.Server(
         loop,

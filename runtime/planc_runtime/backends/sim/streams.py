@@ -1,10 +1,9 @@
-"""TCP as a process sees it: a transport at each end of a connection.
+"""Simulated TCP transport, with one instance at each end of a connection.
 
-What a sender writes goes into the kernel's buffers as long as they have room (`WINDOW`) and waits
-in the transport beyond that, so that `drain()` blocks on a peer that does not read. An end that is
-closed, by its program or by the end of it, says FIN, or RST when something was left unread; data
-for an end that is closed already is answered with RST. As with asyncio on Linux, a program
-learns of an RST when it next reads or writes.
+Written data enters the kernel buffers up to `WINDOW` and waits in the transport beyond that, so
+`drain()` blocks if the peer does not read. A closing end sends FIN, or RST if it has unread data.
+Data that arrives at a closed end is answered with RST. As with asyncio on Linux, a program sees an
+RST at its next read or write.
 """
 
 from __future__ import annotations
@@ -35,7 +34,7 @@ WINDOW = 262_144
 """Bytes that the two kernels hold for one direction of a connection."""
 _HEADERS = 66
 _COUNTS_TRANSPORTS = sys.version_info >= (3, 13)
-"""Since then a server knows its connections, and before that only their number."""
+"""Since Python 3.13, a server tracks its transports instead of only counting them."""
 
 
 class StreamTransport(_FlowControlMixin):
@@ -44,7 +43,7 @@ class StreamTransport(_FlowControlMixin):
     _start_tls_compatible = True
     peer: StreamTransport
     port: Accepted | None = None
-    """The hold of an accepted end on its listener's port."""
+    """An accepted end's claim on its listener's port."""
     _maybe_pause_protocol: Callable[[], None]
     _maybe_resume_protocol: Callable[[], None]
 
@@ -56,32 +55,32 @@ class StreamTransport(_FlowControlMixin):
         self.network = network
         self.process = process
         self.gate = process
-        """Who has to be running for a segment to arrive: the kernel, once the process is gone."""
+        """The process that receives segments. It becomes the kernel after the owner has ended."""
         self.sock = sock
         self.link = link
         self.incoming = incoming
         self.context: Context = process.context
         self.last_arrival = 0.0
         self.noted = network.messages.between_nodes(link)
-        """Whether what is written belongs into the picture of messages."""
+        """True if written data is recorded in the message log."""
         self._message: Message | None = None
-        """What was written last."""
+        """The most recently logged message."""
         self.in_flight = 0
         """Bytes that the kernels hold: sent, and not yet read by the peer's program."""
         self._protocol: Any = None
         self._buffered = False
         self._server: Any = None
         self._outbox: deque[memoryview] = deque()
-        """Written and not yet in the kernel: `_waiting` bytes."""
+        """Data that is written but not yet in the kernel. `_waiting` is its size in bytes."""
         self._waiting = 0
         self._reading = False
         self._inbox: deque[bytes] = deque()
-        """Arrived and unread; an empty element is the peer's FIN."""
+        """Data that has arrived but is unread. An empty element is the peer's FIN."""
         self._closing = self._eof_written = self._fin_sent = self._lost = False
         self._trouble: Exception | None = None
         self._fin_arrived = self._read_shut = self._at_eof = self._was_reset = False
         self._error: OSError | None = None
-        """What the next write fails with."""
+        """The error that the next write fails with."""
         self._read_scheduled = False
         behaviour = process.loop.behaviour
         self._segmenter = Segmenter(incoming.boundaries) if behaviour.resegments else None
@@ -91,7 +90,7 @@ class StreamTransport(_FlowControlMixin):
             sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
 
     def attach(self, protocol: asyncio.BaseProtocol, context: Context, server: Any = None) -> None:
-        """Begin: `connection_made` is for the caller to call."""
+        """Attach a protocol and start reading. The caller must call `connection_made`."""
         self.set_protocol(protocol)
         self.context, self._server = context, server
         if server is not None:
@@ -101,13 +100,11 @@ class StreamTransport(_FlowControlMixin):
         self.resume_reading()
 
     def abandon(self, *, reset: bool = False) -> None:
-        """Close an end that no program has taken yet."""
+        """Close an end that no program has accepted yet."""
         self.process.disown(self)
         if reset:
             self._send_reset()
         self.release()
-
-    # --- writing ------------------------------------------------------------------------------
 
     def write(self, data: bytes | bytearray | memoryview) -> None:
         if type(data) is not bytes:
@@ -148,7 +145,7 @@ class StreamTransport(_FlowControlMixin):
                 self._message = self.network.messages.note(self.link, sent, arrived, data)
 
     def _pump(self) -> None:
-        """Hand to the kernel what it has room for."""
+        """Move buffered data into the kernel while the window has room."""
         outbox = self._outbox
         while outbox and self.in_flight < WINDOW:
             data = outbox.popleft()
@@ -159,7 +156,7 @@ class StreamTransport(_FlowControlMixin):
             self._send(bytes(data))
 
     def acknowledged(self) -> None:
-        """The peer's program has read, so that there is room again."""
+        """Continue sending, because the peer has read data and freed window space."""
         if self._lost:
             return
         self._pump()
@@ -185,7 +182,7 @@ class StreamTransport(_FlowControlMixin):
                 self._send_fin()
 
     def shutdown(self, *, reading: bool, writing: bool) -> None:
-        """Do what shutdown(2) does on the transport's socket."""
+        """Implement shutdown(2) for the transport's socket."""
         if self._lost:
             raise os_error(errno.EBADF)
         if self._disconnected:
@@ -205,15 +202,13 @@ class StreamTransport(_FlowControlMixin):
     def get_write_buffer_size(self) -> int:
         return self._waiting
 
-    # --- reading ------------------------------------------------------------------------------
-
     def pause_reading(self) -> None:
         self._reading = False
 
     def resume_reading(self) -> None:
         if not self._reading and not self._closing:
             self._reading = True
-            # asyncio polls the socket again, and so sees its end once more.
+            # asyncio polls the socket again, so it sees EOF a second time.
             again, self._at_eof = self._at_eof and self._strict, False
             if self._inbox or again or self._was_reset or self._read_shut:
                 self.process.loop.call_soon(self._read, context=self.context)
@@ -223,11 +218,11 @@ class StreamTransport(_FlowControlMixin):
 
     @property
     def readable(self) -> bool:
-        """What `poll` would say: data, an end, or an error is there."""
+        """True if `poll` would report data, EOF or an error."""
         return bool(self._inbox) or self._lost or self._was_reset
 
     def segment_arrived(self, data: bytes) -> None:
-        """Take data, or the peer's FIN when it is empty, from the network."""
+        """Receive data from the network. Empty data is the peer's FIN."""
         if not (data or self._was_reset):
             self._fin_arrived = True
             self._enter_time_wait()
@@ -249,7 +244,7 @@ class StreamTransport(_FlowControlMixin):
             self._hand_over(data)
 
     def _may_merge(self, data: bytes) -> bool:
-        """Say whether the program could read a segment together with others of this instant."""
+        """Return whether the program could read a segment together with others of this instant."""
         if self._read_scheduled:
             return True
         process = self.process
@@ -276,16 +271,17 @@ class StreamTransport(_FlowControlMixin):
                 break
 
     def _read_later(self) -> None:
-        """Read on at this instant, after the program has dealt with what it has got.
+        """Continue reading at this instant, after the program has handled the previous read.
 
-        The callback is no bound method, since a cut takes those for segments in flight.
+        The callback must not be a bound method, because a partition treats those as segments in
+        flight.
         """
         self._read_scheduled = True
         loop = self.process.loop
         loop.at(loop.now, StreamTransport._scheduled_read, (self,), self.context, self.process)
 
     def _hand_over(self, data: bytes) -> None:
-        """Let the protocol have what was read; an empty `data` is the peer's FIN."""
+        """Pass received data to the protocol. Empty data is the peer's FIN."""
         try:
             if data:
                 peer = self.peer
@@ -311,8 +307,6 @@ class StreamTransport(_FlowControlMixin):
             protocol.buffer_updated(count)
             data = data[count:]
 
-    # --- ending -------------------------------------------------------------------------------
-
     def close(self) -> None:
         if not self._closing:
             self._closing = True
@@ -321,7 +315,7 @@ class StreamTransport(_FlowControlMixin):
                 self._lose(None)
 
     def abort(self) -> None:
-        """Close without waiting for what is not yet in the kernel."""
+        """Close immediately, discarding data that is not yet in the kernel."""
         self._force_close(None)
 
     def _force_close(self, trouble: Exception | None) -> None:
@@ -333,7 +327,7 @@ class StreamTransport(_FlowControlMixin):
         self._lose(trouble)
 
     def _fail(self, trouble: Exception) -> None:
-        """The protocol raised: tell the loop and give the connection up."""
+        """Report an exception of the protocol to the loop, and abort the connection."""
         kind = type(self._protocol).__qualname__
         self.process.loop.call_exception_handler(
             {"message": f"{kind} failed on {self!r}, which is closed", "exception": trouble}
@@ -341,12 +335,12 @@ class StreamTransport(_FlowControlMixin):
         self._force_close(trouble)
 
     def reset(self) -> None:
-        """Break the connection at both ends, as a middlebox does that sends RST to both."""
+        """Reset both ends, like a middlebox that sends RST in both directions."""
         self.reset_arrived()
         self.peer.process.loop.call_soon(self.peer.reset_arrived, context=self.peer.context)
 
     def release(self) -> None:
-        """The process is gone: its kernel closes; what was in the transport's buffer is lost."""
+        """Close the connection because its process has ended. Buffered data is lost."""
         unread = any(self._inbox) or self.peer.in_flight > 0
         self._closing = self._lost = True
         self._outbox.clear()
@@ -379,7 +373,7 @@ class StreamTransport(_FlowControlMixin):
             self.network.send_segment(self, self.peer.segment_arrived, (b"",), _HEADERS)
 
     def _enter_time_wait(self) -> None:
-        """Start the last minute of the hold on the port, if this end has closed first."""
+        """Start the TIME_WAIT period of the port, if this end closed first."""
         if self.port is not None and self._fin_sent:
             self.port.until = self.process.loop.now + TIME_WAIT
 
@@ -412,7 +406,9 @@ class StreamTransport(_FlowControlMixin):
         self._lose(self._error or os_error(errno.ECONNRESET))
 
     def withdrawn(self, timer: Callback) -> None:
-        """A cut has taken this segment out of flight: the peer will repeat it after the heal."""
+        """Queue a segment that a partition dropped, so that the peer retransmits it after the
+        heal.
+        """
         sender = self.peer
         stalled = sender.link.stalled.setdefault(sender, Stalled(self.network.loop.now))
         stalled.segments.append((timer.call, timer.args))
@@ -433,10 +429,10 @@ class StreamTransport(_FlowControlMixin):
                 self._server = None
 
     def _counted(self) -> tuple[StreamTransport, ...]:
-        """Return what asyncio's server wants to be told of a connection."""
+        """Return the arguments of asyncio's `Server._attach` and `_detach` for this Python
+        version.
+        """
         return (self,) if _COUNTS_TRANSPORTS else ()
-
-    # --- the rest of the transport's interface ---------------------------------------------------
 
     def set_protocol(self, protocol: asyncio.BaseProtocol) -> None:
         self._protocol = protocol

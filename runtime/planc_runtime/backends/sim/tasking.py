@@ -1,4 +1,4 @@
-"""The part of the loop's interface that makes tasks: each belongs to a process."""
+"""Event loop mixin that creates tasks and assigns each to a process."""
 
 from __future__ import annotations
 
@@ -21,11 +21,11 @@ else:
 T = TypeVar("T")
 
 _EAGER = getattr(asyncio, "eager_task_factory", None)
-"""Since Python 3.12. Its tasks are made here, so that they are in order like all others."""
+"""Available since Python 3.12. Its tasks are created here so that they are ordered, too."""
 
 
 class Tasking(_Base):
-    """Mixed into SimLoop."""
+    """The task methods of SimLoop."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -34,7 +34,7 @@ class Tasking(_Base):
         self._foreign: WeakKeyDictionary[asyncio.Task[Any], tuple[int, Process]] = (
             WeakKeyDictionary()
         )
-        """Tasks that a program's own factory made: their numbers, and whose they are."""
+        """The sequence number and owner of each task that a program's own factory created."""
 
     def create_future(self) -> asyncio.Future[Any]:
         return SimFuture(loop=self)
@@ -47,7 +47,7 @@ class Tasking(_Base):
         context: Context | None = None,
         **options: Any,
     ) -> asyncio.Task[T]:
-        """Make a task of the process in whose context it runs, by that process's own factory."""
+        """Create a task for the process of its context, using that process's task factory."""
         self._task_number += 1
         label = f"Task-{self._task_number}" if name is None else str(name)
         process = (PROCESS.get() if context is None else context.get(PROCESS)) or self.controller
@@ -61,7 +61,7 @@ class Tasking(_Base):
         else:
             task = SimTask(coro, loop=self, name=label, context=context)
             task.process = process
-        # It gets its number now, whether or not this Python puts new tasks into a set.
+        # Assign the task's number now, whether or not this Python version hashes new tasks.
         hash(task)
         remember(ref(task))
         return task
@@ -84,7 +84,7 @@ class Tasking(_Base):
         return task
 
     def set_task_factory(self, factory: Any) -> None:
-        """Set that of the process whose code asks."""
+        """Set the task factory of the calling process."""
         if factory is not None and not callable(factory):
             raise TypeError("task factory must be a callable or None")
         self._factories[PROCESS.get() or self.controller] = factory
@@ -93,7 +93,7 @@ class Tasking(_Base):
         return self._factories.get(PROCESS.get() or self.controller)
 
     def tasks_of(self, process: Process | None = None) -> list[asyncio.Task[Any]]:
-        """The unfinished tasks of a process, or of all living ones, in order of creation."""
+        """Return the unfinished tasks of one process, or of all live ones, in creation order."""
         found = []
         for task in asyncio.all_tasks(self):
             if isinstance(task, SimTask):

@@ -1,8 +1,8 @@
-"""Tasks and futures whose hash is their number of appearance.
+"""Task and future classes with deterministic hashes.
 
-`asyncio.wait`, `TaskGroup` and `all_tasks` keep tasks in sets. The default hash is an address in
-memory, so the order of such a set differs from one run of the interpreter to the next; with these
-classes it is a function of the run.
+`asyncio.wait`, `TaskGroup` and `all_tasks` keep tasks in sets. The default hash is a memory
+address, so the order of such a set differs between interpreter runs. These classes hash to a
+sequence number instead.
 """
 
 from __future__ import annotations
@@ -20,19 +20,19 @@ T = TypeVar("T")
 
 _numbers = itertools.count(1)
 _made: list[weakref.ref[SimTask[Any]]] = []
-"""Tasks, ended ones as well, of which asyncio keeps no list."""
+"""Weak references to all tasks, including finished ones, which asyncio does not list."""
 remember: Callable[[weakref.ref[SimTask[Any]]], None] = _made.append
 
 
 def restart_numbering() -> None:
-    """Begin at one again, as every simulation must."""
+    """Reset the sequence numbers. Every simulation must start with this."""
     global _numbers
     _numbers = itertools.count(1)
     _made.clear()
 
 
 def made() -> list[SimTask[Any]]:
-    """Return all tasks that somebody still refers to, in order of creation."""
+    """Return all tasks that are still referenced, in creation order."""
     alive = [(reference, task) for reference in _made if (task := reference()) is not None]
     _made[:] = [reference for reference, _ in alive]
     return [task for _, task in alive]
@@ -54,7 +54,7 @@ class SimTask(asyncio.Task[T]):
     process: Process
 
     def __hash__(self) -> int:
-        # Each is asked once when it is made, and most never again.
+        # Most tasks are hashed exactly once, so `getattr` is cheaper than catching an exception.
         number: int = getattr(self, "_number", 0)
         if not number:
             number = self._number = next(_numbers)
@@ -62,7 +62,7 @@ class SimTask(asyncio.Task[T]):
 
 
 class EagerTask(SimTask[T]):
-    """A task that may run before its constructor returns, and so belongs to a process before."""
+    """A task that may run inside its constructor, so its process is set first."""
 
     __slots__ = ()
 
@@ -72,5 +72,5 @@ class EagerTask(SimTask[T]):
 
 
 def silence(task: asyncio.Task[Any]) -> None:
-    """Keep a task that will never run again from complaining when it is collected."""
+    """Suppress the "destroyed but pending" warning of a task that will never run again."""
     task._log_destroy_pending = False  # type: ignore[attr-defined]

@@ -1,12 +1,11 @@
-"""Threads of simulated nodes.
+"""Deterministic scheduling of the threads of simulated nodes.
 
-They are threads of the interpreter, but one runs at a time: the loop's own, or one to which the
-loop has given the turn. A thread gives it back where it waits or ends, and gets it again at an
-instant of virtual time; what happens in between happens beside it. How long a thread takes to come
-to its turn is drawn from the seed.
+They are real threads, but only one runs at a time: the loop's thread, or one that the loop has
+switched to. A thread yields control when it waits or ends, and is resumed at a point in virtual
+time. Its scheduling delay is random and depends on the seed.
 
-When the node's own event loop waits for a thread, as `join()` does, its threads go on in place, and
-the time of the node with them; nothing else of the node runs meanwhile.
+When a node's event loop waits for a thread, as in `join()`, the node's threads run inline and
+advance the node's time. Nothing else of that node runs meanwhile.
 """
 
 from __future__ import annotations
@@ -26,32 +25,32 @@ from planc_runtime.backends.sim.process import PROCESS, Process
 from planc_runtime.backends.sim.trouble import ProcessGone, own_line
 
 POOL = 8
-"""Threads of a node's default executor: what Python gives a machine with four processors."""
+"""Size of a node's default executor, which is Python's default on a host with four CPUs."""
 SHORTEST, LONGEST = 20e-6, 2e-3
-"""Seconds until a thread that could run does run: mostly short, now and then long."""
+"""Bounds in seconds of the log-uniform delay before a runnable thread runs."""
 MAIN = 1
 """The number of the thread that a node's event loop runs in."""
 _PERSISTENCE = 100
-"""How often a thread may refuse to end."""
+"""Maximum number of attempts to unwind a thread that catches ProcessGone."""
 
 _allocate, _begin = _thread.allocate_lock, _thread.start_new_thread
 
 
 class Worker:
-    """A thread of a node. It runs when it has the turn, until it waits or ends."""
+    """A thread of a node. Once it has control, it runs until it waits or ends."""
 
     def __init__(self, process: Process, number: int, run: Callable[[], None]) -> None:
         self.process = process
         self.number = number
         self.done = False
         self.lost = False
-        """Whether it was given up, and may run on where nobody waits for it."""
+        """True if the watchdog abandoned it. It may then keep running unobserved."""
         self.due: float | None = None
-        """When it goes on; None while it waits for somebody to wake it."""
+        """The virtual time at which it resumes, or None while it waits to be woken."""
         self.real = 0
-        """What the interpreter calls it."""
+        """The real thread identifier."""
         self.ended = Lock()
-        """Held until it has ended."""
+        """A lock that is held until the thread has ended."""
         self.ended.acquire()
         self._run = run
         self._alarm: Callback | None = None
@@ -60,7 +59,7 @@ class Worker:
         self._back.acquire()
 
     def wake(self, due: float) -> None:
-        """Let it go on at an instant, or earlier when it was to go on earlier."""
+        """Schedule the thread to resume at a virtual time, unless it is already due earlier."""
         if self.process.dead or (self.due is not None and self.due <= due):
             return
         self._forget_alarm()
@@ -74,7 +73,7 @@ class Worker:
             self._alarm = None
 
     def _go_on(self) -> None:
-        """Run in a turn of the loop, beside what the node's event loop is busy with."""
+        """Resume the thread from a loop callback, even while the node's event loop is busy."""
         process = self.process
         if process.dead:
             return
@@ -87,7 +86,7 @@ class Worker:
         process.busy_until = busy
 
     def step(self) -> None:
-        """Give it the turn, and come back when it waits or has ended."""
+        """Switch to the thread, and return when it waits or has ended."""
         self._forget_alarm()
         threads = self.process.threads
         before, threads.running = threads.running, self
@@ -114,7 +113,7 @@ class Worker:
             self._back.release()
 
     def rest(self, until: float | None) -> None:
-        """Give the turn back, as the thread that has it, until an instant or until woken."""
+        """Yield control from this thread until a virtual time, or until it is woken."""
         if self.process.dead:
             raise ProcessGone
         if until is not None:
@@ -125,7 +124,7 @@ class Worker:
             raise ProcessGone
 
     def bury(self) -> None:
-        """Let what a dead process left of it unwind, where it has no effect any more."""
+        """Unwind the thread of a dead process, at a point where that can have no effect."""
         for _ in range(_PERSISTENCE if self.real else 0):
             if self.done or self.lost:
                 break
@@ -133,13 +132,13 @@ class Worker:
 
 
 class Threads:
-    """Those of one process."""
+    """The thread scheduler of one process."""
 
     def __init__(self, process: Process, seed: str) -> None:
         self.running: Worker | None = None
-        """Which has the turn; None: the event loop's own."""
+        """The thread that has control, or None for the event loop's thread."""
         self.paused: list[Worker] = []
-        """Those that came to their turn while the process was stopped."""
+        """Threads that became due while the process was paused."""
         self.workers: list[Worker] = []
         self._process = process
         self._chance = random.Random(f"{seed}/threads")
@@ -149,7 +148,7 @@ class Threads:
         self._pool = 0
 
     def soon(self) -> float:
-        """Draw the instant at which a thread that could run now will."""
+        """Return a random time at which a thread that is runnable now will run."""
         seconds = SHORTEST * math.exp(self._chance.random() * math.log(LONGEST / SHORTEST))
         return self._process.now() + seconds
 
@@ -163,7 +162,7 @@ class Threads:
         return worker
 
     def submit(self, job: Callable[[], None]) -> None:
-        """Have something done by the threads of the default executor."""
+        """Submit a job to the default executor's threads."""
         self._jobs.append(job)
         if self._idle:
             self._idle.pop().wake(self.soon())
@@ -182,14 +181,14 @@ class Threads:
             worker.rest(None)
 
     def resume(self) -> None:
-        """The process goes on after a pause."""
+        """Reschedule the threads that became due during a pause."""
         for worker in self.paused:
             worker.due = None
             worker.wake(self._process.loop.now)
         self.paused.clear()
 
     def spend(self, seconds: float) -> bool:
-        """Let time pass for the thread that has the turn; False when that is the event loop's."""
+        """Spend virtual time in the running thread. Returns False on the event loop's thread."""
         if self.running is None:
             return False
         until = self._process.now() + seconds
@@ -204,7 +203,7 @@ class Threads:
         self._go_on_in_place(never, self._process.now() + seconds)
 
     def wait(self, lock: Lock, seconds: float | None) -> bool:
-        """Wait until a lock can be had; False when it could not within so many seconds."""
+        """Wait for a lock. Returns False if the timeout expires first."""
         deadline = None if seconds is None else self._process.now() + seconds
         worker = self.running
         if worker is None:
@@ -237,22 +236,22 @@ class Threads:
         return True
 
     def _hang(self) -> None:
-        """Let the event loop's thread wait for ever, as it would on a real machine."""
+        """Block the event loop's thread forever, as a real deadlock would."""
         where = own_line(sys._getframe())
         self._process.say(
-            f"planc: the event loop waits for ever at {where}: no other thread can end that\n"
+            f"planc: the event loop is deadlocked at {where}: no other thread can wake it\n"
         )
         self._process.occupy(math.inf)
         raise ProcessGone
 
     def bury(self) -> None:
-        """End what is left, after the run."""
+        """Unwind the remaining threads after the run."""
         for worker in self.workers:
             worker.bury()
 
 
 class Lock:
-    """A lock in a node: virtual time passes for who waits. Elsewhere it is an ordinary one."""
+    """A lock that waits in virtual time inside a node, and behaves normally elsewhere."""
 
     __slots__ = ("__weakref__", "_lock", "waiting")
 
@@ -292,18 +291,18 @@ class Lock:
 
 
 def _run(thread: Any, worker: Worker) -> None:
-    """Do what the interpreter does around a thread's `run`."""
+    """Run a thread with the setup and error handling that the interpreter provides."""
     number = threading.get_ident()
     thread._ident = number
     threading._active[number] = thread  # type: ignore[attr-defined]
-    if (trace := threading.gettrace()) is not None:  # that of coverage
+    if (trace := threading.gettrace()) is not None:  # the tracer of coverage.py
         sys.settrace(trace)
     try:
         thread.run()
     except (SystemExit, ProcessGone):
         pass
     except BaseException:
-        # The hook in force is that of the test's own interpreter.
+        # `threading.excepthook` belongs to the test runner, so use the default hook.
         threading.__excepthook__(threading.ExceptHookArgs((*sys.exc_info(), thread)))
     finally:
         threading._active.pop(number, None)  # type: ignore[attr-defined]

@@ -1,7 +1,7 @@
-"""A loop that writes down every callback that it runs: what two runs of one seed are compared by.
+"""Event loop that traces every callback, for comparing two runs of one seed.
 
-Where two runs part, the callbacks before are the same. So the first that differs was asked for by
-code that did not do the same twice, and its line is written with it.
+Two runs have identical traces until they diverge. The first differing callback was therefore
+scheduled by nondeterministic code, and the trace gives that code's line.
 """
 
 from __future__ import annotations
@@ -18,12 +18,12 @@ from planc_runtime.backends.sim.loop import SimLoop
 from planc_runtime.backends.sim.trouble import is_own, name_of
 
 WANTED = "PLANC_TRACE"
-"""The variable by which `planc run --check-determinism` asks for it."""
+"""The environment variable with which `planc run --check-determinism` enables tracing."""
 NAME = "trace.txt"
 
 
 class TracedLoop(SimLoop):
-    """Writes a line for each callback: second, process, what runs, who asked for it."""
+    """Writes one line per callback: time, process, function, and the line that scheduled it."""
 
     def __init__(self, path: Path) -> None:
         super().__init__()
@@ -60,7 +60,7 @@ class TracedLoop(SimLoop):
 
 
 def _asked_at(frame: FrameType | None) -> str:
-    # Beneath the loop is what started the run.
+    # Frames outside the loop belong to the code that started the run.
     while frame is not None and frame.f_code is not SimLoop._run_once.__code__:
         if is_own(frame):
             return f"{frame.f_code.co_filename}:{frame.f_lineno}"

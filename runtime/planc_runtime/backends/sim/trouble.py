@@ -1,4 +1,4 @@
-"""Ways in which a simulation can come to a halt, and how it tells its reader why."""
+"""Errors that halt a simulation (deadlock, livelock, stall), and the code locations they report."""
 
 from __future__ import annotations
 
@@ -24,11 +24,13 @@ class ProcessGone(BaseException):
 
 
 class StandStill(BaseException):
-    """Nothing is scheduled any more; the backend turns it into a Deadlock with its tasks."""
+    """Nothing is scheduled any more. The backend converts this to a Deadlock that lists the
+    tasks.
+    """
 
 
 class Deadlock(Inconclusive):
-    """Every task waits for something that nothing can bring about."""
+    """Every task waits for an event that cannot occur."""
 
     def __init__(self, now: float, tasks: Iterable[Task[Any]]) -> None:
         waiting = [describe(task) for task in tasks]
@@ -38,38 +40,39 @@ class Deadlock(Inconclusive):
         super().__init__(
             f"the simulation is deadlocked at {now:.6f} s: nothing is scheduled and "
             f"{len(waiting)} tasks wait\n" + "\n".join(f"  {line}" for line in lines),
-            help="a task waits for an event, a queue or a reply that nobody will send;"
-            " give the wait a timeout",
+            help="a task waits for an event, a queue or a reply that will never arrive; give "
+            "the wait a timeout",
         )
         self.waiting = tuple(waiting)
 
 
 class Livelock(Inconclusive):
-    """Callbacks run without end while the virtual time stands still."""
+    """Callbacks keep running while virtual time does not advance."""
 
     def __init__(self, now: float, due: Iterable[Callback]) -> None:
         owners = Counter(f"{one.process.name}: {name_of(one)}" for one in due)
         busiest = "\n".join(f"  {count} x {owner}" for owner, count in owners.most_common(10))
         super().__init__(
-            f"the simulation does not advance beyond {now:.6f} s; what keeps it busy:\n{busiest}",
-            help="a loop that only awaits sleep(0) spins for ever in virtual time; wait for an"
-            " event or for a time above zero",
+            f"the simulation does not advance beyond {now:.6f} s; these callbacks keep it "
+            f"busy:\n{busiest}",
+            help="a loop that only awaits sleep(0) spins forever in virtual time; wait for an "
+            "event or for a time above zero",
         )
 
 
 class Stalled(Inconclusive):
-    """One callback of a node takes real time without end."""
+    """One callback of a node has run for too long in real time."""
 
     def __init__(self, node: str, line: str, seconds: float) -> None:
         super().__init__(
-            f"the simulation stands still: node {node!r} has been for {seconds:g} s at {line}",
-            help="on sim, nodes wait for clocks, locks, queues, threads and asyncio; give the loop"
-            " an end, or run the plan with --on local",
+            f"the simulation is stalled: node {node!r} has spent {seconds:g} s at {line}",
+            help="on sim, nodes can wait only for clocks, locks, queues, threads and asyncio; "
+            "make the loop terminate, or run the plan with --on local",
         )
 
 
 def describe(task: Task[Any]) -> str:
-    """One line: whose task, which coroutine, and where it waits."""
+    """Describe a task in one line: its process, its coroutine, and where it waits."""
     coroutine = task.get_coro()
     name = getattr(coroutine, "__qualname__", type(coroutine).__name__)
     path, line = waiting_at(coroutine)
@@ -80,7 +83,7 @@ def describe(task: Task[Any]) -> str:
 
 
 def waiting_at(coroutine: Any) -> tuple[str, int]:
-    """The innermost line of the user's own code, beneath which only asyncio waits."""
+    """Return the innermost line outside the standard library at which a coroutine waits."""
     place = ("?", 0)
     while coroutine is not None:
         frame = getattr(coroutine, "cr_frame", None) or getattr(coroutine, "gi_frame", None)
@@ -94,12 +97,12 @@ def waiting_at(coroutine: Any) -> tuple[str, int]:
 
 
 def is_own(frame: FrameType) -> bool:
-    """Say whether a frame is in a program's own code: neither Python's library nor planc."""
+    """Return whether a frame is in program code, as opposed to the standard library or planc."""
     return not frame.f_code.co_filename.startswith((_LIBRARY, _OURS, "<frozen"))
 
 
 def own_line(frame: FrameType | None) -> str:
-    """Name the innermost line of a program's own code."""
+    """Describe the innermost line of program code in a stack."""
     while frame is not None:
         if is_own(frame):
             path = frame.f_code.co_filename
@@ -110,7 +113,7 @@ def own_line(frame: FrameType | None) -> str:
 
 
 def name_of(callback: Callback) -> str:
-    """The name of the function that a callback calls, of its coroutine when it steps a task."""
+    """Return the name of a callback's function, or of the coroutine if it steps a task."""
     function = callback.call
     owner = getattr(function, "__self__", None)
     if isinstance(owner, asyncio.Task):

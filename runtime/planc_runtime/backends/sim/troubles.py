@@ -1,4 +1,4 @@
-"""What can befall the machines of a simulated world: the optional abilities, one method each."""
+"""Fault injection for the simulator, with one method per optional backend capability."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from planc_runtime.backends.sim.node import SimNode
 
 FULL_SPEED = 50e-6
-"""Seconds of processor time that one callback is taken to need, for `throttle cpu`."""
+"""The CPU time in seconds that one callback is assumed to need, for `throttle cpu`."""
 
 _NODES = {"crash", "stop", "restart", "pause", "signal", "probe"}
 _LINKS = {"partition", "slow", "drop", "duplicate", "reorder", "corrupt", "limit", "retransmit"}
@@ -40,7 +40,7 @@ ABILITIES = frozenset(_NODES | _LINKS | _CONNECTIONS | _CLOCKS | _DISKS | _RESOU
 
 
 class Troubles:
-    """Mixed into SimWorld."""
+    """The fault injection methods of SimWorld."""
 
     loop: SimLoop
     network: Network
@@ -59,22 +59,22 @@ class Troubles:
         return lease
 
     async def pause(self, node: str) -> FaultHandle:
-        """Stop a process where it stands; the kernel goes on receiving for it."""
+        """Pause a process. The kernel keeps receiving data for it."""
         life = self._known(node).running
         if life is None:
-            return missed(skipped(f"{node} was {self._known(node).state.value} already"))
+            return missed(skipped(f"{node} was already {self._known(node).state.value}"))
         began = self.loop.now
         life.pause()
-        proof = f"process {life.pid} of {node} stands still since {began:.3f} s"
+        proof = f"process {life.pid} of {node} paused at {began:.3f} s"
         return self._keep(
             SimLease(installed(proof, pid=life.pid), lambda: self._resume(life, began))
         )
 
     async def send_signal(self, node: str, name: str) -> Evidence:
-        """Call the node's handler of a signal, or do what the system does without one."""
+        """Call the node's handler for a signal, or take the default action."""
         life = self._known(node).running
         if life is None:
-            return skipped(f"{node} was {self._known(node).state.value} already")
+            return skipped(f"{node} was already {self._known(node).state.value}")
         life.signal(signal.Signals[f"SIG{name}"])
         return installed(f"process {life.pid} of {node} was sent SIG{name}", pid=life.pid)
 
@@ -85,8 +85,8 @@ class Troubles:
         held = len(life.held)
         life.resume()
         return installed(
-            f"process {life.pid} of {life.name} goes on after {lasted:.3f} s;"
-            f" {held} callbacks had waited",
+            f"process {life.pid} of {life.name} resumed after {lasted:.3f} s; {held} callbacks "
+            "had waited",
             callbacks=held,
             seconds=lasted,
         )
@@ -135,17 +135,19 @@ class Troubles:
             self._known(node).machine.healed_at = self.loop.now
             met = {name: n - before.get(name, 0) for name, n in sorted(disk.counts.items())}
             effect = fault_effects.of_disk(rule, node, met)
-            free = f"disk of {node} free of it since {self.loop.now:.3f} s: {effect.told}"
+            free = f"disk of {node} healed at {self.loop.now:.3f} s: {effect.told}"
             return replace(_seen(disk, installed(free, **met)), effect=effect)
 
         proof = f"disk of {node} since {self.loop.now:.3f} s: {_told(rule)}"
         return self._keep(SimLease(installed(proof), undo))
 
     async def lose_unsynced(self, node: str) -> Evidence:
-        """Power cut of a machine that is down; see `HasDisks`."""
+        """Simulate a power loss on a host whose node is down; see `HasDisks`."""
         target = self._known(node)
         if target.running is not None:
-            return skipped(f"{node} runs; only a node that is down can lose its unsynced writes")
+            return skipped(
+                f"{node} is running; only a node that is down can lose its unsynced writes"
+            )
         lost = target.machine.disk.lose_unsynced()
         if target.machine.disk.unmodelled and self.loop.behaviour.strict_files:
             reasons = "; ".join(target.machine.disk.unmodelled[:_SHOWN])
@@ -171,7 +173,7 @@ class Troubles:
         draw = random.Random(f"{self.seed}/{node}/bits/{disk.flips}")
         flipped = disk.flip_bits(glob, count, draw)
         if not flipped:
-            return skipped(f"no file with content matches {glob!r} below the data of {node}")
+            return skipped(f"no non-empty file matches {glob!r} in the data directory of {node}")
         places = ", ".join(f"{name} bit {bit}" for name, bit in flipped[:_SHOWN])
         return installed(f"{len(flipped)} bits flipped on {node}: {places}", flipped=flipped)
 
@@ -213,7 +215,7 @@ class Troubles:
             "no further file can be opened" if machine.files_exhausted else "files can be opened"
         )
         return installed(
-            f"{machine.name} at {self.loop.now:.3f} s: processor at {speed:.0%}, {files}",
+            f"{machine.name} at {self.loop.now:.3f} s: CPU at {speed:.0%}, {files}",
             cpu=speed,
             files_exhausted=machine.files_exhausted,
         )
@@ -245,7 +247,7 @@ class Troubles:
 
 
 def callback_cost(rules: list[ResourceRule]) -> float:
-    """Seconds that a callback takes under the harshest of the rules; 0 at full speed."""
+    """Return the seconds that a callback takes under the strictest rule, or 0 at full speed."""
     shares = [rule.cpu for rule in rules if rule.cpu is not None and rule.cpu < 1.0]
     return FULL_SPEED / max(min(shares), 0.001) if shares else 0.0
 
@@ -254,12 +256,13 @@ _SHOWN = 4
 
 
 def _seen(disk: Disk, proof: Evidence) -> Evidence:
-    """Doubt a trouble of a disk past which something is written."""
+    """Mark a disk fault's evidence as indeterminate if some writes bypass the disk model."""
     if not disk.unseen:
         return proof
     names = ", ".join(sorted(disk.unseen))
     return indeterminate(
-        f"{proof.proof}; it did not reach {names}: this Python's sqlite3 takes no simulated disk",
+        f"{proof.proof}; it did not reach {names}: this Python's sqlite3 cannot use the simulated "
+        "disk",
         **proof.data,
     )
 

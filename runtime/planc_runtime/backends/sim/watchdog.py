@@ -1,9 +1,9 @@
-"""Watches a simulation by the wall clock, so that nothing in it hangs.
+"""Real-time watchdog that ends a simulation whose node code never yields.
 
-Code that computes for ever, or that waits in a way of which the simulation knows nothing, stops all
-virtual time with it; no time-out of a plan would ever end. A thread looks once in a while whether
-the run goes on. Where it does not, a signal lets the main thread see which callback it is in; if
-that is for too long the same one of a node, the scenario ends and says at which line.
+Code that computes forever, or that blocks in a way that the simulator does not model, stops virtual
+time, so no timeout of the plan would fire. A thread periodically checks for progress. If there is
+none, a signal makes the main thread inspect the running callback. If the same node callback runs
+for too long, the scenario ends with an error that names the line.
 """
 
 from __future__ import annotations
@@ -25,10 +25,10 @@ from planc_runtime.backends.sim.trouble import ProcessGone, Stalled, own_line
 PATIENCE = 20.0
 """Real seconds that one callback of a node may take."""
 PAUSE = 1.0
-"""Real seconds between two looks."""
+"""Real seconds between two checks."""
 
 _FROM_THE_END = 3
-"""Which of the real-time signals: the first and the last are what others take."""
+"""Offset of the signal from SIGRTMAX. Other libraries use the first and last real-time signals."""
 
 
 class Watchdog:
@@ -46,7 +46,7 @@ class Watchdog:
 
     @contextmanager
     def watching(self) -> Iterator[None]:
-        """Watch what the main thread does; others get no signals, and so nobody watches them."""
+        """Watch the main thread. Other threads cannot receive signals, so they run unwatched."""
         if threading.current_thread() is not threading.main_thread():
             yield
             return
@@ -69,7 +69,7 @@ class Watchdog:
             seen = now
 
     def _look(self, number: int, frame: FrameType | None) -> None:
-        """See what the main thread is in; raises ProcessGone there when that is for too long."""
+        """Inspect the main thread, and raise ProcessGone in it if one callback has run too long."""
         callback = self._running(frame)
         if callback is not self._callback:
             self._callback, self._since = callback, monotonic()
@@ -103,7 +103,7 @@ class Watchdog:
 
 
 def _is_debugged(frame: FrameType | None) -> bool:
-    """Say whether somebody looks at the program, and takes the time that people take."""
+    """Return whether a debugger is on the stack, in which case long pauses are expected."""
     while frame is not None:
         if frame.f_globals.get("__name__") in ("bdb", "pdb", "pydevd"):
             return True

@@ -1,4 +1,4 @@
-"""The world of one simulated scenario: its machines, its network, and what can befall them."""
+"""Simulated world of one scenario: its hosts, its network and its nodes."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Launch, Placement
 
 CONTROLLER = "planc"
-"""The name of the machine that the scenario itself runs on."""
+"""The name of the host that the scenario itself runs on."""
 _FIRST_PID = 1000
 
 
@@ -42,7 +42,7 @@ class SimWorld(Troubles):
         self.network = loop.network = Network(loop, self.seed)
         self.lives: list[Life] = []
         self.on_event: Callable[[float, str, Mapping[str, Any]], None] | None = None
-        """Told of what happens to nodes and links: (seconds, kind, fields)."""
+        """Called for node and link events with (seconds, kind, fields)."""
         self.on_output: Callable[[str, int, float], None] | None = None
         self._nodes: dict[str, SimNode] = {}
         self._leases: list[SimLease] = []
@@ -75,9 +75,9 @@ class SimWorld(Troubles):
         return self.node(self.place(name, ports))
 
     def place(self, name: str, ports: dict[str, int]) -> Placement:
-        """Reserve address, ports and directories; port 0 asks for any that is free."""
+        """Reserve an address, ports and directories. Port 0 selects any free port."""
         if name in self.network.machines:
-            raise PlancError(f"there is a node or host {name!r} already")
+            raise PlancError(f"there is already a node or host {name!r}")
         index = len(self._nodes)
         machine = self._machine(name, f"10.77.{index // 250}.{index % 250 + 1}")
         directory = self.settings.directory.absolute()
@@ -99,7 +99,7 @@ class SimWorld(Troubles):
         return self._nodes[placement.name]
 
     def host(self, name: str) -> contextvars.Context:
-        """A context of a machine of its own; the same name gives the same machine."""
+        """Return a context that runs on the named host, which is created on first use."""
         if name == CONTROLLER:
             return self.loop.controller.context.copy()
         if name in self._nodes and name not in self._hosts:
@@ -116,14 +116,14 @@ class SimWorld(Troubles):
         return context
 
     async def close(self) -> None:
-        """Heal everything, end every node."""
+        """Heal all faults and kill all nodes."""
         for lease in self._leases:
             await lease.heal()
         for node in self._nodes.values():
             await node.kill()
 
     def bury(self) -> None:
-        """Dispose of what killed processes left, after the loop has stopped."""
+        """Dispose of the leftovers of killed processes after the loop has stopped."""
         before, sys.unraisablehook = sys.unraisablehook, lambda _: None
         try:
             for life in self.lives:
@@ -131,7 +131,7 @@ class SimWorld(Troubles):
         finally:
             sys.unraisablehook = before
 
-    # --- for the nodes ------------------------------------------------------------------------
+    # The following methods are used by SimNode.
 
     def new_life(self, node: SimNode, number: int, launch: Launch) -> Life:
         placement = node.placement
@@ -141,7 +141,7 @@ class SimWorld(Troubles):
         seed = f"{self.seed}/{placement.name}/{number}"
         life = Life(placement.name, node.machine, self.loop, seed, self._next_pid(), log)
         if (told := self.on_output) is not None:
-            # Not as the node: what is opened then would be the node's, and close with it.
+            # Run outside the node, so that files that the callback opens do not close with it.
             outside = self.loop.kernel.context
             life.wrote = lambda size, now: outside.copy().run(told, node.log.path.name, size, now)
         life.space = PrivateState(launch.path, launch.env)

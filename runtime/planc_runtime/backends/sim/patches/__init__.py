@@ -1,8 +1,8 @@
-"""What the standard library says of time, chance, files and the system, answered per process.
+"""Standard library patches that give each simulated process its own time, randomness and files.
 
-Each replaced function asks whose code is running: a simulated process gets the simulation's answer,
-everything else (the test runner, its threads) the real one. So a reference that outlives the
-simulation does no harm; nevertheless everything is put back when a simulation ends.
+Each replacement checks which process is running. A simulated process gets the simulated behaviour,
+and everything else (the test runner and its threads) gets the real one. A reference that outlives
+the simulation is therefore harmless, but all patches are still undone when it ends.
 """
 
 from planc_runtime.backends.sim.patches.patching import Patches, install

@@ -1,8 +1,8 @@
-"""Files of certificate authorities: read for a context when it first shakes hands.
+"""Patch that defers loading CA certificate files until an SSL context's first handshake.
 
-An HTTP client makes a context with 140 authorities when it is made, whether it will speak TLS or
-not. Every start of a node would take longer for that than for all the rest. A file that this
-interpreter has read before, and that is still the same, can wait.
+An HTTP client loads 140 certificates when it is constructed, even if it never uses TLS, which would
+dominate a node's start-up time. Loading is deferred only for an unchanged file that this
+interpreter has already loaded successfully.
 """
 
 from __future__ import annotations
@@ -16,12 +16,12 @@ from planc_runtime.backends.sim.patches.patching import Patches
 from planc_runtime.backends.sim.process import PROCESS
 
 _WAITING = "planc_authorities"
-"""The attribute of a context that holds the files that it has not read yet."""
+"""The context attribute that lists the files whose loading was deferred."""
 _NEED_THEM = ("_wrap_bio", "_wrap_socket", "cert_store_stats", "get_ca_certs")
 _real = ssl.SSLContext.load_verify_locations
 _stat = os.stat
 _good: set[tuple[str, int, int]] = set()
-"""Files that were read without an error: path, time of the last change, size."""
+"""Files that were loaded without an error, as (path, modification time, size)."""
 
 
 def apply(patches: Patches) -> None:

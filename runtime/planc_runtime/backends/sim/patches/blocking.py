@@ -1,7 +1,7 @@
-"""Blocking sockets of a node's threads, as `requests` and `urllib` use them: clients over TCP.
+"""Blocking TCP client sockets for a node's threads, as `requests` and `urllib` use them.
 
-A thread waits for what the node's event loop does for it on the simulated network. The event loop
-itself may not block, and servers and datagrams are for asyncio.
+The node's event loop performs the I/O on the simulated network while the thread waits. The event
+loop itself must not block, and servers and datagrams require asyncio.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ Streams = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
 
 class Blocking:
-    """The methods of sockets that are connected in this way."""
+    """Implements the methods of blocking client sockets."""
 
     def __init__(self) -> None:
         self._streams: WeakKeyDictionary[socket.socket, Streams] = WeakKeyDictionary()
@@ -74,7 +74,7 @@ class Blocking:
         if how != socket.SHUT_WR:
             writer.get_extra_info("socket").shutdown(socket.SHUT_RD)
         if how != socket.SHUT_RD:
-            # What sendall() has taken may still be in the transport, and goes out first.
+            # Data from sendall() may still be in the transport, and is sent first.
             writer.write_eof()
 
     def close(self, process: Process, sock: socket.socket) -> None:
@@ -97,7 +97,7 @@ class Blocking:
 
 
 def _wait(process: Process, sock: Any, what: str, work: Coroutine[Any, Any, Any]) -> Any:
-    """Let the node's event loop do something, and wait for it as its thread."""
+    """Run a coroutine on the node's event loop, and block the calling thread until it is done."""
     if not process.is_node or process.threads.running is None:
         work.close()
         refuse(process, f"call {what}() of a blocking socket", HELP)
@@ -112,7 +112,9 @@ def _wait(process: Process, sock: Any, what: str, work: Coroutine[Any, Any, Any]
 
 
 def refuse_tls(patches: Patches) -> None:
-    """TLS over such a socket is made in C, on a descriptor that leads nowhere."""
+    """Reject TLS on blocking sockets, because OpenSSL would use the real, unconnected
+    descriptor.
+    """
     real = ssl.SSLContext.wrap_socket
 
     def wrap_socket(self: ssl.SSLContext, *args: Any, **keywords: Any) -> Any:
@@ -125,4 +127,4 @@ def refuse_tls(patches: Patches) -> None:
 
 
 def _refuse_tls(process: Process) -> NoReturn:
-    refuse(process, "speak TLS over a blocking socket", HELP)
+    refuse(process, "use TLS over a blocking socket", HELP)

@@ -1,4 +1,4 @@
-"""Chance: `random`, the operating system's entropy, and what is made of it."""
+"""Patches that seed `random`, `os.urandom` and `uuid` per process."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _MODULE_FUNCTIONS = [
     for name, value in vars(random).items()
     if isinstance(getattr(value, "__self__", None), random.Random)
 ]
-"""Those which are methods of the generator that the module hides."""
+"""The module functions that are bound methods of the global generator."""
 
 
 def apply(patches: Patches) -> None:
@@ -40,7 +40,7 @@ def _of_own_generator(name: str) -> Any:
 
 
 def _seed_of(real: Any) -> Any:
-    """`Random()` without a seed draws one from the process's entropy."""
+    """Return a `seed` method that takes the default seed from the process's entropy."""
 
     def seed(self: random.Random, a: Any = None, version: int = 2) -> None:
         process = PROCESS.get()
@@ -56,13 +56,13 @@ def _entropy(process: Process, size: int, flags: int = 0) -> bytes:
 
 
 def _hardware_address(process: Process) -> int:
-    """A locally administered address, made of the machine's IP address."""
+    """Return a locally administered MAC address that is derived from the host's IP address."""
     parts = [int(part) for part in process.machine.address.split(".")]
     return 0x02_00_00_00_00_00 | int.from_bytes(bytes(parts), "big")
 
 
 def _uuid1(process: Process, node: int | None = None, clock_seq: int | None = None) -> uuid.UUID:
-    """As RFC 9562 builds it; the C library's own generator would ask the real machine."""
+    """Build a version 1 UUID as RFC 9562 specifies. The C library would query the real host."""
     timestamp = int(process.wall() * 10_000_000) + 0x01B2_1DD2_1381_4000
     timestamp = max(timestamp, process.last_uuid + 1)
     process.last_uuid = timestamp

@@ -1,4 +1,4 @@
-"""`breakpoint()` in simulated code: a debugger at the terminal, while virtual time stands still."""
+"""Patch for `breakpoint()` in simulated code. Virtual time stops while the debugger is open."""
 
 from __future__ import annotations
 
@@ -27,15 +27,17 @@ def _stopping(real: Callable[..., Any]) -> Callable[..., Any]:
         if os.environ.get("PYTHONBREAKPOINT") == "0":
             return None
         frame = sys._getframe(1)
-        said = f"planc: {process.name} at {process.now():.6f} s, where time stands still"
-        return None if stop(frame, f"{said}; c goes on, q ends the run") else _pass(process, frame)
+        said = f"planc: {process.name} at {process.now():.6f} s, virtual time is stopped"
+        return (
+            None if stop(frame, f"{said}; c continues, q ends the run") else _pass(process, frame)
+        )
 
     return set_trace
 
 
 def _pass(process: Process, frame: Any) -> None:
-    """Say once of each line that nobody could be asked there."""
-    told = f"{process.name} went past the breakpoint at {own_line(frame)}: there is no terminal"
+    """Report, once per line, a breakpoint that was skipped because there is no terminal."""
+    told = f"{process.name} skipped the breakpoint at {own_line(frame)}: there is no terminal"
     if told not in process.loop.background.told:
         process.loop.background.told.append(told)
         process.say(f"planc: {told}\n")

@@ -1,4 +1,8 @@
-"""Paths of nodes: relative ones start in the data directory, and names go through the disk."""
+"""Patches for path operations: open, rename, link, unlink, mkdir and the working directory.
+
+A node's relative paths start in its data directory, and name changes are reported to the disk
+model.
+"""
 
 from __future__ import annotations
 
@@ -55,7 +59,7 @@ def apply(patches: Patches) -> None:
 
 
 def placed(process: Process, path: Any, dir_fd: int | None = None) -> Any:
-    """Make a node's path absolute; leave descriptors alone."""
+    """Make a node's path absolute. A descriptor is returned unchanged."""
     if isinstance(path, int):
         return path
     text = os.fsdecode(path)
@@ -63,7 +67,7 @@ def placed(process: Process, path: Any, dir_fd: int | None = None) -> Any:
         return text
     if not text.startswith("/"):
         text = f"{_getcwd(process) if dir_fd is None else path_of(dir_fd)}/{text}"
-    # Only the kernel knows where `..` leads behind a symbolic link.
+    # Only the kernel can resolve `..` after a symbolic link.
     return text if "/.." in text else os.path.normpath(text)
 
 
@@ -73,9 +77,6 @@ def _getcwd(process: Process) -> str:
 
 def _chdir(process: Process, path: Any) -> None:
     process.cwd = resolved(f"{path_of(path) if isinstance(path, int) else placed(process, path)}/")
-
-
-# --- opening ----------------------------------------------------------------------------------
 
 
 def _open(
@@ -97,7 +98,7 @@ def _open_raw(
     process: Process, file: Any, mode: str = "r", closefd: bool = True, opener: Any = None
 ) -> NodeFile:
     need_descriptor(process)
-    # An opener may read the path from a folder of its own.
+    # An opener may resolve the path relative to its own directory.
     return NodeFile(process, file if opener else placed(process, file), mode, closefd, opener)
 
 
@@ -114,7 +115,7 @@ class _FileIOType(type(_RealFileIO)):  # type: ignore[misc]
 
 
 class FileIO(_RealFileIO, metaclass=_FileIOType):
-    """Replaces `io.FileIO`: a node that calls it gets a file of its own disk."""
+    """Replacement for `io.FileIO` that gives a node a file on its simulated disk."""
 
 
 _make_raw = per_process(_RealFileIO, _open_raw, nodes_only=True)
@@ -149,15 +150,12 @@ def _os_open_outside(path: Any, flags: int, *args: Any, **keywords: Any) -> int:
 
 
 def _note_external(number: int) -> None:
-    """Let a disk know that the scenario, not its node, writes one of its files."""
+    """Record that the scenario, rather than the node, writes a file on a simulated disk."""
     if (process := PROCESS.get()) is not None:
         path = path_of(number)
         for machine in process.loop.network.machines.values():
             if machine.disk.holds(path):
                 machine.disk.external.add(key_of(real.fstat(number)))
-
-
-# --- names ------------------------------------------------------------------------------------
 
 
 def _rename(process: Process, src: Any, dst: Any, **where: Any) -> None:
@@ -175,7 +173,7 @@ def _link(process: Process, src: Any, dst: Any, **where: Any) -> None:
 
 
 def _symlink(process: Process, src: Any, dst: Any, *args: Any, **where: Any) -> None:
-    """The target stays as it is given: it is read from the link's own folder."""
+    """Create a symbolic link. The target is unchanged, because it is relative to the link."""
     new = placed(process, dst, where.get("dir_fd"))
     with process.machine.disk.renaming(new):
         real.symlink(src, new, *args, **where)

@@ -1,4 +1,4 @@
-"""What brings an event loop of its own, which would run in real time beside the simulated one."""
+"""Patches that reject nested event loops and gRPC, which would run in real time."""
 
 from __future__ import annotations
 
@@ -8,8 +8,11 @@ from typing import Any
 from planc_runtime.backends.sim.patches.patching import Patches, per_process
 from planc_runtime.backends.sim.refusing import refusing
 
-_LOOPS = "the node's event loop runs already: await in `main` what asyncio.run was to run"
-_GRPC = "its core opens real sockets in threads of its own: run the plan with --on local"
+_LOOPS = (
+    "the node's event loop is already running: await the coroutine in `main` instead of "
+    "calling asyncio.run"
+)
+_GRPC = "gRPC opens real sockets in its own threads: run the plan with --on local"
 
 
 def apply(patches: Patches) -> None:

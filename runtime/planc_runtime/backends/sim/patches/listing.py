@@ -1,4 +1,4 @@
-"""What is in a folder, as a node sees it: named as it asked, in one order on every machine."""
+"""Patches for `os.listdir` and `os.scandir` that list entries in sorted order on every host."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _listdir, _scandir = os.listdir, os.scandir
 def apply(patches: Patches) -> None:
     patches.function(os, "listdir", per_process(os.listdir, _names, nodes_only=True))
     patches.function(os, "scandir", per_process(os.scandir, Listing, nodes_only=True))
-    # On Python 3.13 pathlib's searcher keeps these functions of `os` itself.
+    # On Python 3.13, pathlib's globber holds its own references to these functions.
     searcher: type = getattr(glob, "_StringGlobber", object)
     for name in ("lstat", "scandir"):
         kept = getattr(vars(searcher).get(name), "__func__", None)
@@ -31,7 +31,7 @@ def _names(process: Process, path: Any = None) -> list[Any]:
 
 
 def _where(process: Process, path: Any) -> Any:
-    """Return the true place of a folder, as text or as bytes, like the path that was given."""
+    """Return the absolute path of a folder, as str or bytes to match the given path."""
     given = "." if path is None else path
     true = placed(process, given)
     return os.fsencode(true) if isinstance(_plain(given), bytes) else true
@@ -42,7 +42,7 @@ def _plain(path: Any) -> Any:
 
 
 class Listing:
-    """What `os.scandir` returns: an iterator that can be closed."""
+    """The closable iterator that `os.scandir` returns."""
 
     def __init__(self, process: Process, path: Any = None) -> None:
         given = "." if path is None else _plain(path)
@@ -69,7 +69,7 @@ class Listing:
 
 
 class Entry:
-    """An `os.DirEntry` whose path begins as the node's own did."""
+    """An `os.DirEntry` whose path is relative, like the path that the node passed."""
 
     def __init__(self, true: os.DirEntry[Any], path: Any) -> None:
         self._true = true

@@ -1,4 +1,4 @@
-"""Files that nodes map into memory. Writes to the memory are found when the file is synced."""
+"""Patch for `mmap`. Writes through a mapping are detected when the file is synced."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def apply(patches: Patches) -> None:
 
 
 class _Hold:
-    """The descriptor that a mapping keeps; the process's death ends both."""
+    """The descriptor that a mapping holds. Both are closed when the process dies."""
 
     def __init__(self, mapping: Map, descriptor: Descriptor, writes: bool) -> None:
         self.descriptor = descriptors[descriptor.number] = descriptor
@@ -37,7 +37,7 @@ class _Hold:
 
 
 class Map(_RealMap):
-    """Replaces `mmap.mmap`; outside a node it is the same."""
+    """Replacement for `mmap.mmap`. Outside a node, it behaves like the original."""
 
     _hold: _Hold | None = None
 
@@ -59,7 +59,7 @@ class Map(_RealMap):
             super().flush(*args, **keywords)
             return
         if args and args[0] % mmap.PAGESIZE:
-            # The kernel refuses this before it writes anything.
+            # The kernel rejects an unaligned offset before it writes anything.
             super().flush(*args, **keywords)
         self._hold.descriptor.sync()
 
@@ -88,7 +88,7 @@ def _writes_through(
     *_: Any,
     **__: Any,
 ) -> bool:
-    """Say whether a mapping with these arguments can change its file."""
+    """Return whether a mapping with these arguments can change its file."""
     if access != mmap.ACCESS_DEFAULT:
         return access == mmap.ACCESS_WRITE
     return bool(flags & mmap.MAP_SHARED and prot & mmap.PROT_WRITE)

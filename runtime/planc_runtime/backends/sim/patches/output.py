@@ -1,7 +1,7 @@
-"""Output: what a node prints or logs goes to the node's own log.
+"""Patches that redirect a node's stdout, stderr and logging to its own log file.
 
-Loggers are installed code and so shared by all nodes: the levels and formats that the first of them
-configures hold for the others.
+The `logging` module is shared by all nodes, so the levels and formats that the first node
+configures also apply to the others.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from planc_runtime.backends.sim.process import PROCESS
 
 
 class NodeStream:
-    """Stands in for sys.stdout or sys.stderr; the real one serves all but nodes."""
+    """Replacement for sys.stdout or sys.stderr. Code outside nodes writes to the real stream."""
 
     def __init__(self, real: Any) -> None:
         self._real = real
@@ -57,7 +57,7 @@ class _Bytes:
         return len(data)
 
     def flush(self) -> None:
-        """The log is written at once."""
+        """Do nothing, because the log is unbuffered."""
 
 
 def apply(patches: Patches) -> None:
@@ -74,7 +74,7 @@ def apply(patches: Patches) -> None:
 
 
 def _calling_own(foreign: list[logging.Handler]) -> Any:
-    """Loggers are shared by all nodes and the test: call the handlers that serve who logs."""
+    """Return a `callHandlers` that uses only the handlers of the process that is logging."""
 
     def call_handlers(self: logging.Logger, record: logging.LogRecord) -> None:
         process = PROCESS.get()
@@ -91,7 +91,7 @@ def _calling_own(foreign: list[logging.Handler]) -> Any:
 
 
 def _handlers(logger: logging.Logger) -> list[logging.Handler]:
-    """Those of a logger and of the ancestors that it propagates to."""
+    """Return the handlers of a logger and of the ancestors that it propagates to."""
     found: list[logging.Handler] = []
     one: logging.Logger | None = logger
     while one is not None:
@@ -101,7 +101,7 @@ def _handlers(logger: logging.Logger) -> list[logging.Handler]:
 
 
 def _serves(handler: logging.Handler, life: Life | None) -> bool:
-    """A handler serves its maker; one that writes to a standard stream serves every node."""
+    """Return whether a process uses a handler: its own, or any node's on a standard stream."""
     maker = getattr(handler, "planc_owner", None)
     if isinstance(maker, Life) and life is not None:
         return maker is life or isinstance(getattr(handler, "stream", None), NodeStream)
@@ -109,7 +109,7 @@ def _serves(handler: logging.Handler, life: Life | None) -> bool:
 
 
 def _start_without_handlers(patches: Patches) -> list[logging.Handler]:
-    """Let nodes find a root logger that nobody has configured; returns whose place that was."""
+    """Give nodes an unconfigured root logger, and return the handlers that were removed."""
     root = logging.getLogger()
 
     def loggers() -> list[logging.Logger]:

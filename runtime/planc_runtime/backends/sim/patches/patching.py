@@ -1,4 +1,6 @@
-"""Replace functions of modules wherever they are held, and put them back."""
+"""Monkey-patching helper that replaces functions wherever they are referenced, and restores
+them.
+"""
 
 from __future__ import annotations
 
@@ -19,12 +21,14 @@ _OURS = "planc_runtime.backends.sim"
 
 
 class Patches:
-    """Replacements in force, undone in reverse order by `close`."""
+    """The active patches. `close` undoes them in reverse order."""
 
     def __init__(self) -> None:
         self._undo = ExitStack()
         self._replaced: dict[int, tuple[Any, Any]] = {}
-        """id of the original -> (original, replacement): for copies in other modules."""
+        """Maps the id of an original to (original, replacement), for references in other
+        modules.
+        """
 
     def set(self, holder: Any, name: str, value: Any) -> None:
         """Replace an attribute of a module or class."""
@@ -33,12 +37,12 @@ class Patches:
         self._undo.callback(setattr, holder, name, original)
 
     def add(self, type_: type, name: str, value: Callable[..., Any]) -> None:
-        """Give a class a method that it has only inherited."""
+        """Override a method that a class only inherits."""
         setattr(type_, name, value)
         self._undo.callback(delattr, type_, name)
 
     def held(self, type_: type, name: str, value: Callable[..., Any]) -> None:
-        """Replace a function that a class holds itself, where this Python has it."""
+        """Replace a function that a class stores as an attribute, if this Python version has it."""
         if name in vars(type_):
             self.set(type_, name, staticmethod(value))
 
@@ -51,7 +55,7 @@ class Patches:
             self.set(module, name, value)
 
     def method_of_type(self, type_: type, name: str, value: Any) -> None:
-        """Replace a method of a type that is written in C, and so refuses `setattr`."""
+        """Replace a method of a C type, which does not allow `setattr`."""
         namespace = gc.get_referents(type_.__dict__)[0]
 
         def put(method: Any) -> None:
@@ -65,7 +69,7 @@ class Patches:
         self._undo.callback(callback, *args)
 
     def when_imported(self, name: str, patch: Callable[[Any], None]) -> None:
-        """Patch a module that may never be imported: now if it is there, else once it is."""
+        """Patch a module now if it is loaded, or else when it is first imported."""
         if name in sys.modules:
             patch(sys.modules[name])
         else:
@@ -74,7 +78,7 @@ class Patches:
             self._undo.callback(sys.meta_path.remove, watch)
 
     def spread(self) -> None:
-        """Replace the copies of replaced functions in all other modules."""
+        """Replace the references to patched functions in all other modules."""
         self._exchange({key: new for key, (_, new) in self._replaced.items()})
 
     def close(self) -> None:
@@ -93,7 +97,7 @@ class Patches:
 
 
 class _ImportWatch(MetaPathFinder):
-    """Calls back after a module has been executed."""
+    """Import hook that runs a callback after a module has been executed."""
 
     def __init__(self, name: str, done: Callable[[Any], None]) -> None:
         self._name = name
@@ -118,9 +122,10 @@ class _ImportWatch(MetaPathFinder):
 def per_process(
     real: Callable[..., Any], simulated: Callable[..., Any], *, nodes_only: bool = False
 ) -> Callable[..., Any]:
-    """A function that answers simulated code with `simulated(process, ...)`, the rest with real.
+    """Return a function that calls `simulated(process, ...)` in simulated code and `real`
+    elsewhere.
 
-    Those for nodes only have effects outside of the node, which a dead one must not have any more.
+    A `nodes_only` function has effects outside the node, so it raises ProcessGone for a dead node.
     """
 
     def answer(*args: Any, **keywords: Any) -> Any:
@@ -142,7 +147,7 @@ def per_process(
 
 @contextmanager
 def install() -> Iterator[Patches]:
-    """Put all replacements in force."""
+    """Apply all patches for the duration of the block."""
     from planc_runtime.backends.sim import sqlite
     from planc_runtime.backends.sim.patches import (
         authorities,

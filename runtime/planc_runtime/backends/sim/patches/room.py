@@ -1,4 +1,4 @@
-"""How much room a simulated disk has: the same on every machine, and none when it is full."""
+"""Patch for `statvfs`. A simulated disk has a fixed size, and no free space while it is full."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def _of_descriptor(process: Process, number: int) -> os.statvfs_result:
 
 
 def _room(process: Process) -> os.statvfs_result:
-    """Return what a disk of 16 GiB says, with the node's own files on it."""
+    """Return the statistics of a 16 GiB disk that holds the node's files."""
     disk = process.machine.disk
     sizes = _sizes(disk.root)
     left = 0 if disk.full else max(0, _BLOCKS - sum(-(-size // _BLOCK) for size in sizes))

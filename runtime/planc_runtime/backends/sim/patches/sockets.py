@@ -1,7 +1,7 @@
-"""Real sockets, which simulated code may make and bind; polling of simulated ones.
+"""Patches for `socket` and `select.poll` in simulated code.
 
-Libraries make a socket only to pass it to asyncio (`sock=`). Such a socket holds a port of
-the simulated machine; nothing is bound on the real one.
+Libraries often create a socket only to pass it to asyncio (`sock=`). Binding such a socket reserves
+a port on the simulated host, and nothing on the real one.
 """
 
 from __future__ import annotations
@@ -123,11 +123,11 @@ def _getaddrinfo(
 
 
 class Poll:
-    """Stands in for `select.poll`: knows simulated descriptors, asks the real one for others."""
+    """Replacement for `select.poll` that handles simulated descriptors and delegates real ones."""
 
     def __init__(self) -> None:
         self._real: select.poll | None = None
-        """Made for the first real descriptor."""
+        """Created when the first real descriptor is registered."""
         self._simulated: dict[int, int] = {}
 
     def register(self, fd: Any, mask: int = select.POLLIN) -> None:

@@ -1,4 +1,4 @@
-"""When files were changed, by the clock of the machine that they are on."""
+"""Patches for `stat` and `utime` that report file times by the simulated host's clock."""
 
 from __future__ import annotations
 
@@ -69,7 +69,7 @@ def _utime(
 
 
 def _timed(found: os.stat_result, file: File | None) -> os.stat_result:
-    """Put the times of the simulation into what the real file system says."""
+    """Replace the timestamps of a real stat result with simulated ones."""
     modified = EPOCH if file is None or file.modified is None else file.modified
     extra: dict[str, Any] = {
         name: getattr(found, name) for name in ("st_blksize", "st_blocks", "st_rdev")

@@ -1,4 +1,4 @@
-"""The system: process ids, host names, signals and child processes."""
+"""Patches for process ids, host names, signals and child processes."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def apply(patches: Patches) -> None:
 
 
 def _keep_inside(process: Process, name: Any, value: Any = None) -> None:
-    """Variables of a node are kept by its `os.environ` alone; C code does not see them."""
+    """Do nothing. A node's variables exist only in its `os.environ`, so C code cannot see them."""
 
 
 def _uname(process: Process) -> os.uname_result:
@@ -53,7 +53,9 @@ def _uname(process: Process) -> os.uname_result:
 
 
 def _platform(process: Process) -> platform.uname_result:
-    """The real one keeps its first answer for all who ask, and starts a program for `processor`."""
+    """Implement `platform.uname`. The real one caches globally and runs a program for
+    `processor`.
+    """
     found = platform.uname_result(*_uname(process))
     vars(found)["processor"] = ""
     return found
@@ -111,7 +113,7 @@ def _guard_method(patches: Patches, type_: Any, name: str, what: str, help: str)
 
 
 def _as_completed(real: Any) -> Any:
-    """asyncio puts bare coroutines in a set, and so starts them in the order of their addresses."""
+    """Wrap `as_completed`, which would start bare coroutines in the order of their addresses."""
 
     def simulated(process: Process, fs: Any, **keywords: Any) -> Any:
         return real([asyncio.ensure_future(one) for one in fs], **keywords)
@@ -120,7 +122,7 @@ def _as_completed(real: Any) -> Any:
 
 
 def _run_workers_by_the_loop(patches: Patches) -> None:
-    """anyio brings worker threads of its own (Starlette's plain functions run in them)."""
+    """Route anyio's worker threads, which run Starlette's sync handlers, through the loop."""
 
     def patch(module: Any) -> None:
         backend = module.AsyncIOBackend

@@ -1,4 +1,4 @@
-"""`threading` and `queue` in nodes: threads that take turns, locks that let virtual time pass."""
+"""Patches for `threading` and `queue`: cooperative threads, and locks that wait in virtual time."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def apply(patches: Patches) -> None:
         patches.function(module, name, per_process(real, simulated, nodes_only=True))
     if isinstance(module.Lock, type):  # since Python 3.13
         patches.set(module, "Lock", Lock)
-    # Written in C, it would wait where nobody can give the turn to another.
+    # The C implementation would block without letting another simulated thread run.
     patches.set(queue, "SimpleQueue", vars(queue)["_PySimpleQueue"])
     for name, method in (("start", _start), ("join", _join), ("is_alive", _is_alive)):
         patches.set(threading.Thread, name, _of_thread(getattr(threading.Thread, name), method))
@@ -39,7 +39,7 @@ def _number(process: Process) -> int:
 
 
 def _threads(process: Process) -> list[threading.Thread]:
-    """List those of the node: its event loop's, and what it has started."""
+    """List the node's threads: the event loop's thread and those that the node has started."""
     own = (process.pid * 1000 + worker.number for worker in process.threads.workers)
     active: Any = vars(threading)["_active"]
     return [threading.main_thread(), *(active[number] for number in own if number in active)]

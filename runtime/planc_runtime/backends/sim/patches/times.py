@@ -1,4 +1,4 @@
-"""Clocks: `time`, `datetime` and the time zone."""
+"""Patches for `time`, `datetime` and the time zone."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ def _at_wall_time(real: Any) -> Any:
 
 
 def _of_broken_down(real: Any, position: int) -> Any:
-    """For functions whose argument at `position` is, by default, the local time now."""
+    """Wrap a function whose argument at `position` defaults to the current local time."""
     local = time.localtime
 
     def simulated(process: Process, *args: Any) -> Any:
@@ -74,7 +74,7 @@ def _of_broken_down(real: Any, position: int) -> Any:
 
 
 def _patch_datetime(patches: Patches) -> None:
-    """`datetime.datetime` stays the class it is, for code that holds it or checks against it."""
+    """Patch `datetime` in place, so that existing references and isinstance checks still work."""
     for type_, name, simulated in (
         (datetime.datetime, "now", _now),
         (datetime.datetime, "utcnow", _utcnow),
@@ -107,7 +107,7 @@ def _today(process: Process, cls: Any) -> Any:
 
 
 def _use_utc(patches: Patches) -> None:
-    """The time zone of the machine that runs the simulation is none of its business."""
+    """Set the time zone to UTC, so that a run does not depend on the real host's zone."""
     before = os.environ.get("TZ")
 
     def put(zone: str | None) -> None:

@@ -1,4 +1,4 @@
-"""What nodes do with descriptors: every way to write, to sync and to duplicate one."""
+"""Patches for the calls that write, sync, truncate, duplicate and close file descriptors."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _fcntl = fcntl.fcntl
 _STANDARD_STREAMS = (0, 1, 2)
 _RWF_SYNCS, _RWF_APPEND = 2 | 4, 0x10
 _DURABILITY_CALLS = re.compile("f?sync|fdatasync|syncfs|sync_file_range|msync|rename(at2?)?")
-"""Functions of the C library whose effect on a power cut cannot be seen in the files."""
+"""C library functions whose effect on durability cannot be seen in the files."""
 
 
 def apply(patches: Patches) -> None:
@@ -103,7 +103,7 @@ def _pwrite(process: Process, number: int, data: Any, offset: int) -> int:
 def _before_write(
     process: Process, number: int, length: int, offset: int | None
 ) -> Descriptor | None:
-    """Check the room for a call that a full disk refuses only since simulator 2."""
+    """Check for free space, for a call that a full disk rejects only since simulator 2."""
     descriptor = descriptor_of(process, number)
     if descriptor is not None and process.loop.behaviour.strict_files:
         descriptor.need_room(length, offset)
@@ -190,7 +190,7 @@ def _truncate(process: Process, path: Any, length: int) -> None:
 def _fsync(process: Process, fd: Any) -> None:
     number = _number(fd)
     mode = real.fstat(number).st_mode
-    # What the standard streams are depends on who runs the tests; a node's go to its log file.
+    # The real standard streams may be pipes, but a node's are its log file.
     if (stat.S_ISFIFO(mode) or stat.S_ISSOCK(mode)) and number not in _STANDARD_STREAMS:
         raise OSError(errno.EINVAL, os.strerror(errno.EINVAL))
     descriptor = descriptor_of(process, number, syncing=True)

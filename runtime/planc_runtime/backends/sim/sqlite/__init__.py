@@ -1,4 +1,4 @@
-"""sqlite on simulated machines: its files, locks, clock and chance are the node's."""
+"""SQLite support for simulated nodes, using their disk, locks, clock and randomness."""
 
 from planc_runtime.backends.sim.sqlite.connecting import apply
 

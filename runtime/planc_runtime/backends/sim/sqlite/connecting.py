@@ -1,4 +1,4 @@
-"""`sqlite3.connect` of nodes: the same databases, on the file system of their machine."""
+"""Patch for `sqlite3.connect` that opens a node's databases through the simulated VFS."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.sqlite.system import NAME, installed
 
 _URI = 6
-"""Which of the arguments behind the database is `uri`, where they are given by position."""
+"""The position of `uri` among the positional arguments after the database."""
 
 
 def apply(patches: Patches) -> None:
@@ -27,7 +27,7 @@ def apply(patches: Patches) -> None:
         def connect(process: Process, database: Any, *args: Any, **keywords: Any) -> Any:
             nonlocal seeded
             if not seeded:
-                # One stream for all nodes: the library has no other.
+                # SQLite has a single random stream, so all nodes share it.
                 seeded = True
                 library.seed(process.entropy.getrandbits(31) | 1)
             uri = args[_URI] if len(args) > _URI else keywords.get("uri", False)
@@ -46,7 +46,7 @@ def apply(patches: Patches) -> None:
 
 
 def _unseen(real: Any) -> Any:
-    """Where sqlite can't be given a file system, its files are real, and the disk says so."""
+    """Return a fallback that uses real files, and marks them as bypassing the disk model."""
 
     def connect(process: Process, database: Any, *args: Any, **keywords: Any) -> Any:
         name = os.fsdecode(database)
@@ -63,7 +63,7 @@ def _as_uri(name: str) -> str:
 
 
 def _located(uri: str, process: Process) -> str:
-    """Say whose file system it is on; a database in memory that is shared is shared in the node."""
+    """Add the simulated VFS to a URI, and scope a shared in-memory database to the node."""
     path, _, options = uri.partition("?")
     given = options.split("&") if options else []
     if "cache=shared" in given and (path == "file::memory:" or "mode=memory" in given):

@@ -1,4 +1,4 @@
-"""The files that sqlite has open on simulated machines."""
+"""Open SQLite files on simulated hosts."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from planc_runtime.backends.sim.sqlite.library import IOERR_READ, IOERR_SHORT_RE
 from planc_runtime.backends.sim.sqlite.locks import Locks
 
 _locks: dict[str, Locks] = {}
-"""By path, of all that are open."""
+"""The lock state of each open file, by path."""
 
 
 class DatabaseFile:
-    """A database, a journal or a log. After its process's death it takes data and keeps nothing."""
+    """A database, journal or write-ahead log. After its process has died, writes are discarded."""
 
     def __init__(self, process: Process, path: str, number: int, descriptor: Descriptor) -> None:
         self.process = process
@@ -26,7 +26,7 @@ class DatabaseFile:
         self.locks.users += 1
         self.open = True
         self.new_journal = False
-        """Whether its folder is to be synced with it, once, as sqlite does."""
+        """True if the next sync must also sync the directory, as SQLite does for a new journal."""
         process.adopt(self)
 
     def read(self, into: int, count: int, offset: int) -> int:
@@ -40,7 +40,7 @@ class DatabaseFile:
         return OK
 
     def write(self, source: int, count: int, offset: int) -> None:
-        """Raises OSError on a full disk."""
+        """Write bytes from a C buffer. Raises OSError on a full disk."""
         if self.open:
             self.descriptor.need_room(count, offset)
             data = ctypes.string_at(source, count)
@@ -52,7 +52,7 @@ class DatabaseFile:
             self.descriptor.truncated()
 
     def sync(self) -> None:
-        """Raises OSError where the disk fails."""
+        """Sync the file. Raises OSError on a failing disk."""
         if self.open:
             self.descriptor.sync()
             if self.new_journal:
@@ -72,7 +72,7 @@ class DatabaseFile:
                 _locks.pop(self.path, None)
 
     def release(self) -> None:
-        """The process is gone: the kernel closes, and with that unlocks."""
+        """Close and unlock the file because its process has ended."""
         self.close()
 
 

@@ -1,4 +1,4 @@
-"""The C library behind `sqlite3`, and the two tables of functions that are a file system to it."""
+"""ctypes bindings for SQLite's C library and its VFS structures."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _VFS = c_void_p
 
 
 class Methods(Structure):
-    """`sqlite3_io_methods`, in the version that knows shared memory and no mapped files."""
+    """`sqlite3_io_methods` version 2, which has shared memory but no memory-mapped files."""
 
     _fields_: ClassVar = [
         ("iVersion", c_int),
@@ -47,7 +47,7 @@ class Methods(Structure):
 
 
 class OpenFile(Structure):
-    """`sqlite3_file` as this file system has it: sqlite gives the room, `number` tells which."""
+    """This VFS's `sqlite3_file`. SQLite allocates it, and `number` identifies the open file."""
 
     _fields_: ClassVar = [("methods", c_void_p), ("number", c_int64)]
 
@@ -82,7 +82,7 @@ _PRNG_SEED = 28
 
 
 class Library:
-    """What is called of sqlite. Raises OSError or AttributeError where it is out of reach."""
+    """The SQLite functions in use. Raises OSError or AttributeError if they are inaccessible."""
 
     def __init__(self) -> None:
         import _sqlite3
@@ -100,5 +100,5 @@ class Library:
         self._calls.sqlite3_vfs_register(ctypes.byref(system), 0)
 
     def seed(self, seed: int) -> None:
-        """Let what sqlite draws begin anew from a seed; 0 is chance again."""
+        """Reseed SQLite's random number generator. 0 restores unseeded randomness."""
         self._calls.sqlite3_test_control(_PRNG_SEED, c_int(seed), c_void_p(None))

@@ -1,4 +1,4 @@
-"""Who may read and write a database: the locks of its file, and those of a write-ahead log."""
+"""SQLite file locks and write-ahead log index locks."""
 
 from __future__ import annotations
 
@@ -9,27 +9,27 @@ from planc_runtime.backends.sim.sqlite.library import BUSY, OK
 
 NONE, SHARED, RESERVED, PENDING, EXCLUSIVE = range(5)
 _UNLOCK, _EXCLUSIVELY = 1, 8
-"""Flags of a lock in shared memory."""
+"""Flags of `xShmLock`."""
 
 
 class Locks:
-    """What is locked of one file, by whom. It is gone with the last that has the file open."""
+    """The locks on one file. The object is discarded when the last holder closes the file."""
 
     def __init__(self) -> None:
         self.users = 0
-        """How often it is open: many connections are, until garbage is collected."""
+        """Number of open handles. Many connections stay open until they are garbage collected."""
         self.levels: dict[Any, int] = {}
-        """Of those that hold a lock."""
+        """The lock level of each holder."""
         self.memory: list[Any] = []
         """The regions of a write-ahead log's index."""
         self._slots: dict[int, dict[Any, bool]] = {}
-        """Slot of that index -> who holds it, and whether alone."""
+        """For each slot of that index, its holders and whether each holds it exclusively."""
 
     def _others(self, holder: Any) -> int:
         return max((level for one, level in self.levels.items() if one is not holder), default=NONE)
 
     def lock(self, holder: Any, level: int) -> int:
-        """Raise a lock, as sqlite documents it: readers go on while somebody prepares to write."""
+        """Upgrade a lock as SQLite documents it. Readers continue while a writer holds RESERVED."""
         if self.levels.get(holder, NONE) >= level:
             return OK
         others = self._others(holder)
@@ -51,7 +51,7 @@ class Locks:
         return max(self.levels.values(), default=NONE) >= RESERVED
 
     def region(self, number: int, size: int, extend: bool) -> int | None:
-        """Return where a region of the index lies."""
+        """Return the address of a region of the index."""
         while extend and len(self.memory) <= number:
             self.memory.append(ctypes.create_string_buffer(size))
         return ctypes.addressof(self.memory[number]) if number < len(self.memory) else None

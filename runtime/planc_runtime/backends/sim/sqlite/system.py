@@ -1,4 +1,4 @@
-"""A file system for sqlite, made of a simulated machine's disk and clock."""
+"""SQLite VFS that is backed by a simulated host's disk and clock."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _READONLY, _READWRITE, _CREATE, _DELETE_ON_CLOSE, _EXCLUSIVE = 1, 2, 4, 8, 16
 _JOURNALS = 0x800 | 0x4000 | 0x80000
 _SECTOR, _POWERSAFE_OVERWRITE = 4096, 0x1000
 _JULIAN_1970 = 210_866_760_000_000
-"""Milliseconds from the beginning of Julian days to that of Unix."""
+"""Milliseconds from the Julian day epoch to the Unix epoch."""
 
 _files: dict[int, DatabaseFile] = {}
 _numbers = itertools.count(1)
@@ -30,7 +30,7 @@ _real = {name: getattr(os, name) for name in ("unlink", "access", "stat", "getpi
 
 @cache
 def installed() -> c.Library | None:
-    """Offer the file system to sqlite, once for all; None where its library is out of reach."""
+    """Register the VFS once per interpreter. Returns None if the C library is inaccessible."""
     try:
         library = c.Library()
         usual = library.usual()
@@ -43,7 +43,7 @@ def installed() -> c.Library | None:
     _fill(_METHODS, _ON_FILES)
     library.register(system)
     for table in (system, _METHODS):
-        # sqlite has pointers to them, also when connections are closed at the interpreter's end.
+        # SQLite keeps pointers to these tables, even during interpreter shutdown.
         ctypes.pythonapi.Py_IncRef(ctypes.py_object(table))
     return library
 
@@ -58,7 +58,7 @@ def _fill(table: Any, functions: dict[str, Callable[..., Any]]) -> None:
 
 
 def _answer(otherwise: int, function: Callable[..., int | None]) -> Callable[..., int]:
-    """Turn what goes wrong into sqlite's numbers: nothing can be raised through C."""
+    """Convert exceptions to SQLite result codes, because they cannot propagate through C."""
 
     def answer(*args: Any) -> int:
         try:
@@ -72,7 +72,7 @@ def _answer(otherwise: int, function: Callable[..., int | None]) -> Callable[...
 
 
 def _of(function: Callable[..., int | None], otherwise: int = c.IOERR_WRITE) -> Callable[..., int]:
-    """A function of an open file, which C knows by an address."""
+    """Adapt a function of an open file to a C callback that receives the file's address."""
 
     def on_file(address: int, *args: Any) -> int | None:
         return function(_files[c.OpenFile.from_address(address).number], *args)
@@ -80,7 +80,7 @@ def _of(function: Callable[..., int | None], otherwise: int = c.IOERR_WRITE) -> 
     return _answer(otherwise, on_file)
 
 
-# --- files ------------------------------------------------------------------------------------
+# The following functions implement sqlite3_io_methods.
 
 
 def _close(address: int) -> None:
@@ -119,7 +119,7 @@ _ON_FILES: dict[str, Callable[..., Any]] = {
 }
 
 
-# --- the system -------------------------------------------------------------------------------
+# The following functions implement sqlite3_vfs.
 
 
 def _process() -> Process:
@@ -164,7 +164,7 @@ def _delete(_: Any, name: bytes, sync_folder: int) -> None:
 
 
 def _access(_: Any, name: bytes, flags: int, out: Any) -> None:
-    """Look for a file: an empty one counts as none, as with sqlite's own."""
+    """Check for a file. As in SQLite's default VFS, an empty file counts as missing."""
     try:
         there = _real["stat"](name).st_size > 0
     except OSError:
