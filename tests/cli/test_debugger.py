@@ -118,7 +118,7 @@ def sit(svc: Path) -> Iterator[Callable[..., Terminal]]:
 
 def test_a_node_stops_and_virtual_time_with_it(svc: Path, sit: Callable[..., Terminal]) -> None:
     terminal = sit("run")
-    assert "where time stands still" in terminal.until("(Pdb) ")
+    assert "virtual time is stopped" in terminal.until("(Pdb) ")
     terminal.type("p node.name + '!', before == time.monotonic()")
     assert "('n1!', True)" in terminal.until("(Pdb) ")
     terminal.type("next")
@@ -175,7 +175,7 @@ def test_without_a_terminal_the_node_goes_on_and_it_is_said(svc: Path) -> None:
                           start_new_session=True, stdin=subprocess.DEVNULL)  # fmt: skip
     assert done.returncode == 0, done.stdout + done.stderr
     said = " ".join(done.stdout.split())
-    assert "n1 went past the breakpoint at" in said
+    assert "n1 skipped the breakpoint at" in said
     assert "there is no terminal" in said
 
 

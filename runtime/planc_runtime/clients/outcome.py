@@ -40,25 +40,6 @@ _SAYS_NOTHING: Mapping[str, Any] = {
 """The fields of a successful response that carries no information."""
 
 
-class NotSent(Exception):
-    """The request was never sent, because the connection was refused or could not be opened."""
-
-    lasting = False
-    """True if a retry on the same node would fail in the same way."""
-
-    def __init__(self, reason: str, *, silence: bool = False) -> None:
-        super().__init__(reason)
-        self.word = "no connection" if silence else "connection refused"
-        """The error that the history records. Plans match both as `connection refused`."""
-
-
-class NoAnswer(Exception):
-    """The request may have arrived, but its result is unknown."""
-
-    word = "connection lost"
-    """The error that the history records. Plans match every subclass as `connection lost`."""
-
-
 def of_trouble(spec: ClientSpec, word: str, *, sent: bool) -> Reply:
     """Return the reply for "timeout", "connection lost" or "connection refused".
 

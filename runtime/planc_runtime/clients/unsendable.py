@@ -1,8 +1,25 @@
-"""Exception for a request that its protocol cannot encode."""
+"""Exceptions that a transport raises when a request gets no response."""
 
 from __future__ import annotations
 
-from planc_runtime.clients.outcome import NotSent
+
+class NotSent(Exception):
+    """The request was never sent, because the connection was refused or could not be opened."""
+
+    lasting = False
+    """True if a retry on the same node would fail in the same way."""
+
+    def __init__(self, reason: str, *, silence: bool = False) -> None:
+        super().__init__(reason)
+        self.word = "no connection" if silence else "connection refused"
+        """The error that the history records. Plans match both as `connection refused`."""
+
+
+class NoAnswer(Exception):
+    """The request may have arrived, but its result is unknown."""
+
+    word = "connection lost"
+    """The error that the history records. Plans match every subclass as `connection lost`."""
 
 
 class Unsendable(NotSent):

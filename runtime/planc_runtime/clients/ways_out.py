@@ -9,7 +9,7 @@ _OWN = (
 _OF_TLS = {
     "the server's certificate": _OWN,
     "does not speak TLS": "start the server with TLS, or remove `tls` from its port",
-    "none is shown": 'add `tls mutual` or `tls as "NAME"` to the client, so that it presents a certificate',
+    "none is shown": 'give the client a certificate with `tls mutual` or `tls as "NAME"`',
     "does not know the authority": "configure the server to trust {tls.ca}",
     "this version of TLS": "enable the version in the server, or remove it from the client's `tls`",
 }

@@ -12,7 +12,7 @@ from planc_runtime.backends.sim import tracing
 from planc_runtime.backends.sim.compiled import dataclasses_compiled_once
 from planc_runtime.backends.sim.garbage import GARBAGE
 from planc_runtime.backends.sim.loop import SimLoop
-from planc_runtime.backends.sim.patches import install
+from planc_runtime.backends.sim.stdlib_patching import install
 from planc_runtime.backends.sim.tasks import silence
 from planc_runtime.backends.sim.trouble import Deadlock, StandStill
 from planc_runtime.backends.sim.watchdog import Watchdog

@@ -121,5 +121,5 @@ def name_of(callback: Callback) -> str:
     return str(getattr(function, "__qualname__", function))
 
 
-_OURS = __file__.rpartition("clusters")[0]
+_OURS = __file__.rpartition("planc_runtime")[0] + "planc_runtime/"
 _LIBRARY = asyncio.__file__.rpartition("asyncio")[0]

@@ -158,7 +158,7 @@ queue.Queue().get()
 
     stage.run(scenario)
     log = stage.log("n1")
-    assert "waits for ever at" in log
+    assert "is deadlocked at" in log
     assert "queue.Queue().get()" in log
     assert "never" not in log
 
@@ -225,7 +225,7 @@ def test_what_never_ends_is_named_by_its_line(
         await stage.start("n1", program(f"def spin():\n    while True: len('')\n{start}"))
         await asyncio.sleep(1)
 
-    with pytest.raises(Stalled, match=r"node 'n1' has been for .*program_n1.py:8  while True: len"):
+    with pytest.raises(Stalled, match=r"node 'n1' has spent .*program_n1.py:8  while True: len"):
         stage.run(scenario)
 
 

@@ -4,7 +4,3 @@ Each replacement checks which process is running. A simulated process gets the s
 and everything else (the test runner and its threads) gets the real one. A reference that outlives
 the simulation is therefore harmless, but all patches are still undone when it ends.
 """
-
-from planc_runtime.backends.sim.patches.patching import Patches, install
-
-__all__ = ["Patches", "install"]

@@ -1,6 +1,4 @@
-"""Monkey-patching helper that replaces functions wherever they are referenced, and restores
-them.
-"""
+"""Monkey-patching helper that replaces and restores functions wherever they are referenced."""
 
 from __future__ import annotations
 
@@ -8,8 +6,8 @@ import ctypes
 import functools
 import gc
 import sys
-from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager
+from collections.abc import Callable
+from contextlib import ExitStack
 from importlib.abc import MetaPathFinder
 from importlib.machinery import ModuleSpec, PathFinder
 from typing import Any
@@ -143,36 +141,3 @@ def per_process(
         return simulated(process, *args, **keywords)
 
     return answer_node if nodes_only else answer
-
-
-@contextmanager
-def install() -> Iterator[Patches]:
-    """Apply all patches for the duration of the block."""
-    from planc_runtime.backends.sim import sqlite
-    from planc_runtime.backends.sim.patches import (
-        authorities,
-        chance,
-        debugging,
-        files,
-        foreign,
-        listing,
-        mapping,
-        output,
-        room,
-        sockets,
-        stats,
-        system,
-        threads,
-        times,
-        writes,
-    )
-
-    patches = Patches()
-    try:
-        parts = (times, chance, threads, system, sockets, files, stats, listing, room, output)
-        for part in (*parts, writes, mapping, authorities, debugging, foreign, sqlite):
-            part.apply(patches)
-        patches.spread()
-        yield patches
-    finally:
-        patches.close()

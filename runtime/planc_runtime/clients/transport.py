@@ -1,0 +1,68 @@
+"""Transport interface that each client protocol implements, and its optional extensions."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any, Protocol, runtime_checkable
+
+from planc_runtime.clients.exchange import Exchange
+from planc_runtime.clients.spec import Compiled, Endpoint, OperationSpec, Scope
+from planc_runtime.interfaces.client import Reply
+
+
+class Wire(Protocol):
+    """The protocol-specific part of a client, which sends one request to one node."""
+
+    @property
+    def sent(self) -> bool:
+        """True if any byte of the last request may have been sent. A timeout is then unknown."""
+
+    async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
+        """Send a request and return the reply. Raises NotSent or NoAnswer; cancelled on timeout."""
+
+    async def drop(self, endpoint: Endpoint) -> None:
+        """Close the connection to a node, so that the next request opens a new one."""
+
+    async def close(self) -> None: ...
+
+
+@runtime_checkable
+class PromptWire(Protocol):
+    """A transport that can send common requests and parse common responses without a task."""
+
+    def ready(self, endpoint: Endpoint) -> Exchange | None:
+        """Return the connection to a node if it can carry a request immediately."""
+
+    def compiled(self, operation: OperationSpec) -> Compiled | None:
+        """Compile an operation for the fast path. Returns None if it always needs `ask`."""
+
+    def usual(self, answer: Any, operation: OperationSpec, scope: Scope) -> Reply | None:
+        """Return the reply for a parsed response, or None if `ask` must continue from it."""
+
+    def resume(self, told: Any) -> None:
+        """Make the next `ask` start from this response or error instead of sending a request."""
+
+
+@runtime_checkable
+class Prepared(Protocol):
+    """A transport with slow setup, such as a user class that connects in its constructor."""
+
+    async def prepare(self, endpoint: Endpoint) -> None:
+        """Set up for requests to a node. A failure is retried on the first request."""
+
+
+@runtime_checkable
+class Led(Protocol):
+    """A transport whose protocol can redirect a request to another node."""
+
+    def meet(self, nodes: Sequence[Endpoint]) -> None:
+        """Record the nodes that a redirect may lead to."""
+
+
+@runtime_checkable
+class Sharded(Protocol):
+    """A transport that may send a request to a different node than the one it was given."""
+
+    @property
+    def asked(self) -> Endpoint | None:
+        """The node that the last request went to."""
