@@ -14,7 +14,7 @@ class PlancError(Exception):
         super().__init__(message)
         self.message = message
         self.help = help
-        self.spot: object = None
+        self.location: object = None
 
 
 class CannotRun(PlancError):

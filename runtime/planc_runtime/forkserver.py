@@ -27,7 +27,7 @@ from typing import Any
 
 from planc_runtime import run_direct
 from planc_runtime.backends.sim.compiled import COMPILED
-from planc_runtime.backends.sim.patches.patching import install
+from planc_runtime.backends.sim.stdlib_patching import install
 from planc_runtime.report.html import compile_templates
 
 PRELOADED = (

@@ -39,7 +39,7 @@ import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, connect
 from planc_runtime.engine.clients.factory import _operation as bound
 from planc_runtime.history.history import History
-from planc_runtime.plan.nouns import Operation
+from planc_runtime.plan.entities import Operation
 from planc_runtime.plan.scope import Scope
 from planc_runtime.workloads import KeySpace, Load, LoadSpec, OperationShape, Ramp, drive
 

@@ -26,7 +26,7 @@ from tables import put
 from planc_runtime.clients import ClientSpec, Endpoint, connect, exchange
 from planc_runtime.engine.clients.factory import _operation as bound
 from planc_runtime.history.history import History
-from planc_runtime.plan.nouns import Operation
+from planc_runtime.plan.entities import Operation
 from planc_runtime.plan.scope import Scope
 from planc_runtime.workloads import KeySpace, LoadSpec, OperationShape, drive
 

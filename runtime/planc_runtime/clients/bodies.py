@@ -12,7 +12,7 @@ from typing import Any
 
 from planc_runtime.clients.answers import Answer
 from planc_runtime.interfaces.http_headers import Headers
-from planc_runtime.plan.responses import Undecodable
+from planc_runtime.plan.undecodable_body import Undecodable
 
 MAX_DECODED = 64 << 20
 """The largest size in bytes to which a compressed body may expand."""
@@ -32,16 +32,16 @@ _WIDE_MARKS = (
 )
 
 
-def fields_of(answer: Answer, looks: frozenset[str] | None = None) -> dict[str, Any]:
+def fields_of(answer: Answer, used_names: frozenset[str] | None = None) -> dict[str, Any]:
     """Return the fields that a plan can use: status, code, headers, text and json.
 
     `json` is None for a body that is not JSON. Both `text` and `json` are `Undecodable` if the
     content is unknown. If `used_fields` is given, only those fields are computed.
     """
     fields: dict[str, Any] = {"status": answer.status, "code": answer.status}
-    if looks is None or "headers" in looks:
+    if used_names is None or "headers" in used_names:
         fields["headers"] = Headers(answer.headers)
-    wanted = _BODY_FIELDS if looks is None else _BODY_FIELDS & looks
+    wanted = _BODY_FIELDS if used_names is None else _BODY_FIELDS & used_names
     if not wanted:
         return fields
     content = content_of(answer)

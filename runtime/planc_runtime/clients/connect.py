@@ -8,8 +8,9 @@ from collections.abc import Callable, Sequence
 from importlib.metadata import entry_points
 from typing import cast
 
-from planc_runtime.clients.route import Routed, Wire
+from planc_runtime.clients.route import Routed
 from planc_runtime.clients.spec import ClientSpec, Endpoint
+from planc_runtime.clients.transport import Wire
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Connection
 from planc_vocabulary import PROTOCOLS

@@ -8,7 +8,7 @@ from functools import partial
 from typing import Any, Protocol
 
 from planc_runtime.clients.answers import Reader
-from planc_runtime.clients.outcome import NoAnswer, NotSent
+from planc_runtime.clients.errors import NoAnswer, NotSent
 from planc_runtime.clients.plugs import connect
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.clients.tls.reasons import UncleanClose

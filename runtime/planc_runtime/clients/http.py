@@ -14,13 +14,12 @@ from typing import Any, cast
 
 from planc_runtime.clients.answers import Answer, Reader, plain_head
 from planc_runtime.clients.bodies import fields_of, lossy_fields, scan_json
+from planc_runtime.clients.errors import NoAnswer, NotSent
 from planc_runtime.clients.exchange import Exchange, Exchanges, place_of
 from planc_runtime.clients.outcome import (
     ACCEPTED,
     CALLED_FAILED,
     PLANS_WORDS,
-    NoAnswer,
-    NotSent,
     is_named,
     judged,
     of_answer,
@@ -140,7 +139,11 @@ class HttpWire:
         """Return a function that extracts the value from a complete, simple, successful
         response.
         """
-        returns, looks, parameters = operation.returns, operation.looks, operation.parameters
+        returns, used_names, parameters = (
+            operation.returns,
+            operation.used_names,
+            operation.parameters,
+        )
         brings = operation.brings or returns
         conditions = operation.conditions
         heads, scan = self._heads, scan_json
@@ -170,7 +173,7 @@ class HttpWire:
             head = plain_head(data[:begin])
             assert head is not None
             answer = Answer(head.status, head.headers, data[begin:])
-            fields = fields_of(answer, looks)
+            fields = fields_of(answer, used_names)
             if returns is not None and lossy_fields(answer, fields, is_data=is_data):
                 raise Unusual
             names = {**fields, **dict(zip(parameters, args, strict=True))}
@@ -179,7 +182,7 @@ class HttpWire:
                     raise Unusual
             return None if returns is None else returns(names)
 
-        if conditions or (returns is not None and (looks != _JSON or "json" in parameters)):
+        if conditions or (returns is not None and (used_names != _JSON or "json" in parameters)):
             return of_any
         return of_nothing if returns is None else of_json
 
@@ -211,7 +214,7 @@ class HttpWire:
         if 300 <= status < 400 or status in MISDIRECTED:
             return None
         outcome = of_answer(self._spec, operation, status)
-        fields = fields_of(answer, operation.looks)
+        fields = fields_of(answer, operation.used_names)
         return self._judged(operation, outcome, scope, answer, fields)
 
     def _judged(

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import asyncio
 
-from planc_runtime.clients.outcome import NoAnswer, NotSent, judged
+from planc_runtime.clients.errors import NoAnswer, NotSent, Unsendable
+from planc_runtime.clients.outcome import judged
 from planc_runtime.clients.spec import ClientSpec, Endpoint, Line, OperationSpec, Scope
 from planc_runtime.clients.tls.reasons import NoHandshake, is_refusal, reason_of
 from planc_runtime.clients.tls.streams import open_streams
-from planc_runtime.clients.unsendable import Unsendable
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 

@@ -9,13 +9,13 @@ from typing import Any
 
 from planc_runtime.clients.answers import Reader
 from planc_runtime.clients.bodies import fields_of
+from planc_runtime.clients.errors import NoAnswer
 from planc_runtime.clients.exchange import Exchange, connected
-from planc_runtime.clients.outcome import NoAnswer
 from planc_runtime.clients.requests import Requests
 from planc_runtime.clients.spec import HttpRequest
 from planc_runtime.clients.tls.terms import Terms
 from planc_runtime.clients.urls import SystemTrust, located
-from planc_runtime.plan.responses import Undecodable
+from planc_runtime.plan.undecodable_body import Undecodable
 
 STEP_HEADERS = {"Accept": "*/*", "Accept-Encoding": "gzip, deflate", "User-Agent": "planc"}
 """A step sends these unless it sets them itself, as general-purpose clients do."""

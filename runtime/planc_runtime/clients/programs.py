@@ -11,9 +11,9 @@ import signal
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.clients.outcome import NotSent, judged
+from planc_runtime.clients.errors import NotSent, Unsendable
+from planc_runtime.clients.outcome import judged
 from planc_runtime.clients.spec import ClientSpec, Command, Endpoint, OperationSpec, Scope
-from planc_runtime.clients.unsendable import Unsendable
 from planc_runtime.interfaces.backend import PROGRAM_PREFIX
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome

@@ -25,7 +25,7 @@ from contextvars import copy_context
 from typing import Any
 
 from planc_runtime.clients.blame import place_of, told
-from planc_runtime.clients.outcome import NotSent
+from planc_runtime.clients.errors import NotSent
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply

@@ -10,8 +10,9 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any, cast
 
+from planc_runtime.clients.errors import NoAnswer, NotSent, Unsendable
 from planc_runtime.clients.exchange import Exchange, Exchanges, place_of
-from planc_runtime.clients.outcome import NoAnswer, NotSent, judged
+from planc_runtime.clients.outcome import judged
 from planc_runtime.clients.redis_errors import had_no_effect
 from planc_runtime.clients.redis_slots import PORT, SlotMap
 from planc_runtime.clients.replies import Replies, Said, command, plain_text
@@ -25,7 +26,6 @@ from planc_runtime.clients.spec import (
     Unusual,
     Words,
 )
-from planc_runtime.clients.unsendable import Unsendable
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 
@@ -209,7 +209,7 @@ class RedisWire:
                     raise Unusual
             return None if returns is None else returns(names)
 
-        plain = operation.looks == _REPLY and "reply" not in parameters
+        plain = operation.used_names == _REPLY and "reply" not in parameters
         if conditions or (returns is not None and not plain):
             value: Callable[[bytes, Arguments], Any] = of_any
         else:

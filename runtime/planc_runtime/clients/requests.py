@@ -9,7 +9,7 @@ from functools import lru_cache
 from typing import NamedTuple
 from urllib.parse import quote
 
-from planc_runtime.clients.outcome import NotSent
+from planc_runtime.clients.errors import NotSent
 from planc_runtime.clients.spec import Arguments, Form, HttpRequest, Scope
 
 WITHOUT_LENGTH = frozenset({"GET", "HEAD"})

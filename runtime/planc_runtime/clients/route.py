@@ -13,8 +13,9 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from planc_runtime.clients import redirects
+from planc_runtime.clients.errors import NoAnswer, NotSent
 from planc_runtime.clients.exchange import Exchange
-from planc_runtime.clients.outcome import NoAnswer, NotSent, of_trouble
+from planc_runtime.clients.outcome import of_trouble
 from planc_runtime.clients.sender import Sender
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
 from planc_runtime.clients.transport import Led, Prepared, PromptWire, Sharded, Wire

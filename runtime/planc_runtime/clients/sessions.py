@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.clients.drivers import Rows, Trouble
-from planc_runtime.clients.outcome import NoAnswer, NotSent
+from planc_runtime.clients.errors import NoAnswer, NotSent
 from planc_runtime.clients.spec import Endpoint, Statement
 from planc_runtime.clients.sql import SqlWire
 

@@ -121,7 +121,7 @@ class OperationSpec:
     returns: Callable[[Scope], Any] | None = None
     fails_when: Callable[[Scope], bool] | None = None
     unknown_when: Callable[[Scope], bool] | None = None
-    looks: frozenset[str] | None = None
+    used_names: frozenset[str] | None = None
     """The response fields that the operation's expressions use. None means any field."""
     form: Form | None = None
     """A faster equivalent of `build` for HTTP requests."""

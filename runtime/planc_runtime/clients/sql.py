@@ -10,10 +10,10 @@ from typing import Any, NamedTuple
 
 from planc_runtime.clients.atomicity import Atomicity, shape_of
 from planc_runtime.clients.drivers import ISOLATION, Driver, Rows, Trouble
-from planc_runtime.clients.outcome import NoAnswer, NotSent, judged
+from planc_runtime.clients.errors import NoAnswer, NotSent
+from planc_runtime.clients.outcome import judged
 from planc_runtime.clients.programs import target, tls_files
 from planc_runtime.clients.python import PythonWire
-from planc_runtime.clients.route import Wire
 from planc_runtime.clients.spec import (
     ClientSpec,
     Endpoint,
@@ -23,6 +23,7 @@ from planc_runtime.clients.spec import (
     Statement,
     Steps,
 )
+from planc_runtime.clients.transport import Wire
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome

@@ -10,8 +10,8 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
+from planc_runtime.clients.errors import NoAnswer, NotSent
 from planc_runtime.clients.http import HttpWire
-from planc_runtime.clients.outcome import NoAnswer, NotSent
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome

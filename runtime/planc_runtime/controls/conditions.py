@@ -15,13 +15,13 @@ from planc_runtime.checkers.values import canonical
 from planc_runtime.controls.matching import body_values, same_key
 from planc_runtime.controls.requirement import Requirement, Requirements, Subject
 from planc_runtime.controls.run import STOPPING_FAULTS, Run, injected_faults
-from planc_runtime.plan.endings import Ends
-from planc_runtime.plan.expr import Binary, Expr, Field, Known, subexpressions
-from planc_runtime.plan.forms import Call, Either, Negate, OrNone
-from planc_runtime.plan.functions import CountBy
+from planc_runtime.plan.builtin_functions import CountBy
+from planc_runtime.plan.call_conditions import CallCondition
+from planc_runtime.plan.compound_expr import Call, Either, Negate, OrNone
+from planc_runtime.plan.entities import Cluster
+from planc_runtime.plan.expr import Binary, Expr, Field, NamedValue, subexpressions
+from planc_runtime.plan.node_targets import InRole, OneNode
 from planc_runtime.plan.nodeset import NodeSet
-from planc_runtime.plan.nouns import Cluster
-from planc_runtime.plan.targets import InRole, OneNode
 from planc_vocabulary.controls.catalog import DELIVERIES, READS, WRITES
 from planc_vocabulary.controls.settings import ControlSettings
 
@@ -73,8 +73,12 @@ class CallLog:
 
 def condition_requirements(condition: Any, line: int, log: CallLog, run: Run) -> Requirements:
     parts = list(subexpressions(condition))
-    lines = {run.line(p.spot).number for p in parts if isinstance(p, Known) and p.spot is not None}
-    lines |= {line for part in parts if isinstance(part, Ends)}
+    lines = {
+        run.line(p.location).number
+        for p in parts
+        if isinstance(p, NamedValue) and p.location is not None
+    }
+    lines |= {line for part in parts if isinstance(part, CallCondition)}
     calls = [call for number in sorted(lines) if (call := log.last_at(number)) is not None]
     faults = injected_faults(run)
     items = [*_of_responses(parts, calls), *_of_stored_data(calls, log, run)]
@@ -139,4 +143,4 @@ def _names_nodes(expression: Expr) -> bool:
     """Return whether `x` in `x.status` is a node, because it can also be an HTTP response."""
     parts = list(subexpressions(expression))
     named = any(isinstance(part, OneNode | Cluster) for part in parts)
-    return named or any(isinstance(p, Known) and isinstance(p.known, NodeSet) for p in parts)
+    return named or any(isinstance(p, NamedValue) and isinstance(p.known, NodeSet) for p in parts)

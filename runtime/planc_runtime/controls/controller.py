@@ -27,10 +27,10 @@ from planc_runtime.files import write_whole
 from planc_runtime.history.windows import Window
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.plan.expectations import Judged
+from planc_runtime.plan.entities import Client
+from planc_runtime.plan.expectations import RunExpectation
 from planc_runtime.plan.expr import subexpressions
-from planc_runtime.plan.nouns import Client
-from planc_runtime.plan.spot import Spot
+from planc_runtime.plan.location import SourceLocation
 from planc_vocabulary.controls.declarations import PROPERTY_CONTROLS
 from planc_vocabulary.controls.settings import RECORD, parse_control
 
@@ -123,9 +123,11 @@ class Controller:
         return reply
 
     @contextmanager
-    def calls_of(self, spot: Spot | None, *, examined: bool = False) -> Iterator[None]:
+    def calls_of(
+        self, location: SourceLocation | None, *, examined: bool = False
+    ) -> Iterator[None]:
         """Attribute the calls in this block to a line of the plan. None means planc itself."""
-        line = self._run.line(spot).number if self._enabled else 0
+        line = self._run.line(location).number if self._enabled else 0
         token = ORIGIN.set(Origin(line=line, examined=examined))
         try:
             yield
@@ -133,10 +135,10 @@ class Controller:
             ORIGIN.reset(token)
 
     @contextmanager
-    def exploration(self, spot: Spot) -> Iterator[None]:
+    def exploration(self, location: SourceLocation) -> Iterator[None]:
         if self._enabled:
-            self._log.explorations |= {self._run.line(spot).number}
-        with self.calls_of(spot, examined=True):
+            self._log.explorations |= {self._run.line(location).number}
+        with self.calls_of(location, examined=True):
             yield
 
     def can_skip(self, expectation: Any) -> bool:
@@ -151,18 +153,18 @@ class Controller:
 
     @contextmanager
     def check(
-        self, spot: Spot | None, expectation: Any, window: Window | None = None
+        self, location: SourceLocation | None, expectation: Any, window: Window | None = None
     ) -> Iterator[None]:
         """Record the requirements of the expectation that this block evaluates and reports."""
         if not self._enabled:
             yield
             return
-        of_history = any(isinstance(part, Judged) for part in subexpressions(expectation))
+        of_history = any(isinstance(part, RunExpectation) for part in subexpressions(expectation))
         try:
-            with self.calls_of(None if of_history else spot, examined=True):
+            with self.calls_of(None if of_history else location, examined=True):
                 yield
         finally:
-            self._record(self._run.line(spot).number, expectation, window)
+            self._record(self._run.line(location).number, expectation, window)
 
     def _record(self, line: int, expectation: Any, window: Window | None) -> None:
         run, defect = self._run, self._defect

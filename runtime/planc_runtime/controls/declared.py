@@ -10,17 +10,17 @@ from planc_runtime.controls.conditions import CallLog, condition_requirements
 from planc_runtime.controls.requirement import Requirement, Requirements, Subject
 from planc_runtime.controls.run import STOPPING_FAULTS, Run, injected_faults
 from planc_runtime.history.windows import Window, WindowKind
+from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.expectations import (
     AcknowledgedWrites,
     HistoryIs,
     IllegalRefused,
-    Judged,
     Measure,
     Near,
     NotSlower,
+    RunExpectation,
 )
 from planc_runtime.plan.expr import Binary, subexpressions, value_of
-from planc_runtime.plan.nouns import Workload
 from planc_runtime.plan.scope import Missing
 from planc_vocabulary.controls.catalog import CONTROLS
 from planc_vocabulary.controls.declarations import (
@@ -50,7 +50,7 @@ class Derivation:
         self._measured = measured
 
     def of(self, expectation: Any, window: Window | None) -> Requirements:
-        if not any(isinstance(part, Judged) for part in subexpressions(expectation)):
+        if not any(isinstance(part, RunExpectation) for part in subexpressions(expectation)):
             return condition_requirements(expectation, self._line, self._calls, self._run)
         match expectation:
             case HistoryIs(holds=True):

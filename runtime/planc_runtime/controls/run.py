@@ -14,11 +14,11 @@ from planc_runtime.history.windows import Timeline
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.node import Launch, NodeFiles
-from planc_runtime.plan.nouns import Workload
+from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.sourcemap import PlanLine
-from planc_runtime.plan.spot import Spot
 from planc_runtime.results.summary import ScenarioSummary
 
 _NOT_FAULTS = frozenset({"start", "resume"})
@@ -61,7 +61,7 @@ class Run(Protocol):
 
     def rng(self, *name: Any) -> Random: ...
 
-    def line(self, spot: Spot | None) -> PlanLine: ...
+    def line(self, location: SourceLocation | None) -> PlanLine: ...
 
     def note(self, said: str) -> None: ...
 

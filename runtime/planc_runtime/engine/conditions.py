@@ -20,10 +20,10 @@ from planc_runtime.engine.monitor.condition_sample import Sample, is_plain, samp
 from planc_runtime.errors import Inconclusive, StepFailed
 from planc_runtime.faults.pending_statements import lasted_enough
 from planc_runtime.history.verdict import Result, Verdict
-from planc_runtime.plan.endings import Ends
+from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.expr import describe
+from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scope import Missing
-from planc_runtime.plan.spot import Spot
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -33,7 +33,7 @@ async def becomes_true(
     condition: Any, within: float, stage: Stage, since: float
 ) -> tuple[float | None, Sample]:
     """Wait until a condition holds. Return the elapsed seconds, or None, and the last sample."""
-    if isinstance(condition, Ends):
+    if isinstance(condition, CallCondition):
         return await _retry_call(condition, within, stage, since)
     clock = stage.world.now
     began = clock()
@@ -51,7 +51,7 @@ async def becomes_true(
 
 
 async def _retry_call(
-    condition: Ends, within: float, stage: Stage, since: float
+    condition: CallCondition, within: float, stage: Stage, since: float
 ) -> tuple[float | None, Sample]:
     """Repeat a call until it has the expected outcome. A call in flight at the deadline is
     dropped.
@@ -68,7 +68,7 @@ async def _retry_call(
     return None, last
 
 
-async def _sample_call(condition: Ends, stage: Stage, since: float) -> Sample:
+async def _sample_call(condition: CallCondition, stage: Stage, since: float) -> Sample:
     """Make a call on every node that it names. The condition has to hold on each of them."""
     try:
         looks = await on_each_node(
@@ -100,7 +100,7 @@ async def sample_now(condition: Any, stage: Stage) -> Sample:
     await stage.observer.look_at_all()
     clock = stage.world.now
     began = clock()
-    if isinstance(condition, Ends):
+    if isinstance(condition, CallCondition):
         return await _sample_call(condition, stage, began)
     found = await sample_condition(condition, stage, began)
     while found.holds is None and found.doubts and clock() - began < _SILENCE_GRACE:
@@ -186,7 +186,7 @@ class InvariantMonitor:
     wanted: bool
     """True for `always`, False for `never`."""
     stage: Stage
-    spot: Spot | None
+    location: SourceLocation | None
     since: float = field(init=False)
     looks: int = 0
     blind: int = 0
@@ -246,4 +246,4 @@ class InvariantMonitor:
     def judge(self) -> None:
         """Record the verdict among the scenario's expectations."""
         word = "always" if self.wanted else "never"
-        self.stage.judged(self.spot, f"{word} {describe(self.condition)}", self.verdict())
+        self.stage.judged(self.location, f"{word} {describe(self.condition)}", self.verdict())

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.errors import CannotRun
-from planc_runtime.plan.nouns import Plan
+from planc_runtime.plan.entities import Plan
 from planc_runtime.plan.sourcemap import project_root
 
 FILES = "files"
@@ -81,7 +81,7 @@ def exposing_files_folder(folder: Path) -> Iterator[None]:
 
 def copy_plan(plan: Plan, folder: Path) -> None:
     """Copy the plan into the scenario folder, because it may change before the report is read."""
-    module = Path(plan.spot.file) if plan.spot else Path.cwd() / "module.py"
+    module = Path(plan.location.file) if plan.location else Path.cwd() / "module.py"
     with suppress(OSError):
         shutil.copyfile(project_root(module, plan.source) / plan.source, folder / "source.plan")
 

@@ -14,8 +14,8 @@ from types import ModuleType
 import planc_vocabulary
 from planc_runtime.engine.import_path import project_path
 from planc_runtime.engine.options import Options
-from planc_runtime.plan.library import is_library
-from planc_runtime.plan.nouns import Service
+from planc_runtime.plan.entities import Service
+from planc_runtime.plan.library_loader import is_library
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.sourcemap import project_root
 
@@ -83,7 +83,7 @@ def _is_generated(name: str) -> bool:
 def _places(declaration: ScenarioDeclaration) -> tuple[Path, Path]:
     """Return the project's root, and the scenario's module."""
     plan = declaration.plan
-    module = Path(plan.spot.file) if plan.spot else Path.cwd() / "module.py"
+    module = Path(plan.location.file) if plan.location else Path.cwd() / "module.py"
     return project_root(module, plan.source), module
 
 

@@ -49,14 +49,14 @@ from planc_runtime.history.windows import Timeline
 from planc_runtime.interfaces.backend import TimestampsOutput, World
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.plan.actions import Step
-from planc_runtime.plan.endings import Ending
-from planc_runtime.plan.library import folders_of
+from planc_runtime.plan.call_conditions import CallOutcome
+from planc_runtime.plan.entities import Cluster, Workload
+from planc_runtime.plan.library_loader import folders_of
+from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.nodeset import NodeView
-from planc_runtime.plan.nouns import Cluster, Workload
 from planc_runtime.plan.scenario import ScenarioDeclaration
-from planc_runtime.plan.scope import LateDraws, Scope
+from planc_runtime.plan.scope import LazyRandom, Scope
 from planc_runtime.plan.sourcemap import PlanLine, locate, project_root
-from planc_runtime.plan.spot import Spot
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
 from planc_runtime.workloads import Load
 from planc_runtime.workloads.numbers import Numbers
@@ -123,7 +123,7 @@ class Stage:
     apart: list[Columns] = field(default_factory=list)
     """What other processes have recorded, until no load records in the history any more."""
     step_taker: Callable[[Step], Coroutine[Any, Any, None]] | None = None
-    step_asker: Callable[[Step], Coroutine[Any, Any, Ending]] | None = None
+    step_asker: Callable[[Step], Coroutine[Any, Any, CallOutcome]] | None = None
     view: ClusterView = field(init=False)
     observer: Observer = field(init=False)
     ledger: ActiveFaults = field(init=False)
@@ -161,19 +161,19 @@ class Stage:
     @property
     def root(self) -> Path:
         """The project's root: where the plan's path and the services' folders start from."""
-        spot = self.declaration.plan.spot
-        module = Path(spot.file) if spot else Path.cwd() / "module.py"
+        location = self.declaration.plan.location
+        module = Path(location.file) if location else Path.cwd() / "module.py"
         return project_root(module, self.declaration.plan.source)
 
     @property
     def plan_folder(self) -> Path:
         return (self.root / self.declaration.plan.source).parent
 
-    def line(self, spot: Spot | None) -> PlanLine:
+    def line(self, location: SourceLocation | None) -> PlanLine:
         """Return the plan's line for a line of the generated module."""
-        if spot is None:
+        if location is None:
             return PlanLine(self.declaration.plan.source, 0)
-        return locate(spot, self.declaration.plan.source)
+        return locate(location, self.declaration.plan.source)
 
     # --- clusters ------------------------------------------------------------------------------
 
@@ -226,7 +226,7 @@ class Stage:
     ) -> Scope:
         """Return what expressions are evaluated against, with more `names` than the usual."""
         names = {"history": self.history, **names}
-        draws = rng or LateDraws(partial(self.rng, "draws"))
+        draws = rng or LazyRandom(partial(self.rng, "draws"))
         return Scope(names, self.view, self.world.now(), draws, tuple(taken))
 
     def rng(self, *name: Any) -> Random:
@@ -282,7 +282,7 @@ class Stage:
         assert self.step_taker is not None
         await self.step_taker(action)
 
-    async def ending(self, step: Step) -> Ending:
+    async def ending(self, step: Step) -> CallOutcome:
         """Make a call, and say how it ended."""
         assert self.step_asker is not None
         return await self.step_asker(step)
@@ -292,13 +292,13 @@ class Stage:
 
     def judged(
         self,
-        spot: Spot | None,
+        location: SourceLocation | None,
         text: str,
         verdict: Verdict,
         concern: Concern = Concern.SAFETY,
     ) -> None:
         """Record what became of an expectation."""
-        line = self.line(spot)
+        line = self.line(location)
         self.summary.expectations.append(
             ExpectationSummary(
                 line=str(line),

@@ -12,9 +12,9 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.errors import CannotRun
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.expr import Expr, Known
+from planc_runtime.plan.entities import StateMachine, Transition
+from planc_runtime.plan.expr import Expr, NamedValue
 from planc_runtime.plan.nodeset import NodeSet
-from planc_runtime.plan.nouns import Machine, Transition
 from planc_runtime.plan.scope import Missing
 
 if TYPE_CHECKING:
@@ -31,7 +31,7 @@ _SHOWN = 8
 class Exploration:
     """The results of one walk."""
 
-    machine: Machine
+    machine: StateMachine
     steps: int = 0
     legal: int = 0
     refused: int = 0
@@ -69,7 +69,7 @@ class Exploration:
         return Verdict(Result.PASSED, f"all {tried} were refused", wanted)
 
 
-def states(machine: Machine) -> list[str]:
+def states(machine: StateMachine) -> list[str]:
     """Return the states that a machine names, in the order of the plan."""
     found = dict.fromkeys([machine.initial] if machine.initial else [])
     for transition in machine.transitions:
@@ -77,7 +77,9 @@ def states(machine: Machine) -> list[str]:
     return [state for state in found if state]
 
 
-async def explore(machine: Machine, steps: int, stage: Stage, take: CallExecutor) -> Exploration:
+async def explore(
+    machine: StateMachine, steps: int, stage: Stage, take: CallExecutor
+) -> Exploration:
     """Take a number of steps, each with a node and an event drawn from the seed."""
     found = Exploration(machine)
     stage.explorations.append(found)
@@ -90,7 +92,7 @@ async def explore(machine: Machine, steps: int, stage: Stage, take: CallExecutor
     return found
 
 
-def _nodes(machine: Machine, stage: Stage) -> Sequence[ClusterNode]:
+def _nodes(machine: StateMachine, stage: Stage) -> Sequence[ClusterNode]:
     if machine.on is not None:
         nodes: Sequence[ClusterNode] = stage.nodes_of(machine.on.name)
     else:
@@ -102,7 +104,7 @@ def _nodes(machine: Machine, stage: Stage) -> Sequence[ClusterNode]:
 
 class _Walk:
     def __init__(
-        self, machine: Machine, found: Exploration, stage: Stage, take: CallExecutor
+        self, machine: StateMachine, found: Exploration, stage: Stage, take: CallExecutor
     ) -> None:
         self._machine = machine
         self._found = found
@@ -155,7 +157,7 @@ class _Walk:
     async def _fire(self, node: ClusterNode, event: str) -> tuple[Outcome, str | None]:
         parameters = self._machine.client.operations[event].parameters
         args = [node.name][: len(parameters)]
-        on = Known(NodeSet((node,), single=True), node.name)
+        on = NamedValue(NodeSet((node,), single=True), node.name)
         reply = await self._take.reply(self._machine.client, event, args, on)
         return reply.outcome, reply.error
 
@@ -170,7 +172,7 @@ class _Walk:
         """Return the expression for a node's state, which is `status.state` by default."""
         state = self._machine.state
         if state is None:
-            return Known(NodeSet((node,), single=True), node.name)["status"]["state"]
+            return NamedValue(NodeSet((node,), single=True), node.name)["status"]["state"]
         return _OnNode(node, state)
 
 

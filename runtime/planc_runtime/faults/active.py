@@ -63,7 +63,7 @@ class ActiveFaults:
         record = FaultSummary(
             name=fault.describe(),
             kind=fault.kind,
-            line=str(self.site.line(fault.spot)),
+            line=str(self.site.line(fault.location)),
             targets=[patient.name for patient in patients],
             start=min(held, default=since),
             hold=InjectionStatus.SKIPPED,
@@ -79,7 +79,7 @@ class ActiveFaults:
         record = FaultSummary(
             name=fault.describe(),
             kind=fault.kind,
-            line=str(self.site.line(fault.spot)),
+            line=str(self.site.line(fault.location)),
             start=now,
             end=now,
             hold=InjectionStatus.SKIPPED,

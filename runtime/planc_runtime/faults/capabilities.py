@@ -7,7 +7,7 @@ from typing import Any
 
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.backend import ReportsMissing, World
-from planc_runtime.plan.needs import needs_of
+from planc_runtime.plan.scenario_requirements import requirements_of
 from planc_vocabulary.faults import FAULTS, HOOKS
 
 CAPABILITIES = {kind: word.ability for kind, word in FAULTS.items() if word.ability != HOOKS}
@@ -33,4 +33,4 @@ def fault_kinds_in(body: Callable[..., Any]) -> list[str]:
 
     They allow an unsupported scenario to be skipped before anything starts.
     """
-    return [word for word in needs_of(body).words if word in CAPABILITIES]
+    return [word for word in requirements_of(body).words if word in CAPABILITIES]

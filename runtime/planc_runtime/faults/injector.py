@@ -45,11 +45,11 @@ from planc_runtime.plan.actions import (
     Weighted,
     When,
 )
-from planc_runtime.plan.expr import Expr, Known, evaluate, let, value_of
-from planc_runtime.plan.limits import limited
+from planc_runtime.plan.expr import Expr, NamedValue, evaluate, let, value_of
+from planc_runtime.plan.limit_checks import check_limit
+from planc_runtime.plan.node_targets import NodeGroup
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing
-from planc_runtime.plan.targets import Several
 from planc_vocabulary import limits
 from planc_vocabulary.faults import FAULTS
 
@@ -88,7 +88,7 @@ class FaultInjector:
 
     def plan(self, action: Action) -> Entry:
         """Register an action as pending."""
-        entry = self._site.agenda.add(action.spot, action.describe(), once=_LATER_ROUND.get())
+        entry = self._site.agenda.add(action.location, action.describe(), once=_LATER_ROUND.get())
         entry.harmless = partial(self._is_redundant, action)
         if self._spawn is not None:
             self.entries.append(entry)
@@ -119,7 +119,7 @@ class FaultInjector:
                 complete()
                 await self._one_by_one(self._pick(action))
             case Repeat():
-                times = limited(limits.REPEATS, int(value_of(action.times, self._site.scope())))
+                times = check_limit(limits.REPEATS, int(value_of(action.times, self._site.scope())))
                 await self._loop(entry, range(times), lambda _: action.actions)
             case RepeatEvery():
                 self._in_background(_with_location(action, self._repeat(action, entry)))
@@ -189,7 +189,7 @@ class FaultInjector:
         agenda = self._site.agenda
         if not values:
             agenda.discard(entry)
-            agenda.loop(entry.spot, entry.text, 0)
+            agenda.loop(entry.location, entry.text, 0)
         for number, value in enumerate(values, start=1):
             entry.progress = f"it was in iteration {number} of {len(values)}"
             if number == len(values):
@@ -251,7 +251,7 @@ class FaultInjector:
             agenda.complete(entry)  # A fault without a target is reported through its record.
             return
         entry.progress = ""
-        check_counts(fault.spot, entry.text, targets_of(fault), self._site)
+        check_counts(fault.location, entry.text, targets_of(fault), self._site)
         lasts = None if _is_permanent(fault) else seconds_of(fault.seconds, self._site, rng)
         if _is_rolling(fault):
             rolling = self._rolling(fault, victims, lasts, rng, entry)
@@ -331,7 +331,7 @@ class FaultInjector:
     async def _heal_after(self, fault: Fault, trouble: ActiveFault, seconds: float) -> None:
         """Heal a fault when its duration has elapsed, counted from the time that it was applied."""
         agenda = self._site.agenda
-        entry = agenda.add(fault.spot, fault.describe(), once=_LATER_ROUND.get())
+        entry = agenda.add(fault.location, fault.describe(), once=_LATER_ROUND.get())
         entry.progress = f"it was healed before its {seconds:.3g} s were over"
         lasted = self._timer(trouble.since, seconds)
         entry.harmless = lambda: trouble.record.end is not None or lasted()
@@ -352,18 +352,18 @@ async def _with_location(action: Action, work: Coroutine[Any, Any, None]) -> Non
     try:
         await work
     except PlancError as trouble:
-        trouble.spot = trouble.spot or action.spot
+        trouble.location = trouble.location or action.location
         raise
 
 
 def _is_rolling(fault: Fault) -> bool:
     target = fault.targets[0] if fault.targets else None
-    return fault.every is not None or (isinstance(target, Several) and target.how == "each")
+    return fault.every is not None or (isinstance(target, NodeGroup) and target.how == "each")
 
 
 def _is_permanent(fault: Fault) -> bool:
     """Return whether a fault is injected `for good`, so that its block does not heal it."""
-    return isinstance(fault.seconds, Known) and fault.seconds.known == math.inf
+    return isinstance(fault.seconds, NamedValue) and fault.seconds.known == math.inf
 
 
 def _duration(fault: Fault, lasts: float | None) -> float | None:

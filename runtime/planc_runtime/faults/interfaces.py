@@ -11,10 +11,10 @@ from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.interfaces.node import NodeState
 from planc_runtime.plan.actions import Step
+from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.nodeset import NodeView
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.sourcemap import PlanLine
-from planc_runtime.plan.spot import Spot
 
 
 class FaultTarget(NodeView, Protocol):
@@ -62,7 +62,7 @@ class FaultTopology(Protocol):
     def rng(self, *name: Any) -> Random:
         """Return a random stream that depends only on the seed and its name."""
 
-    def line(self, spot: Spot | None) -> PlanLine: ...
+    def line(self, location: SourceLocation | None) -> PlanLine: ...
 
     def tell(self, kind: str, **fields: Any) -> None:
         """Add an event to the log."""

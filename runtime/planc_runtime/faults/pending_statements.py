@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
-from planc_runtime.plan.spot import Spot
+from planc_runtime.plan.location import SourceLocation
 
 _SLACK = 0.25
 """Seconds by which a timed statement may fall short because it began late."""
@@ -19,7 +19,7 @@ _SLACK = 0.25
 class Entry:
     """One occurrence of a statement."""
 
-    spot: Spot | None
+    location: SourceLocation | None
     text: str
     once: bool = False
     """True if another, completed occurrence of the same statement makes up for this one."""
@@ -36,40 +36,42 @@ class PendingStatements:
 
     def __init__(self) -> None:
         self._open: dict[Entry, None] = {}
-        self._executed: set[tuple[Spot | None, str]] = set()
+        self._executed: set[tuple[SourceLocation | None, str]] = set()
 
-    def add(self, spot: Spot | None, text: str, *, once: bool = False) -> Entry:
-        entry = Entry(spot, text, once)
+    def add(self, location: SourceLocation | None, text: str, *, once: bool = False) -> Entry:
+        entry = Entry(location, text, once)
         self._open[entry] = None
         return entry
 
     def complete(self, entry: Entry) -> None:
         self._open.pop(entry, None)
-        self._executed.add((entry.spot, entry.text))
+        self._executed.add((entry.location, entry.text))
 
     def discard(self, entry: Entry) -> None:
         self._open.pop(entry, None)
 
-    def omit(self, spot: Spot | None, text: str, reason: str, *, once: bool = False) -> Entry:
+    def omit(
+        self, location: SourceLocation | None, text: str, reason: str, *, once: bool = False
+    ) -> Entry:
         """Record that a statement was not executed, or only in part."""
-        entry = self.add(spot, text, once=once)
+        entry = self.add(location, text, once=once)
         entry.reason = reason
         return entry
 
-    def loop(self, spot: Spot | None, text: str, iterations: int) -> None:
+    def loop(self, location: SourceLocation | None, text: str, iterations: int) -> None:
         """Record how often a loop runs its body. An inner loop may be empty in some iterations."""
         reason = (
             f"the body of `{text}` was never executed, because the loop was empty; "
             "make the scenario produce the values, or guard the loop with `when`"
         )
-        self.at_least_once(spot, text, "" if iterations > 0 else reason)
+        self.at_least_once(location, text, "" if iterations > 0 else reason)
 
-    def at_least_once(self, spot: Spot | None, text: str, reason: str) -> None:
+    def at_least_once(self, location: SourceLocation | None, text: str, reason: str) -> None:
         """Record one occurrence of a statement that has to be executed in full at least once."""
         if reason:
-            self.omit(spot, text, reason, once=True)
+            self.omit(location, text, reason, once=True)
         else:
-            self._executed.add((spot, text))
+            self._executed.add((location, text))
 
     def cut_off(self, entries: Iterable[Entry], ended: str, advice: str) -> None:
         """Give a reason to the entries that are still open when their block ends."""
@@ -82,9 +84,9 @@ class PendingStatements:
 
     def omitted(self) -> list[Entry]:
         """Return the entries that were not executed, one for each statement."""
-        found: dict[tuple[Spot | None, str], Entry] = {}
+        found: dict[tuple[SourceLocation | None, str], Entry] = {}
         for entry in self._open:
-            key = (entry.spot, entry.text)
+            key = (entry.location, entry.text)
             if entry.reason and not (entry.once and key in self._executed):
                 found.setdefault(key, entry)
         return list(found.values())

@@ -10,13 +10,13 @@ from typing import Any
 from planc_runtime.errors import PlancError
 from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
 from planc_runtime.plan.actions import Fault
+from planc_runtime.plan.compound_expr import Range
+from planc_runtime.plan.entities import Mock
 from planc_runtime.plan.expr import Expr, value_of
-from planc_runtime.plan.forms import Range
-from planc_runtime.plan.limits import limited
-from planc_runtime.plan.nouns import Mock
+from planc_runtime.plan.limit_checks import check_limit
+from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.node_targets import AnyOf, NodeGroup, Others, nodes_in
 from planc_runtime.plan.scope import Missing
-from planc_runtime.plan.spot import Spot
-from planc_runtime.plan.targets import AnyOf, Others, Several, nodes_in
 from planc_vocabulary import limits
 from planc_vocabulary.faults import FAULTS
 
@@ -60,7 +60,9 @@ def targets_of(fault: Fault) -> list[Expr]:
     return list(fault.targets)
 
 
-def check_counts(spot: Spot | None, text: str, targets: Iterable[Any], site: FaultTopology) -> None:
+def check_counts(
+    location: SourceLocation | None, text: str, targets: Iterable[Any], site: FaultTopology
+) -> None:
     """Record a statement as incomplete where `any N of` finds fewer than N nodes."""
     for target in targets:
         if isinstance(target, AnyOf):
@@ -71,9 +73,9 @@ def check_counts(spot: Spot | None, text: str, targets: Iterable[Any], site: Fau
                 f"`{text}` asks for {wanted} nodes, but `{target.target.describe()}` had only "
                 f"{found}; ask for fewer, or wait until there are enough"
             )
-            site.agenda.at_least_once(spot, target.describe(), reason if found < wanted else "")
-        elif isinstance(target, Several):
-            check_counts(spot, text, target.targets, site)
+            site.agenda.at_least_once(location, target.describe(), reason if found < wanted else "")
+        elif isinstance(target, NodeGroup):
+            check_counts(location, text, target.targets, site)
 
 
 def _resolve(fault: Fault, site: FaultTopology, rng: Random, began: float) -> Targets:
@@ -95,7 +97,7 @@ def _resolve(fault: Fault, site: FaultTopology, rng: Random, began: float) -> Ta
     if limit := limits.of_fault(fault.kind, FAULTS[fault.kind].amount):
         main = next(iter(amounts.values()), None)
         if isinstance(main, int | float) and main:
-            limited(limit, main)
+            check_limit(limit, main)
     return Targets(sides, amounts)
 
 
@@ -127,7 +129,7 @@ def seconds_of(duration: Any, site: FaultTopology, rng: Random) -> float | None:
     found = drawn(value_of(duration, site.scope(rng)), rng)
     if not isinstance(found, int | float) or found < 0:
         raise PlancError(f"{found!r} is not a duration")
-    return limited(limits.TIME_BOUND, float(found))
+    return check_limit(limits.TIME_BOUND, float(found))
 
 
 def _is_others(target: Expr) -> bool:

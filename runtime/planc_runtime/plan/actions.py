@@ -10,17 +10,17 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from planc_runtime.plan.compound_expr import Between
 from planc_runtime.plan.expr import Expr, describe
-from planc_runtime.plan.forms import Between
-from planc_runtime.plan.spot import Spot, here
-from planc_runtime.plan.troubles import trouble_text
+from planc_runtime.plan.fault_text import fault_text
+from planc_runtime.plan.location import SourceLocation, caller_location
 
 
 class Action:
     """Base class of everything that a scenario can execute at a point in time."""
 
     __slots__ = ()
-    spot: Spot | None
+    location: SourceLocation | None
 
     def describe(self) -> str:
         raise NotImplementedError
@@ -54,10 +54,10 @@ class Fault(Action):
     params: Mapping[str, Any] = field(default_factory=dict)
     seconds: Any = None
     every: Any = None
-    spot: Spot | None = None
+    location: SourceLocation | None = None
 
     def describe(self) -> str:
-        return trouble_text(self)
+        return fault_text(self)
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -65,7 +65,7 @@ class Heal(Action):
     """An action that heals the active faults of some nodes, or of all nodes."""
 
     target: Expr | None = None
-    spot: Spot | None = None
+    location: SourceLocation | None = None
 
     def describe(self) -> str:
         return f"heal {describe(self.target)}" if self.target is not None else "heal all"
@@ -77,7 +77,7 @@ class Sequence_(Action):
 
     actions: tuple[Action, ...]
     name: str = ""
-    spot: Spot | None = None
+    location: SourceLocation | None = None
 
     def describe(self) -> str:
         return self.name or "; ".join(action.describe() for action in self.actions)
@@ -88,7 +88,7 @@ class Together(Action):
     """Actions that run concurrently."""
 
     actions: tuple[Action, ...]
-    spot: Spot | None = None
+    location: SourceLocation | None = None
 
     def describe(self) -> str:
         return "together { " + "; ".join(a.describe() for a in self.actions) + " }"
@@ -106,7 +106,7 @@ class Pick(Action):
 
     count: Any
     choices: tuple[Weighted, ...]
-    spot: Spot | None = None
+    location: SourceLocation | None = None
 
     def describe(self) -> str:
         inner = " or ".join(c.actions[0].describe() for c in self.choices if c.actions)
@@ -119,7 +119,7 @@ class RepeatEvery(Action):
 
     period: Any
     actions: tuple[Action, ...]
-    spot: Spot | None = None
+    location: SourceLocation | None = None
 
     def describe(self) -> str:
         inner = "; ".join(action.describe() for action in self.actions)
@@ -130,7 +130,7 @@ class RepeatEvery(Action):
 class Repeat(Action):
     times: Any
     actions: tuple[Action, ...]
-    spot: Spot | None = None
+    location: SourceLocation | None = None
 
     def describe(self) -> str:
         inner = "; ".join(action.describe() for action in self.actions)
@@ -142,7 +142,7 @@ class When(Action):
     condition: Any
     then: tuple[Action, ...]
     otherwise: tuple[Action, ...] = ()
-    spot: Spot | None = None
+    location: SourceLocation | None = None
 
     def describe(self) -> str:
         return f"when {describe(self.condition)}"
@@ -154,7 +154,7 @@ class ForEach(Action):
     values: Any
     body: Callable[[Any], Any]
     """Returns the action or actions for one value."""
-    spot: Spot | None = None
+    location: SourceLocation | None = None
 
     def describe(self) -> str:
         return f"for {self.name} in {describe(self.values)}"
@@ -167,7 +167,7 @@ class Step(Action):
     kind: str
     arguments: tuple[Any, ...] = ()
     options: Mapping[str, Any] = field(default_factory=dict)
-    spot: Spot | None = None
+    location: SourceLocation | None = None
 
     def describe(self) -> str:
         first, *rest = self.arguments
@@ -180,17 +180,17 @@ class Step(Action):
 
 def fault(name: str, *actions: Action) -> Action:
     """Define a named fault that is composed of other actions."""
-    return Sequence_(actions, name, here())
+    return Sequence_(actions, name, caller_location())
 
 
 def sequence(*actions: Action) -> Action:
     """Run actions in order."""
-    return Sequence_(actions, "", here())
+    return Sequence_(actions, "", caller_location())
 
 
 def together(*actions: Action) -> Action:
     """Run actions concurrently."""
-    return Together(actions, here())
+    return Together(actions, caller_location())
 
 
 def weight(share: Any, *actions: Action) -> Weighted:
@@ -200,81 +200,81 @@ def weight(share: Any, *actions: Action) -> Weighted:
 
 def pick(n: Any, *choices: Weighted) -> Action:
     """Run `n` of the choices, selected randomly by weight."""
-    return Pick(n, choices, here())
+    return Pick(n, choices, caller_location())
 
 
 def repeat_every(period: float | Expr | Between, *actions: Action) -> Action:
     """Repeat actions. `period` is the time in seconds between two starts."""
-    return RepeatEvery(period, actions, here())
+    return RepeatEvery(period, actions, caller_location())
 
 
 def repeat(times: Any, *actions: Action) -> Action:
     """Repeat actions a fixed number of times."""
-    return Repeat(times, actions, here())
+    return Repeat(times, actions, caller_location())
 
 
 def when(
     condition: Any, then: Sequence[Action], otherwise: Sequence[Action] | None = None
 ) -> Action:
     """Run `then` if the condition holds at execution time, and `otherwise` if it does not."""
-    return When(condition, tuple(then), tuple(otherwise or ()), here())
+    return When(condition, tuple(then), tuple(otherwise or ()), caller_location())
 
 
 def for_each(name: str, values: Any, body: Callable[[Any], Any]) -> Action:
     """Run the body for each value of a list, in order."""
-    return ForEach(name, values, body, here())
+    return ForEach(name, values, body, caller_location())
 
 
 def heal(t: Expr | None = None) -> Action:
     """Heal the faults of a target, or all faults."""
-    return Heal(t, here())
+    return Heal(t, caller_location())
 
 
 def do_call(client: Any, operation: str, *args: Any, on: Any = None, origin: Any = None) -> Action:
     """Call an operation of a client, as an action."""
-    return Step("call", (client, operation, *args), {"on": on, "origin": origin}, here())
+    return Step("call", (client, operation, *args), {"on": on, "origin": origin}, caller_location())
 
 
 def do_http(method: Any, url: Any, **options: Any) -> Action:
     """Send an HTTP request, as an action."""
-    return Step("http", (method, url), options, here())
+    return Step("http", (method, url), options, caller_location())
 
 
 def do_exec(text: Any, on: Any = None) -> Action:
     """Run a program, as an action."""
-    return Step("exec", (text,), {"on": on}, here())
+    return Step("exec", (text,), {"on": on}, caller_location())
 
 
 def do_python(reference: str, *args: Any) -> Action:
     """Call a user function, as an action."""
-    return Step("python", (reference, *args), {}, here())
+    return Step("python", (reference, *args), {}, caller_location())
 
 
 def do_wait(seconds: Any) -> Action:
     """Wait, as an action."""
-    return Step("wait", (seconds,), {}, here())
+    return Step("wait", (seconds,), {}, caller_location())
 
 
 def do_wait_until(condition: Any, within: Any) -> Action:
     """Wait until a condition holds, as an action."""
-    return Step("wait_until", (condition,), {"within": within}, here())
+    return Step("wait_until", (condition,), {"within": within}, caller_location())
 
 
 def do_mark(name: Any) -> Action:
     """Record a named mark at the current time, as an action."""
-    return Step("mark", (name,), {}, here())
+    return Step("mark", (name,), {}, caller_location())
 
 
 def do_eventually(condition: Any, within: Any) -> Action:
     """Expect a condition to become true, as an action."""
-    return Step("eventually", (condition,), {"within": within}, here())
+    return Step("eventually", (condition,), {"within": within}, caller_location())
 
 
 def do_stays(condition: Any, seconds: Any) -> Action:
     """Expect a condition to stay true, as an action."""
-    return Step("stays", (condition,), {"seconds": seconds}, here())
+    return Step("stays", (condition,), {"seconds": seconds}, caller_location())
 
 
 def do_expect(expectation: Any, window: Any = None) -> Action:
     """Check an expectation, as an action."""
-    return Step("expect", (expectation,), {"window": window}, here())
+    return Step("expect", (expectation,), {"window": window}, caller_location())

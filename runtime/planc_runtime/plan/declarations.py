@@ -5,17 +5,15 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from planc_runtime.plan.expr import Expr, Var
-from planc_runtime.plan.forms import Either
-from planc_runtime.plan.nouns import (
+from planc_runtime.plan.compound_expr import Either
+from planc_runtime.plan.entities import (
     BinaryNeed,
     Client,
     ClientTls,
     Cluster,
-    Described,
+    GeneratorSpec,
     Interleaving,
     Keys,
-    Machine,
     Metrics,
     Mock,
     MockReply,
@@ -25,22 +23,24 @@ from planc_runtime.plan.nouns import (
     NormalLinks,
     Operation,
     Plan,
-    Plant,
+    PlantedBug,
     Ramp,
     Ready,
     Schedule,
     Service,
+    SessionStep,
+    StateMachine,
     Status,
     Steps,
     Stop,
     Token,
     Transition,
-    Turn,
     Values,
     Workload,
 )
+from planc_runtime.plan.expr import Expr, Var
+from planc_runtime.plan.location import caller_location
 from planc_runtime.plan.requests import Request
-from planc_runtime.plan.spot import here
 from planc_vocabulary import read_meaning
 from planc_vocabulary.formats import MODULE, require_known
 
@@ -60,7 +60,16 @@ def plan(
     """Declare the plan that a module was generated from, and the module's format version."""
     require_known(f"the module of {source}", {"version": version}, MODULE)
     return Plan(
-        title, source, owner, tuple(tags), severity, about, seed, here(), version, simulator
+        title,
+        source,
+        owner,
+        tuple(tags),
+        severity,
+        about,
+        seed,
+        caller_location(),
+        version,
+        simulator,
     )
 
 
@@ -101,9 +110,9 @@ def plant(
     env: Mapping[str, Any] | None = None,
     args: Any = None,
     params: Mapping[str, Any] | None = None,
-) -> Plant:
+) -> PlantedBug:
     """Declare a planted bug and the settings that enable it."""
-    return Plant(sentence, env or {}, args, params or {})
+    return PlantedBug(sentence, env or {}, args, params or {})
 
 
 def service(
@@ -128,7 +137,7 @@ def service(
     setup: Any = None,
     user: Any = None,
     stop: Stop | None = None,
-    plants: Mapping[str, Plant] | None = None,
+    plants: Mapping[str, PlantedBug] | None = None,
     hooks: Mapping[str, Request] | None = None,
     mortal: bool = False,
     after_ready: Callable[[Expr], Any] | None = None,
@@ -159,7 +168,7 @@ def service(
         hooks=hooks or {},
         mortal=mortal,
         after_ready=after_ready,
-        spot=here(),
+        location=caller_location(),
     )
 
 
@@ -251,7 +260,7 @@ def client(
         isolation,
         tls,
         token,
-        spot=here(),
+        location=caller_location(),
         ok_on=tuple(ok_on),
         absent_when=absent_when,
         lease=lease,
@@ -297,13 +306,13 @@ def sized(low: Any, high: Any = None) -> Values:
 
 def generated(*, like: Any = None, unlike: Any = None, python: str | None = None) -> Values:
     """Write values that a schema accepts or rejects, or that a Python generator produces."""
-    return Values(described=described(like, unlike, python))
+    return Values(described=generator_spec(like, unlike, python))
 
 
-def described(like: Any, unlike: Any, python: str | None) -> Described:
+def generator_spec(like: Any, unlike: Any, python: str | None) -> GeneratorSpec:
     if python is not None:
-        return Described("python", python)
-    return Described("like", like) if unlike is None else Described("unlike", unlike)
+        return GeneratorSpec("python", python)
+    return GeneratorSpec("like", like) if unlike is None else GeneratorSpec("unlike", unlike)
 
 
 def workload(
@@ -337,7 +346,7 @@ def workload(
         steps=steps,
         operations=operations,
         timeout=timeout,
-        spot=here(),
+        location=caller_location(),
         nodes=nodes,
         processes=processes,
     )
@@ -381,17 +390,17 @@ def machine(
     of: Service | None = None,
     state: Any = None,
     initial: str | None = None,
-) -> Machine:
+) -> StateMachine:
     """Declare a state machine to explore."""
-    return Machine(name, client, tuple(transitions), on, of, state, initial)
+    return StateMachine(name, client, tuple(transitions), on, of, state, initial)
 
 
-def turn(session: str, query: Any, returns: Any = None) -> Turn:
+def turn(session: str, query: Any, returns: Any = None) -> SessionStep:
     """Declare a step of a schedule."""
-    return Turn(session, query, returns)
+    return SessionStep(session, query, returns)
 
 
-def interleaving(title: str, *turns: Turn, given: Sequence[Any] = ()) -> Interleaving:
+def interleaving(title: str, *turns: SessionStep, given: Sequence[Any] = ()) -> Interleaving:
     """Declare the steps that show one anomaly. The `given` queries run first."""
     return Interleaving(title, turns, tuple(given))
 

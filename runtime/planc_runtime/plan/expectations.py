@@ -7,13 +7,13 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.history.windows import Window, WindowKind
+from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.expr import Expr, describe, only_expressions, value_of
-from planc_runtime.plan.nouns import Workload
 from planc_runtime.plan.schema import mismatches
 from planc_runtime.plan.scope import Missing, Scope
 
 
-class Judged(Expr):
+class RunExpectation(Expr):
     """An expectation without a value of its own. The engine checks it after the run."""
 
     __slots__ = ()
@@ -47,7 +47,7 @@ class HistoryOf(Expr):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class HistoryIs(Judged):
+class HistoryIs(RunExpectation):
     workload: Workload | None
     prop: str
     model: str | None = None
@@ -62,7 +62,7 @@ class HistoryIs(Judged):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class AcknowledgedWrites(Judged):
+class AcknowledgedWrites(RunExpectation):
     """`no acknowledged write is lost`, or the known weakness that some write is lost."""
 
     lost: bool = False
@@ -72,7 +72,7 @@ class AcknowledgedWrites(Judged):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class Measure(Judged):
+class Measure(RunExpectation):
     """A number that is computed from the history and compared with operators."""
 
     name: str
@@ -101,7 +101,7 @@ class Measure(Judged):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class Near(Judged):
+class Near(RunExpectation):
     """`MEASURE within P% of EXPR`."""
 
     measure: Expr
@@ -114,7 +114,7 @@ class Near(Judged):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class NotSlower(Judged):
+class NotSlower(RunExpectation):
     """`MEASURE not slower than baseline by P%`: compared with the time before the first fault."""
 
     measure: Expr
@@ -125,7 +125,7 @@ class NotSlower(Judged):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class NoLogLine(Judged):
+class NoLogLine(RunExpectation):
     """`no log line of T matches S ignoring case`."""
 
     pattern: Any
@@ -144,7 +144,7 @@ class NoLogLine(Judged):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class Reached(Judged):
+class Reached(RunExpectation):
     """`reached S of T`: a node must have logged that it reached a state."""
 
     name: Any
@@ -159,7 +159,7 @@ class Reached(Judged):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class IllegalRefused(Judged):
+class IllegalRefused(RunExpectation):
     """`every illegal transition is refused`."""
 
     def describe(self) -> str:

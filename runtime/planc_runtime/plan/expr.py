@@ -18,12 +18,12 @@ from typing import Any, NoReturn
 
 from planc_runtime.errors import PlancError
 from planc_runtime.interfaces.http_headers import Headers
-from planc_runtime.plan.likeness import unlike
+from planc_runtime.plan.comparability import type_mismatch
+from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.nodeset import NodeSet, field_of
-from planc_runtime.plan.scope import Missing, Scope, Unlike, Unseen
-from planc_runtime.plan.show import as_text, show
+from planc_runtime.plan.scope import Incomparable, Missing, NotObserved, Scope
 from planc_runtime.plan.sourcemap import assigned_name
-from planc_runtime.plan.spot import Spot
+from planc_runtime.plan.value_text import as_text, show
 
 
 class Expr:
@@ -122,15 +122,15 @@ async def evaluate(thing: Any, scope: Scope) -> Any:
     """Fetch the asynchronous parts of an expression, then evaluate it."""
     if not isinstance(thing, Expr):
         return thing
-    await gather(thing, scope)
+    await prefetch(thing, scope)
     return thing.value(scope)
 
 
-async def gather(expr: Expr, scope: Scope) -> None:
+async def prefetch(expr: Expr, scope: Scope) -> None:
     """Fetch every asynchronous subexpression, innermost first, into `scope.readings`."""
     for part in expr.parts():
-        await gather(part, scope)
-    if isinstance(expr, Reading):
+        await prefetch(part, scope)
+    if isinstance(expr, AsyncExpr):
         scope.readings[id(expr)] = await expr.read(scope)
 
 
@@ -145,21 +145,21 @@ def only_expressions(*things: Any) -> tuple[Expr, ...]:
     return tuple(thing for thing in things if isinstance(thing, Expr))
 
 
-class Reading(Expr):
+class AsyncExpr(Expr):
     """An expression whose value is fetched from the running system: `metric(n1, "heap")`."""
 
     __slots__ = ()
 
     @property
-    def question(self) -> tuple[str, tuple[Any, ...]]:
+    def query(self) -> tuple[str, tuple[Any, ...]]:
         """The kind of value to read from the view, and the unevaluated arguments."""
         raise NotImplementedError
 
     async def read(self, scope: Scope) -> Any:
-        what, arguments = self.question
+        what, arguments = self.query
         try:
             values = tuple(value_of(argument, scope) for argument in arguments)
-            return await scope.seen().read(what, values)
+            return await scope.system().read(what, values)
         except Missing as missing:
             return missing
 
@@ -170,18 +170,18 @@ class Reading(Expr):
         return found
 
     def parts(self) -> Iterable[Expr]:
-        return only_expressions(*self.question[1])
+        return only_expressions(*self.query[1])
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class Probe(Reading):
+class Probe(AsyncExpr):
     """A measurement of nodes: metric, memory or open_files."""
 
     what: str
     arguments: tuple[Any, ...] = ()
 
     @property
-    def question(self) -> tuple[str, tuple[Any, ...]]:
+    def query(self) -> tuple[str, tuple[Any, ...]]:
         return self.what, self.arguments
 
     def describe(self) -> str:
@@ -189,39 +189,39 @@ class Probe(Reading):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class Known(Expr):
+class NamedValue(Expr):
     """A named value: a `let`, a column of a case, or the result of a call."""
 
     known: Any
     name: str | None = None
-    spot: Spot | None = None
+    location: SourceLocation | None = None
 
     def value(self, scope: Scope) -> Any:
         return value_of(self.known, scope)
 
     def describe(self) -> str:
-        found = self.name or (self.spot and assigned_name(self.spot))
-        return found or ("the reply" if self.spot else show(self.known))
+        found = self.name or (self.location and assigned_name(self.location))
+        return found or ("the reply" if self.location else show(self.known))
 
     def parts(self) -> Iterable[Expr]:
         return only_expressions(self.known)
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class Answer(Known):
+class CallResult(NamedValue):
     """The result of a call: its return value and its metadata."""
 
-    beside: Mapping[str, Any] = field(default_factory=dict)
+    metadata: Mapping[str, Any] = field(default_factory=dict)
     """`outcome`, `error` and the other fields of the response."""
 
     @property
     def _has_value(self) -> bool:
         """A 202 is not ok, but it may return a receipt such as a job's id."""
-        return self.beside["outcome"] == "ok" or self.known is not None
+        return self.metadata["outcome"] == "ok" or self.known is not None
 
     def value(self, scope: Scope) -> Any:
         if not self._has_value:
-            raise Missing(f"the call ended {self.beside['outcome']}: {self.beside['error']}")
+            raise Missing(f"the call ended {self.metadata['outcome']}: {self.metadata['error']}")
         return value_of(self.known, scope)
 
     def part(self, key: Any, scope: Scope) -> Any:
@@ -230,9 +230,9 @@ class Answer(Known):
             try:
                 return field_of(value_of(self.known, scope), key)
             except Missing:
-                if key not in self.beside:
+                if key not in self.metadata:
                     raise
-        return field_of(self.beside, key)
+        return field_of(self.metadata, key)
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -258,15 +258,15 @@ class Field(Expr):
     key: Any
 
     def value(self, scope: Scope) -> Any:
-        if isinstance(self.owner, Answer):
+        if isinstance(self.owner, CallResult):
             return value_of(self.owner.part(value_of(self.key, scope), scope), scope)
         owner = self.owner.value(scope)
         try:
             return value_of(field_of(owner, value_of(self.key, scope)), scope)
         except Missing as missing:
-            if isinstance(missing, Unseen) or not _is_shown(self.owner, scope):
+            if isinstance(missing, NotObserved) or not _is_node_status(self.owner, scope):
                 raise
-            raise Unseen(f"{self.owner.describe()}: {missing.message}") from None
+            raise NotObserved(f"{self.owner.describe()}: {missing.message}") from None
 
     def describe(self) -> str:
         if isinstance(self.key, str) and self.key.isidentifier():
@@ -277,7 +277,7 @@ class Field(Expr):
         return only_expressions(self.owner, self.key)
 
 
-def _is_shown(expr: Expr, scope: Scope) -> bool:
+def _is_node_status(expr: Expr, scope: Scope) -> bool:
     """Return whether an expression is a node's status or a part of it."""
     while isinstance(expr, Field):
         if isinstance(expr.key, str) and expr.key == "status":
@@ -287,7 +287,7 @@ def _is_shown(expr: Expr, scope: Scope) -> bool:
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class Refusal(Expr):
+class ErrorExpr(Expr):
     """A placeholder for an unavailable value. Evaluating it raises `reason`."""
 
     what: str
@@ -300,7 +300,7 @@ class Refusal(Expr):
         return self.what
 
 
-def _plainly_equal(left: Any, right: Any) -> bool:
+def _equal(left: Any, right: Any) -> bool:
     """Compare two values. Node sets are equal if they contain the same nodes in any order."""
     if isinstance(left, NodeSet) and isinstance(right, NodeSet):
         return sorted(left.names) == sorted(right.names)
@@ -312,12 +312,12 @@ def _contains(whole: Any, part: Any) -> bool:
         return as_text(part) in whole
     if isinstance(whole, Headers):
         return as_text(part) in whole
-    return any(_plainly_equal(item, part) for item in whole)
+    return any(_equal(item, part) for item in whole)
 
 
 BINARY: Mapping[str, Callable[[Any, Any], Any]] = {
-    "==": _plainly_equal,
-    "!=": lambda left, right: not _plainly_equal(left, right),
+    "==": _equal,
+    "!=": lambda left, right: not _equal(left, right),
     "<": operator.lt,
     "<=": operator.le,
     ">": operator.gt,
@@ -342,8 +342,8 @@ class Binary(Expr):
 
     def value(self, scope: Scope) -> Any:
         left, right = value_of(self.left, scope), value_of(self.right, scope)
-        if scope.judging and (why := unlike(self.symbol, left, right)):
-            raise Unlike(f"`{self.describe()}` compares {why}")
+        if scope.strict_types and (why := type_mismatch(self.symbol, left, right)):
+            raise Incomparable(f"`{self.describe()}` compares {why}")
         try:
             return BINARY[self.symbol](left, right)
         except (TypeError, ZeroDivisionError) as error:
@@ -360,13 +360,17 @@ class Binary(Expr):
 
     def witness(self, scope: Scope) -> Iterator[str]:
         for side in self.parts():
-            if not isinstance(side, Known) or side.name is not None or side.spot is not None:
+            if (
+                not isinstance(side, NamedValue)
+                or side.name is not None
+                or side.location is not None
+            ):
                 yield from side.witness(scope)
 
 
 def let(name: str, value: Any) -> Expr:
     """Name a value of the plan."""
-    return Known(value, name)
+    return NamedValue(value, name)
 
 
 def var(name: str) -> Expr:

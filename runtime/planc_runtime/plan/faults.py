@@ -10,17 +10,17 @@ import math
 from typing import Any
 
 from planc_runtime.plan.actions import Action, Fault, Links
-from planc_runtime.plan.expr import Expr, Known
-from planc_runtime.plan.spot import here
+from planc_runtime.plan.expr import Expr, NamedValue
+from planc_runtime.plan.location import caller_location
 from planc_vocabulary.faults import FAULTS
 
 
 def _on_nodes(kind: str, t: Expr, seconds: Any, every: Any = None, **params: Any) -> Action:
-    return Fault(kind, (t,), None, params, seconds, every, here())
+    return Fault(kind, (t,), None, params, seconds, every, caller_location())
 
 
 def _on_links(kind: str, on: Links, seconds: Any, **params: Any) -> Action:
-    return Fault(kind, (), on, params, seconds, None, here())
+    return Fault(kind, (), on, params, seconds, None, caller_location())
 
 
 def crash(t: Expr, seconds: Any = None, every: Any = None) -> Action:
@@ -55,7 +55,7 @@ def start(t: Expr, seconds: Any = None, every: Any = None) -> Action:
 
 def for_good() -> Expr:
     """Make a fault outlast its block, until it is healed or the scenario ends."""
-    return Known(math.inf, "good")
+    return NamedValue(math.inf, "good")
 
 
 def isolate(t: Expr, seconds: Any = None, every: Any = None) -> Action:
@@ -65,17 +65,17 @@ def isolate(t: Expr, seconds: Any = None, every: Any = None) -> Action:
 
 def partition(a: Expr, b: Expr, *more: Expr, seconds: Any = None) -> Action:
     """Drop all packets between the sides."""
-    return Fault("partition", (a, b, *more), None, {}, seconds, None, here())
+    return Fault("partition", (a, b, *more), None, {}, seconds, None, caller_location())
 
 
 def partition_one_way(a: Expr, b: Expr, seconds: Any = None) -> Action:
     """Drop all packets from `a` to `b`. The reverse direction stays open."""
-    return Fault("partition_one_way", (a, b), None, {}, seconds, None, here())
+    return Fault("partition_one_way", (a, b), None, {}, seconds, None, caller_location())
 
 
 def bridge(through: Expr, seconds: Any = None) -> Action:
     """Split the other nodes into two halves that are connected only through the bridge node."""
-    return Fault("bridge", (through,), None, {}, seconds, None, here())
+    return Fault("bridge", (through,), None, {}, seconds, None, caller_location())
 
 
 def links_of(t: Expr) -> Links:
@@ -131,7 +131,7 @@ def flap(links: Links, period: Any, seconds: Any = None) -> Action:
 def refuse(to: Expr, source: Expr | None = None, seconds: Any = None) -> Action:
     """Refuse new connections to nodes. Established connections are unaffected."""
     targets = (to,) if source is None else (to, source)
-    return Fault("refuse", targets, None, {}, seconds, None, here())
+    return Fault("refuse", targets, None, {}, seconds, None, caller_location())
 
 
 def cut(t: Expr, seconds: Any = None) -> Action:
@@ -201,7 +201,7 @@ def inject(
     targets = tuple(waiting.pop(0) for slot in slots if slot == "nodes")
     amounts = (slot for slot in slots if slot not in ("pattern", "links", "nodes"))
     given.update(zip(amounts, waiting, strict=True))
-    return Fault(kind, targets, links, given, seconds, every, here())
+    return Fault(kind, targets, links, given, seconds, every, caller_location())
 
 
 def limit_memory(t: Expr, size: Any, seconds: Any = None) -> Action:

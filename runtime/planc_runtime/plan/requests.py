@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from planc_runtime.plan.addresses import address
-from planc_runtime.plan.expr import Reading, describe
-from planc_runtime.plan.spot import Spot, here
+from planc_runtime.plan.expr import AsyncExpr, describe
+from planc_runtime.plan.location import SourceLocation, caller_location
+from planc_runtime.plan.url_encoding import as_url_template
 
 NOTHING: Any = object()
 """Sentinel that distinguishes an absent body from `json none`."""
@@ -72,7 +72,7 @@ class Line:
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class Python(Reading):
+class Python(AsyncExpr):
     """A user function, imported from the plan's folder when it is called.
 
     As an expression, it evaluates to the function's result. `history` is a valid argument.
@@ -80,10 +80,10 @@ class Python(Reading):
 
     reference: str
     arguments: tuple[Any, ...] = ()
-    spot: Spot | None = None
+    location: SourceLocation | None = None
 
     @property
-    def question(self) -> tuple[str, tuple[Any, ...]]:
+    def query(self) -> tuple[str, tuple[Any, ...]]:
         return "python", (self.reference, *self.arguments)
 
     def describe(self) -> str:
@@ -104,7 +104,7 @@ def http(
     timeout: Any = None,
 ) -> Http:
     """Describe an HTTP request; `port` names one of the service's, `timeout` is in seconds."""
-    return Http(method, address(path), port, headers or {}, json, body, timeout)
+    return Http(method, as_url_template(path), port, headers or {}, json, body, timeout)
 
 
 def tcp_open(port: str | None = None) -> TcpOpen:
@@ -144,4 +144,4 @@ def line(text: Any) -> Line:
 
 def python(reference: str, *arguments: Any) -> Python:
     """Refer to `package.module:callable`, resolved only when the scenario runs."""
-    return Python(reference, arguments, here())
+    return Python(reference, arguments, caller_location())

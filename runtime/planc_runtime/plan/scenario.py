@@ -15,21 +15,21 @@ from typing import Any, Protocol
 
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.actions import Action
-from planc_runtime.plan.expr import Expr, Known, let
-from planc_runtime.plan.forms import Items
-from planc_runtime.plan.needs import say
-from planc_runtime.plan.nouns import (
+from planc_runtime.plan.compound_expr import Items
+from planc_runtime.plan.entities import (
     Client,
     Cluster,
-    Machine,
     Mock,
     Nodes,
     NormalLinks,
     Plan,
     Schedule,
+    StateMachine,
     Workload,
 )
-from planc_runtime.plan.spot import Spot, here
+from planc_runtime.plan.expr import Expr, NamedValue, let
+from planc_runtime.plan.location import SourceLocation, caller_location
+from planc_runtime.plan.scenario_requirements import declare_requirements
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -53,7 +53,7 @@ class ScenarioDeclaration:
     """Names and rows of each `cases` and `for`, outermost first."""
     units: Mapping[str, str] = field(default_factory=dict)
     """The unit of each parameter that has one: "s", "ratio", "bytes", "/s" or "bit/s"."""
-    spot: Spot | None = None
+    location: SourceLocation | None = None
     simulator: int | None = None
 
     @property
@@ -154,7 +154,7 @@ class Scenario(Protocol):
     async def expect(self, expectation: Any, window: Window | None = None) -> None:
         """Check an expectation."""
 
-    async def explore(self, machine: Machine, steps: Any) -> None:
+    async def explore(self, machine: StateMachine, steps: Any) -> None:
         """Explore a state machine with a random walk of legal and illegal events."""
 
     async def play(
@@ -218,11 +218,11 @@ def scenario(
 
     `needs` lists the faults and measures that the body uses, and `python` lists its user code.
     """
-    spot = here()
+    location = caller_location()
 
     def decorate(body: Body) -> Any:
         if needs is not None or plan.version > 1:
-            say(body, needs or (), python)
+            declare_requirements(body, needs or (), python)
         declaration = ScenarioDeclaration(
             plan,
             title,
@@ -241,7 +241,7 @@ def scenario(
             mortal=mortal,
             parameters=getattr(body, PARAMETERS, ()),
             units=units or {},
-            spot=spot,
+            location=location,
         )
         return _as_test(declaration)
 
@@ -288,7 +288,7 @@ def for_values(name: str, values: Any) -> Callable[[Body], Body]:
 
 def _members(values: Any) -> Sequence[Any]:
     """Return the members of a list literal, which may be bound by a `let`."""
-    while isinstance(values, Known):
+    while isinstance(values, NamedValue):
         values = values.known
     return values.members if isinstance(values, Items) else tuple(values)
 

@@ -16,11 +16,11 @@ class Missing(PlancError, LookupError):
     """A value, such as a field, status or leader, does not exist (yet). `or none` catches this."""
 
 
-class Unseen(Missing):
+class NotObserved(Missing):
     """A node did not report a value about itself, so its absence proves nothing."""
 
 
-class Silent(Unseen):
+class StatusUnavailable(NotObserved):
     """A running node does not report its status. Even `or none` does not make this conclusive.
 
     `responded_before` is true if the node has ever reported it.
@@ -39,15 +39,15 @@ class BodyUndecodable(Missing):
     """An expression used a body that cannot be decoded. `or none` does not hide this."""
 
 
-class Unlike(Missing):
+class Incomparable(Missing):
     """Two values cannot be compared, so either result of the comparison would be accidental."""
 
 
-class Disagreement(Unlike):
+class Disagreement(Incomparable):
     """Nodes returned different results for one call. `or none` does not hide this."""
 
 
-class View(Protocol):
+class SystemView(Protocol):
     """The state of the system as the engine last observed it."""
 
     def cluster(self, name: str) -> NodeSet:
@@ -67,22 +67,22 @@ class View(Protocol):
         """Fetch a value that is not observed continuously, such as metric, memory or python."""
 
 
-class Draws(Protocol):
+class RandomSource(Protocol):
     """A random number generator, such as `random.Random`."""
 
     def sample(self, population: Sequence[int], k: int) -> list[int]: ...
 
 
-class LateDraws:
+class LazyRandom:
     """A generator that is created on first use, because seeding costs more than most
     expressions.
     """
 
     __slots__ = ("_draws", "_make")
 
-    def __init__(self, make: Callable[[], Draws]) -> None:
+    def __init__(self, make: Callable[[], RandomSource]) -> None:
         self._make = make
-        self._draws: Draws | None = None
+        self._draws: RandomSource | None = None
 
     def sample(self, population: Sequence[int], k: int) -> list[int]:
         if self._draws is None:
@@ -93,10 +93,10 @@ class LateDraws:
 @dataclass(slots=True)
 class Scope:
     names: Mapping[str, Any] = field(default_factory=dict)
-    view: View | None = None
+    view: SystemView | None = None
     since: float = 0.0
     """The start time of the statement, for expressions that accumulate over time."""
-    rng: Draws | None = None
+    rng: RandomSource | None = None
     """The random source for `any`, `minority` and `majority`."""
     taken: tuple[NodeView, ...] = ()
     """Nodes that the same statement already selected. `others` and random choices avoid them."""
@@ -104,7 +104,7 @@ class Scope:
     """Prefetched values of asynchronous expressions, keyed by `id` of the expression."""
     replaced: list[Missing] = field(default_factory=list)
     """The errors that `or none` suppressed."""
-    judging: bool = False
+    strict_types: bool = False
     """True if a verdict depends on the result. Comparing different types is then an error. When a
     client classifies a response, such values are simply unequal.
     """
@@ -120,10 +120,10 @@ class Scope:
             self.rng,
             self.taken,
             replaced=self.replaced,
-            judging=self.judging,
+            strict_types=self.strict_types,
         )
 
-    def seen(self) -> View:
+    def system(self) -> SystemView:
         if self.view is None:
             raise Missing("no cluster is running here")
         return self.view

@@ -102,7 +102,7 @@ class Session:
             self._begin(plans, len(ids))
 
     def _plans_of(self, ids: Iterable[str]) -> Iterator[str]:
-        from planc_runtime.plan.nouns import Plan
+        from planc_runtime.plan.entities import Plan
 
         for path in dict.fromkeys(node_id.partition("::")[0] for node_id in ids):
             try:
@@ -247,5 +247,5 @@ def _has_tag(item: pytest.Item) -> Any:
 def _line_of(declaration: ScenarioDeclaration) -> str:
     from planc_runtime.plan.sourcemap import locate
 
-    spot = declaration.spot
-    return str(locate(spot, declaration.plan.source)) if spot else ""
+    location = declaration.location
+    return str(locate(location, declaration.plan.source)) if location else ""

@@ -25,16 +25,16 @@ import pytest
 
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, HttpRequest, bodies, connect
+from planc_runtime.clients.errors import NoAnswer, NotSent
 from planc_runtime.clients.once import STEP_HEADERS, send
-from planc_runtime.clients.outcome import NoAnswer, NotSent
 from planc_runtime.clients.tls.authority import Authority, key_text
 from planc_runtime.clients.tls.terms import Terms
 from planc_runtime.engine.clients import factory
 from planc_runtime.engine.nodes import probe_client
 from planc_runtime.engine.nodes.http_requests import build_request
 from planc_runtime.history import History, Outcome
+from planc_runtime.plan.entities import Operation
 from planc_runtime.plan.expr import value_of
-from planc_runtime.plan.nouns import Operation
 from planc_runtime.plan.requests import NOTHING, Http
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.workloads import KeySpace, LoadSpec, OperationShape, drive

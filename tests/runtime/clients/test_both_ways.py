@@ -19,8 +19,8 @@ import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, connect
 from planc_runtime.engine.clients import factory
 from planc_runtime.history.history import History
+from planc_runtime.plan.entities import Operation
 from planc_runtime.plan.expr import value_of
-from planc_runtime.plan.nouns import Operation
 from planc_runtime.plan.scope import Scope
 from planc_runtime.workloads import KeySpace, LoadSpec, OperationShape, drive
 
@@ -101,7 +101,7 @@ def by_tree(operation: Operation) -> OperationSpec:
         returns=bound(operation.returns),
         fails_when=bound(operation.fails_when),
         unknown_when=bound(operation.unknown_when),
-        looks=None,
+        used_names=None,
         form=None,
     )
 

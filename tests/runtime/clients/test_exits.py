@@ -10,8 +10,8 @@ from planc_runtime.clients.programs import ProgramWire
 from planc_runtime.clients.spec import Command
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.quick import bound
-from planc_runtime.plan.statuses import statuses_in
+from planc_runtime.plan.compiled_expr import compile_expr
+from planc_runtime.plan.status_codes import statuses_in
 
 RETURNS = planc.if_else(planc.var("exit") == 27, "empty", planc.var("output"))
 
@@ -21,7 +21,7 @@ def ended(script: str) -> Reply:
         "read",
         (),
         lambda _: Command(("sh", "-c", script)),
-        returns=bound(RETURNS, None)[0],
+        returns=compile_expr(RETURNS, None)[0],
         answers=statuses_in(RETURNS),
     )
     wire = ProgramWire(ClientSpec("tool", "exec", {"read": read}))

@@ -11,7 +11,7 @@ from planc_runtime.clients import ClientSpec
 from planc_runtime.clients.outcome import judged, of_status
 from planc_runtime.engine.clients import factory
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.nouns import Operation
+from planc_runtime.plan.entities import Operation
 from planc_runtime.plan.scope import Scope
 
 OK, FAIL, UNKNOWN = Outcome.OK, Outcome.FAIL, Outcome.UNKNOWN

@@ -26,7 +26,7 @@ from planc_runtime.engine.clients import factory
 from planc_runtime.history.history import History
 from planc_runtime.interfaces.client import Connection
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.nouns import Operation
+from planc_runtime.plan.entities import Operation
 from planc_runtime.plan.scope import Scope
 from planc_runtime.workloads import KeySpace, LoadSpec, OperationShape, drive
 

@@ -20,7 +20,7 @@ from planc_runtime.clients import ClientSpec, Endpoint, connect
 from planc_runtime.clients.replies import Replies, command
 from planc_runtime.engine.clients import factory
 from planc_runtime.history.history import History
-from planc_runtime.plan.nouns import Operation
+from planc_runtime.plan.entities import Operation
 from planc_runtime.plan.scope import Scope
 from planc_runtime.workloads import LoadSpec, OperationShape, drive
 

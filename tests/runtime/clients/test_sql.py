@@ -20,7 +20,7 @@ from planc_runtime.clients.spec import Queries, Scope, Statement, Steps
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.quick import bound
+from planc_runtime.plan.compiled_expr import compile_expr
 from planc_vocabulary import read_meaning
 
 
@@ -131,7 +131,7 @@ def test_steps_are_done_together(file: str) -> None:
 
 
 def returned(text: str, returns: Any, monkeypatch: pytest.MonkeyPatch) -> Reply:
-    read = operation("read(key)", ("k",), query(text), returns=bound(returns, None)[0])
+    read = operation("read(key)", ("k",), query(text), returns=compile_expr(returns, None)[0])
     monkeypatch.setitem(OPERATIONS, "read", read)
     return ask([("read", ("x",))], database=":memory:")[0]
 

@@ -40,10 +40,10 @@ def lease(end: Evidence) -> CallbackHandle:
 def test_a_trouble_that_nobody_met_is_not_known_to_have_been(
     ends: list[Evidence], hold: InjectionStatus
 ) -> None:
-    fault: Any = SimpleNamespace(kind="slow_disk", spot=None, describe=lambda: "slow disk")
+    fault: Any = SimpleNamespace(kind="slow_disk", location=None, describe=lambda: "slow disk")
     site: Any = SimpleNamespace(
         world=SimpleNamespace(now=lambda: 1.0),
-        line=lambda spot: "a.plan:1",
+        line=lambda location: "a.plan:1",
         tell=lambda kind, **words: None,
     )
     ledger = ActiveFaults(site)

@@ -8,10 +8,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc_runtime.plan.addresses import address
+from planc_runtime.plan.compound_expr import Text
 from planc_runtime.plan.expr import Expr, value_of
-from planc_runtime.plan.forms import Text
 from planc_runtime.plan.scope import Scope
+from planc_runtime.plan.url_encoding import as_url_template
 
 
 class Value(Expr):
@@ -24,7 +24,7 @@ class Value(Expr):
 
 def made(*pieces: str, value: str) -> str:
     text = Text(tuple(Value(value) if p == "{}" else p for p in pieces))
-    return str(value_of(address(text), Scope()))
+    return str(value_of(as_url_template(text), Scope()))
 
 
 @pytest.mark.parametrize(

@@ -10,9 +10,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 import planc_runtime.api as planc
+from planc_runtime.plan.compiled_expr import ExprCompiler, NotCompilable, compile_expr
+from planc_runtime.plan.compound_expr import deep_value
 from planc_runtime.plan.expr import value_of
-from planc_runtime.plan.forms import deep_value
-from planc_runtime.plan.quick import NotQuick, Quick, bound
 from planc_runtime.plan.scope import Missing, Scope
 
 PLAIN = st.none() | st.booleans() | st.integers(-3, 3) | st.floats(-2, 2) | st.text(max_size=3)
@@ -58,13 +58,13 @@ def told(compute: Any) -> Any:
 @given(st.sampled_from(EXPRESSIONS), PLAIN, DATA)
 def test_a_function_says_what_its_tree_says(expression: Any, k: Any, data: Any) -> None:
     names = {"k": k, "json": data}
-    function, _ = bound(expression, None)
+    function, _ = compile_expr(expression, None)
     assert told(lambda: function(names)) == told(lambda: value_of(expression, Scope(names)))
 
 
 def test_it_is_known_at_what_a_function_looks() -> None:
-    assert bound(JSON["a"] == K, None)[1] == {"json", "k"}
-    assert bound(planc.or_none(JSON["a"]), None)[1] is None
+    assert compile_expr(JSON["a"] == K, None)[1] == {"json", "k"}
+    assert compile_expr(planc.or_none(JSON["a"]), None)[1] is None
 
 
 LITERALS: list[Any] = [
@@ -79,9 +79,11 @@ LITERALS: list[Any] = [
 @given(st.sampled_from(LITERALS), DATA, DATA)
 def test_a_body_is_written_as_json_writes_it(literal: Any, k: Any, data: Any) -> None:
     names = {"k": k, "json": data}
-    assert Quick().json(literal)(names).decode() == json.dumps(deep_value(literal, Scope(names)))
+    assert ExprCompiler().json(literal)(names).decode() == json.dumps(
+        deep_value(literal, Scope(names))
+    )
 
 
 def test_what_asks_the_cluster_is_not_quick() -> None:
-    with pytest.raises(NotQuick):
-        Quick().function(planc.count(planc.cluster("store")))
+    with pytest.raises(NotCompilable):
+        ExprCompiler().function(planc.count(planc.cluster("store")))

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
+from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.sourcemap import PlanLine, assigned_name, locate, statements_after
-from planc_runtime.plan.spot import Spot
 
 MODULE = '''"""A plan."""
 
@@ -86,30 +86,32 @@ def number(text: str, nth: int = 0) -> int:
     ],
 )
 def test_a_statement_is_found_however_many_lines_it_has(module: str, text: str, place: str) -> None:
-    found = locate(Spot(module, number(text)), "plans/a/first.plan")
+    found = locate(SourceLocation(module, number(text)), "plans/a/first.plan")
     assert str(found) == place
     expected = {"first.plan": f"line {found.number}"}.get(found.file)
     assert found.text == (expected or ["one", "two", "three"][found.number - 1])
 
 
 def test_without_a_comment_the_modules_own_line_is_shown(module: str) -> None:
-    found = locate(Spot(module, number('s.mark("end")')), "plans/a/first.plan")
+    found = locate(SourceLocation(module, number('s.mark("end")')), "plans/a/first.plan")
     assert found == PlanLine("test_first.py", number('s.mark("end")'), 's.mark("end")')
 
 
 def test_a_plan_that_is_gone_leaves_the_place_without_its_text(module: str, tmp_path: Path) -> None:
     (tmp_path / "plans/a/first.plan").unlink()
-    assert locate(Spot(module, number("run.at")), "plans/a/first.plan") == PlanLine("first.plan", 6)
+    assert locate(SourceLocation(module, number("run.at")), "plans/a/first.plan") == PlanLine(
+        "first.plan", 6
+    )
 
 
 def test_the_name_of_a_result_is_known(module: str) -> None:
-    assert assigned_name(Spot(module, number("reply = await") + 1)) == "reply"
-    assert assigned_name(Spot(module, number("await s.wait"))) is None
+    assert assigned_name(SourceLocation(module, number("reply = await") + 1)) == "reply"
+    assert assigned_name(SourceLocation(module, number("await s.wait"))) is None
 
 
 def test_what_comes_after_a_statement_in_its_function(module: str) -> None:
     def after(text: str) -> list[int]:
-        lines = statements_after(Spot(module, number(text)), "plans/a/first.plan")
+        lines = statements_after(SourceLocation(module, number(text)), "plans/a/first.plan")
         return [line.number for line in lines]
 
     assert after("@planc.scenario") == [5, 6, 7, 8, 9]
@@ -121,4 +123,4 @@ def test_what_comes_after_a_statement_in_its_function(module: str) -> None:
 
 
 def test_a_module_without_source_has_no_map() -> None:
-    assert locate(Spot("<nowhere>", 3), "x.plan") == PlanLine("<nowhere>", 3)
+    assert locate(SourceLocation("<nowhere>", 3), "x.plan") == PlanLine("<nowhere>", 3)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from planc_runtime.plan import functions, scope
+from planc_runtime.plan import builtin_functions, scope
 from planc_runtime.plan.expr import value_of, var
 
 
@@ -20,5 +20,5 @@ from planc_runtime.plan.expr import value_of, var
     ],
 )
 def test_an_amount_is_shown_with_its_unit(value: float, unit: str, shown: str) -> None:
-    title = functions.amount(var("x"), unit)
+    title = builtin_functions.amount(var("x"), unit)
     assert value_of(title, scope.Scope({"x": value})) == shown

@@ -7,7 +7,7 @@ import socket
 import ssl
 from typing import TypeGuard
 
-from planc_runtime.clients.outcome import NoAnswer, NotSent
+from planc_runtime.clients.errors import NoAnswer, NotSent
 from planc_runtime.clients.tls.terms import Terms
 
 _REFUSALS = {

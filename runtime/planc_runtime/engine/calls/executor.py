@@ -11,8 +11,8 @@ from socket import gaierror
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from planc_runtime.clients.connect import connect
+from planc_runtime.clients.errors import NoAnswer, NotSent
 from planc_runtime.clients.once import send
-from planc_runtime.clients.outcome import NoAnswer, NotSent
 from planc_runtime.clients.requests import InvalidRequest
 from planc_runtime.clients.tls.reasons import failure_text
 from planc_runtime.clients.ways_out import way_out
@@ -30,10 +30,10 @@ from planc_runtime.engine.startup.after_ready import DEFAULT_NODES
 from planc_runtime.errors import CannotRun, NotSupported, StepFailed
 from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.client import Connection, Reply
-from planc_runtime.plan.addresses import address
+from planc_runtime.plan.entities import Client, Schedule
 from planc_runtime.plan.expr import evaluate
-from planc_runtime.plan.nouns import Client, Schedule
 from planc_runtime.plan.requests import NOTHING, Http
+from planc_runtime.plan.url_encoding import as_url_template
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -159,7 +159,7 @@ class CallExecutor:
         Raises StepFailed if there is no response, or with `must` if the status is an error.
         """
         given = NOTHING if json is None else json
-        written = Http(method, address(url), headers=headers or {}, json=given, body=body)
+        written = Http(method, as_url_template(url), headers=headers or {}, json=given, body=body)
         scope = self._stage.scope()
         request = build_request(written, scope)
         seconds = 5.0 if timeout is None else number(timeout, scope)

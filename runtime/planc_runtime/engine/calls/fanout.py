@@ -11,11 +11,11 @@ from planc_runtime.engine.startup.cluster_launcher import run_concurrently
 from planc_runtime.errors import Inconclusive, StepFailed
 from planc_runtime.faults.targets import TARGET_TIMEOUT, check_counts
 from planc_runtime.plan.actions import Step
-from planc_runtime.plan.expr import Known, describe, evaluate, value_of
-from planc_runtime.plan.forms import Text
+from planc_runtime.plan.compound_expr import Text
+from planc_runtime.plan.expr import NamedValue, describe, evaluate, value_of
+from planc_runtime.plan.node_targets import nodes_in, with_port
 from planc_runtime.plan.nodeset import Each, NodeSet
 from planc_runtime.plan.scope import Missing
-from planc_runtime.plan.targets import nodes_in, with_port
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -65,7 +65,7 @@ async def _by_node(step: Step, stage: Stage) -> tuple[dict[str, Step], bool]:
         return {"": step}, False
     port = step.arguments[0].port if step.kind == "call" else None
     found = await _resolved(with_port(target, port), stage)
-    check_counts(step.spot, step.describe(), [target], stage)
+    check_counts(step.location, step.describe(), [target], stage)
     arguments = step.arguments
     # A spare that was never started is not a member yet.
     nodes = [node for node in found if not node.spare or stage.machine(node.placement.name).starts]
@@ -78,12 +78,12 @@ async def _by_node(step: Step, stage: Stage) -> tuple[dict[str, Step], bool]:
         else:
             arguments = (client, operation, *[await evaluate(a, stage.scope()) for a in given])
     if not nodes:
-        return {"": replace(step, options={**step.options, "on": Known(found)})}, False
+        return {"": replace(step, options={**step.options, "on": NamedValue(found)})}, False
     steps = {
         node.placement.name: replace(
             step,
             arguments=arguments,
-            options={**step.options, "on": Known(NodeSet((node,), single=True))},
+            options={**step.options, "on": NamedValue(NodeSet((node,), single=True))},
         )
         for node in nodes
     }
@@ -129,7 +129,7 @@ def _by_url(step: Step, stage: Stage) -> dict[str, Step]:
     steps = {}
     for place in range(min(map(len, lists))):
         host = [
-            Known(v[place]) if isinstance(v, Each) else p
+            NamedValue(v[place]) if isinstance(v, Each) else p
             for v, p in zip(values, pieces, strict=False)
         ]
         steps[str(lists[0][place])] = replace(

@@ -15,7 +15,7 @@ from planc_runtime.errors import StepFailed
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.actions import Step
-from planc_runtime.plan.endings import Ending
+from planc_runtime.plan.call_conditions import CallOutcome
 from planc_runtime.plan.requests import NOTHING
 
 if TYPE_CHECKING:
@@ -26,7 +26,7 @@ _LATE = ("timeout", "no connection")
 """The errors of an operation that got no response."""
 
 
-async def ending_of(steps: CallExecutor, step: Step, stage: Stage | None = None) -> Ending:
+async def ending_of(steps: CallExecutor, step: Step, stage: Stage | None = None) -> CallOutcome:
     """Make a call and return its outcome. A call that cannot be sent has an outcome too."""
     first, *rest = step.arguments
     try:
@@ -39,7 +39,7 @@ async def ending_of(steps: CallExecutor, step: Step, stage: Stage | None = None)
                 if stage is not None and (why := why_unsent(first, reply, stage)):
                     return replace(_of_client(reply), unsent=why)
                 if first.over == "sql" and is_syntax_error(reply):
-                    return replace(_of_client(reply), mistaken=True, help=_SYNTAX_HELP)
+                    return replace(_of_client(reply), invalid_request=True, help=_SYNTAX_HELP)
                 if is_not_found(first, operation, reply):
                     assume = partial(steps.assume_absent, first, operation, reply)
                     return replace(_of_client(reply), assume_absent=assume)
@@ -47,7 +47,7 @@ async def ending_of(steps: CallExecutor, step: Step, stage: Stage | None = None)
             case "http":
                 return await _of_request(steps, first, rest[0], step.options)
         done = await steps.exec(first, step.options["on"], must=False)
-        ending = Ending(done["exit"] == 0, f"ended with {done['exit']}", names=done)
+        ending = CallOutcome(done["exit"] == 0, f"ended with {done['exit']}", names=done)
         if done["exit"] == NOT_FOUND:
             return replace(ending, unsent="its program was not found")
         return ending
@@ -55,19 +55,19 @@ async def ending_of(steps: CallExecutor, step: Step, stage: Stage | None = None)
         late = isinstance(trouble, NoResponse) and trouble.late
         sent = isinstance(trouble, NoResponse) and not trouble.unsent
         unsent = "" if sent else trouble.message
-        return Ending(False, trouble.message, late, help=trouble.help, unsent=unsent)
+        return CallOutcome(False, trouble.message, late, help=trouble.help, unsent=unsent)
 
 
-def _of_client(reply: Reply) -> Ending:
+def _of_client(reply: Reply) -> CallOutcome:
     ok = reply.succeeded
     names = {**reply.fields, "outcome": reply.outcome.value, "error": reply.error}
     if reply.outcome is Outcome.OK or (ok and reply.value is not None):
         names["value"] = reply.value
     told = f"ended {reply.outcome.value}" + (f": {reply.error}" if reply.error else "")
-    return Ending(ok, told, reply.error in _LATE, names, way_out(reply.error))
+    return CallOutcome(ok, told, reply.error in _LATE, names, way_out(reply.error))
 
 
-async def _of_request(steps: CallExecutor, method: Any, url: Any, options: Any) -> Ending:
+async def _of_request(steps: CallExecutor, method: Any, url: Any, options: Any) -> CallOutcome:
     given = {"headers": None, "json": NOTHING, "body": None, "timeout": None, **options}
     fields = await steps.http(method, url, must=False, **given)
-    return Ending(fields["status"] < 400, f"answered {fields['status']}", names=fields)
+    return CallOutcome(fields["status"] < 400, f"answered {fields['status']}", names=fields)

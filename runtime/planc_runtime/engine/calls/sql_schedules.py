@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients.connect import wire_class
 from planc_runtime.clients.drivers import Rows, Trouble
-from planc_runtime.clients.outcome import NoAnswer, NotSent
+from planc_runtime.clients.errors import NoAnswer, NotSent
 from planc_runtime.clients.sessions import Sessions, Turn
 from planc_runtime.clients.spec import ClientSpec, Endpoint, Statement
 from planc_runtime.clients.sql import SqlWire
@@ -18,7 +18,7 @@ from planc_runtime.engine.clients.factory import statement
 from planc_runtime.engine.nodes.templates import plain, render_template
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.history.verdict import Result, Verdict
-from planc_runtime.plan.nouns import Interleaving, Schedule
+from planc_runtime.plan.entities import Interleaving, Schedule
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.nouns import Client
+from planc_runtime.plan.entities import Client
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage

@@ -15,7 +15,7 @@ from planc_runtime.history.absent import NOT_THERE
 from planc_runtime.history.judged import judged_operation
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.nouns import Client
+from planc_runtime.plan.entities import Client
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage

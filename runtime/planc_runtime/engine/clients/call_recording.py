@@ -15,8 +15,8 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.clients.replies import text_of
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation as Recorded
-from planc_runtime.plan.library import declared
-from planc_runtime.plan.nouns import Client, Workload
+from planc_runtime.plan.entities import Client, Workload
+from planc_runtime.plan.library_loader import declared
 from planc_runtime.workloads.arguments import told
 from planc_vocabulary.operations import VERBS
 

@@ -22,11 +22,11 @@ from planc_runtime.engine.nodes.templates import (
 from planc_runtime.engine.usercode.dispatcher import TESTER
 from planc_runtime.errors import CannotRun
 from planc_runtime.history.absent import can_be_absent
+from planc_runtime.plan.builtin_functions import uses_tls
+from planc_runtime.plan.compiled_expr import compile_expr, compile_unguarded
+from planc_runtime.plan.compound_expr import Text
+from planc_runtime.plan.entities import Client, Operation, Ramp, Service, Workload
 from planc_runtime.plan.expr import value_of
-from planc_runtime.plan.forms import Text
-from planc_runtime.plan.functions import speaks_tls
-from planc_runtime.plan.nouns import Client, Operation, Ramp, Service, Workload
-from planc_runtime.plan.quick import bound, unguarded
 from planc_runtime.plan.requests import (
     NOTHING,
     Command,
@@ -38,7 +38,7 @@ from planc_runtime.plan.requests import (
     Transaction,
 )
 from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.statuses import statuses_in
+from planc_runtime.plan.status_codes import statuses_in
 from planc_runtime.workloads import spec as loads
 
 if TYPE_CHECKING:
@@ -117,9 +117,9 @@ def _operation(operation: Operation, scope: Scope, absent: Any = None) -> client
     method = operation.action.method if isinstance(operation.action, Http) else None
     absent = absent if can_be_absent(operation.meaning.verb, method) else None
     conditions = (operation.returns, operation.fails_when, operation.unknown_when, absent)
-    reads = [None if each is None else bound(each, scope.view) for each in conditions]
+    reads = [None if each is None else compile_expr(each, scope.view) for each in conditions]
     returns, fails_when, unknown_when, absent_when = (each and each[0] for each in reads)
-    looks = [frozenset() if each is None else each[1] for each in reads]
+    used_names = [frozenset() if each is None else each[1] for each in reads]
     return clients.OperationSpec(
         operation.name,
         operation.parameters,
@@ -129,7 +129,7 @@ def _operation(operation: Operation, scope: Scope, absent: Any = None) -> client
         unknown_when=unknown_when,
         absent_when=absent_when,
         means=operation.meaning,
-        looks=None if None in looks else frozenset().union(*filter(None, looks)),
+        used_names=None if None in used_names else frozenset().union(*filter(None, used_names)),
         form=form_of(operation.action, operation.parameters, scope)
         if isinstance(operation.action, Http)
         else None,
@@ -137,7 +137,7 @@ def _operation(operation: Operation, scope: Scope, absent: Any = None) -> client
         if isinstance(operation.action, Redis)
         else None,
         answers=statuses_in(operation.returns),
-        brings=None if operation.returns is None else unguarded(operation.returns),
+        brings=None if operation.returns is None else compile_unguarded(operation.returns),
     )
 
 
@@ -220,7 +220,7 @@ def endpoints(client: Client, nodes: Sequence[ClusterNode], stage: Stage) -> lis
             port = ports[client.port] if client.port else next(iter(ports.values()), None)
             leads = partial(_leads, node) if "leader" in node.service.roles else None
             data = str(node.placement.data)
-            secured = client.tls is not None or speaks_tls(node, client.port)
+            secured = client.tls is not None or uses_tls(node, client.port)
             terms = stage.papers.of_client(client, name) if secured else None
             found.append(clients.Endpoint(node.name, node.host, port, node.ip6, leads, data, terms))
     if not found:

@@ -8,9 +8,9 @@ from typing import Any
 from planc_runtime.clients.replies import word
 from planc_runtime.clients.spec import Arguments, Form, HttpRequest
 from planc_runtime.engine.nodes.templates import render_template
+from planc_runtime.plan.compiled_expr import ExprCompiler, NotCompilable
+from planc_runtime.plan.compound_expr import Text
 from planc_runtime.plan.expr import Expr
-from planc_runtime.plan.forms import Text
-from planc_runtime.plan.quick import NotQuick, Quick
 from planc_runtime.plan.requests import NOTHING, Http, Redis
 from planc_runtime.plan.scope import Scope
 
@@ -23,15 +23,18 @@ def form_of(action: Http, parameters: tuple[str, ...], scope: Scope) -> Form | N
     headers = {name: render_template(value, scope) for name, value in action.headers.items()}
     sample = HttpRequest(str(action.method), "/", headers, has_json=action.json is not NOTHING)
     path, view = action.path, scope.view
-    quick = Quick()
+    quick = ExprCompiler()
     try:
         for piece in path.pieces if isinstance(path, Text) else (path,):
             quick.function(piece)
-        body = _body(action, Quick.of_arguments(parameters))
-    except (NotQuick, TypeError, ValueError):
+        body = _body(action, ExprCompiler.of_arguments(parameters))
+    except (NotCompilable, TypeError, ValueError):
         return None
     return Form(
-        sample, tuple(quick.looks), lambda names: render_template(path, Scope(names, view)), body
+        sample,
+        tuple(quick.used_names),
+        lambda names: render_template(path, Scope(names, view)),
+        body,
     )
 
 
@@ -40,12 +43,12 @@ def redis_encoder(
 ) -> Callable[[Arguments], bytes] | None:
     """Return an encoder for a Redis command, or None if its expressions cannot be compiled."""
     pieces: list[bytes | Callable[[Arguments], Any]] = [b"*%d\r\n" % len(action.words)]
-    quick = Quick.of_arguments(parameters)
+    quick = ExprCompiler.of_arguments(parameters)
     try:
         for each in action.words:
             part = quick.function(each)
             pieces.append(part if isinstance(each, Expr) else word(each))
-    except (NotQuick, ValueError):
+    except (NotCompilable, ValueError):
         return None
     # Consecutive constant pieces are joined.
     begin = b""
@@ -68,7 +71,7 @@ def redis_encoder(
     return write
 
 
-def _body(action: Http, quick: Quick) -> Callable[[Arguments], bytes] | None:
+def _body(action: Http, quick: ExprCompiler) -> Callable[[Arguments], bytes] | None:
     if action.json is not NOTHING:
         return quick.json(action.json)
     if action.body is None:

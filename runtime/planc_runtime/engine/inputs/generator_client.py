@@ -13,8 +13,8 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.errors import CannotRun, NotInstalled
-from planc_runtime.plan.forms import deep_value
-from planc_runtime.plan.nouns import Described
+from planc_runtime.plan.compound_expr import deep_value
+from planc_runtime.plan.entities import GeneratorSpec
 from planc_runtime.plan.schema import Schema
 from planc_vocabulary.schemas import DRAFT
 
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
 
 
-def generator_request(described: Described, stage: Stage, folder: str = "") -> dict[str, Any]:
+def generator_request(described: GeneratorSpec, stage: Stage, folder: str = "") -> dict[str, Any]:
     """Return the generator's request for a description. Raises CannotRun for an invalid schema."""
     if described.form == "python":
         return {"python": described.by, "folders": [str(each) for each in stage.folders(folder)]}

@@ -15,8 +15,8 @@ from planc_runtime.engine.clients.factory import load_spec
 from planc_runtime.engine.inputs.generator_client import GeneratorClient, generator_request
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.nouns import Workload
-from planc_runtime.plan.show import as_text, show
+from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.value_text import as_text, show
 from planc_vocabulary.meanings import GENERATED_ROLES
 
 if TYPE_CHECKING:

@@ -12,9 +12,9 @@ from planc_runtime.engine.nodes.templates import number
 from planc_runtime.engine.replay_command import simulator_version
 from planc_runtime.faults.active import HEALED_BY_START
 from planc_runtime.faults.capabilities import fault_kinds_in
-from planc_runtime.plan.library import declared
-from planc_runtime.plan.needs import names_in, strings_in
-from planc_runtime.plan.nouns import Client, Operation, Workload
+from planc_runtime.plan.entities import Client, Operation, Workload
+from planc_runtime.plan.library_loader import declared
+from planc_runtime.plan.scenario_requirements import names_in, strings_in
 from planc_runtime.workloads.spec import LoadSpec, Reservation
 from planc_vocabulary.simulator import FIRST
 

@@ -15,9 +15,9 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.templates import number
 from planc_runtime.errors import StepFailed
 from planc_runtime.interfaces.backend import CanExec
+from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.expr import describe
-from planc_runtime.plan.limits import limited
-from planc_runtime.plan.nouns import Client, Workload
+from planc_runtime.plan.limit_checks import check_limit
 from planc_runtime.workloads.client import Load
 from planc_runtime.workloads.spec import LoadSpec
 from planc_vocabulary import limits
@@ -68,15 +68,15 @@ async def drive_workload(
 
 def _check_limits(spec: LoadSpec, seconds: float | None) -> None:
     """Raise CannotRun for a load that is too large. `seconds` is None if it may end earlier."""
-    size = limited(limits.VALUE_SIZE, spec.values.high or spec.values.low or 0)
-    limited(limits.BYTES_IN_FLIGHT, limited(limits.CLIENTS, spec.clients) * size)
-    limited(limits.of_keys(spec.keys.distribution), spec.keys.count)
-    limited(limits.TRANSACTION_STEPS, spec.steps.high)
-    limited(limits.OPERATIONS, spec.limit or 0)
+    size = check_limit(limits.VALUE_SIZE, spec.values.high or spec.values.low or 0)
+    check_limit(limits.BYTES_IN_FLIGHT, check_limit(limits.CLIENTS, spec.clients) * size)
+    check_limit(limits.of_keys(spec.keys.distribution), spec.keys.count)
+    check_limit(limits.TRANSACTION_STEPS, spec.steps.high)
+    check_limit(limits.OPERATIONS, spec.limit or 0)
     if spec.rate is not None:
-        limited(limits.RATE, max(spec.rate.start, spec.rate.end))
+        check_limit(limits.RATE, max(spec.rate.start, spec.rate.end))
         due = round(min(spec.rate.due(seconds or 0.0), spec.most))
-        limited(limits.BYTES_WRITTEN, limited(limits.OPERATIONS, due) * size)
+        check_limit(limits.BYTES_WRITTEN, check_limit(limits.OPERATIONS, due) * size)
 
 
 def _processes(workload: Workload, clients: int, stage: Stage) -> int:
@@ -84,7 +84,8 @@ def _processes(workload: Workload, clients: int, stage: Stage) -> int:
     if not isinstance(asyncio.get_running_loop(), asyncio.SelectorEventLoop):
         return 1
     return max(
-        1, min(int(limited(limits.PROCESSES, number(workload.processes, stage.scope()))), clients)
+        1,
+        min(int(check_limit(limits.PROCESSES, number(workload.processes, stage.scope()))), clients),
     )
 
 

@@ -6,13 +6,13 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.state.observations import VisibleTime
-from planc_runtime.plan.expr import Binary, Expr, Field, Known, value_of
-from planc_runtime.plan.forms import Call
-from planc_runtime.plan.functions import CountBy
+from planc_runtime.plan.builtin_functions import CountBy
+from planc_runtime.plan.compound_expr import Call
+from planc_runtime.plan.entities import Cluster
+from planc_runtime.plan.expr import Binary, Expr, Field, NamedValue, value_of
+from planc_runtime.plan.node_targets import InRole, OneNode, nodes_in
 from planc_runtime.plan.nodeset import NodeSet
-from planc_runtime.plan.nouns import Cluster
 from planc_runtime.plan.scope import Missing, Scope
-from planc_runtime.plan.targets import InRole, OneNode, nodes_in
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -76,7 +76,7 @@ def _named(thing: Any, scope: Scope) -> Iterator[Any]:
                 yield from nodes_in(thing, scope)
             except Missing:
                 return
-        case Known(known=NodeSet() as nodes):
+        case NamedValue(known=NodeSet() as nodes):
             yield from nodes
         case Expr():
             for part in thing.parts():

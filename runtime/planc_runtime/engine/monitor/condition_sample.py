@@ -7,14 +7,14 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.monitor.hypothetical_view import HypotheticalView
-from planc_runtime.plan.differences import witnessed
-from planc_runtime.plan.expr import Binary, Expr, Field, Known, gather, value_of
-from planc_runtime.plan.forms import Both, Call, Either, Negate
-from planc_runtime.plan.functions import CountBy, StatusOf
-from planc_runtime.plan.nouns import Cluster
-from planc_runtime.plan.scope import Missing, Scope, Silent, Unlike, Unseen
-from planc_runtime.plan.show import show
-from planc_runtime.plan.targets import Among, InRole, OneNode, TheLeader
+from planc_runtime.plan.builtin_functions import CountBy, StatusOf
+from planc_runtime.plan.compound_expr import Both, Call, Either, Negate
+from planc_runtime.plan.entities import Cluster
+from planc_runtime.plan.expr import Binary, Expr, Field, NamedValue, prefetch, value_of
+from planc_runtime.plan.node_targets import FilteredNodes, InRole, Leader, OneNode
+from planc_runtime.plan.scope import Incomparable, Missing, NotObserved, Scope, StatusUnavailable
+from planc_runtime.plan.value_diff import evidence_lines
+from planc_runtime.plan.value_text import show
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -46,8 +46,8 @@ class Sample:
 
 
 _PLAIN = (
-    Among, Binary, Both, Call, Cluster, CountBy, Either, Field, InRole, Known, Negate, OneNode,
-    StatusOf, TheLeader,
+    FilteredNodes, Binary, Both, Call, Cluster, CountBy, Either, Field, InRole, NamedValue, Negate, OneNode,
+    StatusOf, Leader,
 )  # fmt: skip
 
 
@@ -71,22 +71,22 @@ async def sample_condition(
     """
     if quiet is not None:
         view = HypotheticalView(stage.view)
-        scope = Scope({"history": stage.history}, view, since, judging=True)
+        scope = Scope({"history": stage.history}, view, since, strict_types=True)
         found, _ = _evaluated(condition, scope)
         roles = tuple(view.asked)
         if found is quiet and _is_certain(condition, scope, view, found):
             return Sample(found, roles=roles)
     view = HypotheticalView(stage.view)
-    scope = replace(stage.scope(), view=view, since=since, judging=True)
+    scope = replace(stage.scope(), view=view, since=since, strict_types=True)
     if isinstance(condition, Expr):
-        await gather(condition, scope)
+        await prefetch(condition, scope)
     found, missing = _evaluated(condition, scope)
     roles = tuple(view.asked)
     seen = _witness(condition, scope)
-    if isinstance(missing, Unlike):
+    if isinstance(missing, Incomparable):
         return Sample(None, seen, mistake=missing.message, roles=roles)
-    hidden = [each for each in (missing, *scope.replaced) if isinstance(each, Silent)]
-    if not hidden and isinstance(missing, Unseen):
+    hidden = [each for each in (missing, *scope.replaced) if isinstance(each, StatusUnavailable)]
+    if not hidden and isinstance(missing, NotObserved):
         return Sample(None, seen, [missing.message], roles=roles)
     if hidden:
         told = list(dict.fromkeys(each.message for each in hidden))
@@ -122,6 +122,6 @@ def _witness(condition: Any, scope: Scope) -> list[str]:
     if not isinstance(condition, Expr):
         return [f"the condition is {show(condition)}"]
     try:
-        return list(dict.fromkeys(witnessed(condition, scope)))
+        return list(dict.fromkeys(evidence_lines(condition, scope)))
     except Missing as missing:
         return [missing.message]

@@ -34,10 +34,10 @@ from planc_runtime.engine.probes.node_commands import run_command
 from planc_runtime.engine.scenario_folder import writing
 from planc_runtime.engine.usercode.dispatcher import OBSERVER
 from planc_runtime.errors import StepFailed
-from planc_runtime.plan.needs import needs_of
 from planc_runtime.plan.requests import Command, Http, Python
-from planc_runtime.plan.responses import Undecodable
+from planc_runtime.plan.scenario_requirements import requirements_of
 from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.undecodable_body import Undecodable
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -94,7 +94,7 @@ class MetricsScraper:
 
     def watch(self, nodes: Iterable[ClusterNode]) -> None:
         """Start scraping the nodes that are not being scraped yet."""
-        asked = REQUIRED_BY in needs_of(self._stage.declaration.body).words
+        asked = REQUIRED_BY in requirements_of(self._stage.declaration.body).words
         for node in nodes:
             if node not in self._tasks and (asked or node.service.metrics is not None):
                 self._readings[node] = Readings()

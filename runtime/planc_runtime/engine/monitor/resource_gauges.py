@@ -11,7 +11,7 @@ from planc_runtime.engine.state.cluster_view import probe
 from planc_runtime.errors import PlancError
 from planc_runtime.faults.targets import resolve_nodes
 from planc_runtime.plan.expr import Expr
-from planc_runtime.plan.needs import needs_of
+from planc_runtime.plan.scenario_requirements import requirements_of
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -30,7 +30,7 @@ class ResourceGauges:
         self._readings: dict[str, list[tuple[float, dict[str, Any]]]] = {}
 
     def begin(self) -> None:
-        if not REQUIRED_BY.isdisjoint(needs_of(self._stage.declaration.body).words):
+        if not REQUIRED_BY.isdisjoint(requirements_of(self._stage.declaration.body).words):
             self._task = asyncio.create_task(self._watch(), name="gauges")
 
     async def close(self) -> None:

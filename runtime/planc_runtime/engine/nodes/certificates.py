@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients.tls.terms import Terms
 from planc_runtime.errors import CannotRun
-from planc_runtime.plan.expr import Refusal
-from planc_runtime.plan.nouns import Client
+from planc_runtime.plan.entities import Client
+from planc_runtime.plan.expr import ErrorExpr
 from planc_vocabulary.certificates import FILES, SHOWN
 
 if TYPE_CHECKING:
@@ -55,7 +55,7 @@ class Certificates:
                 f"node {node.name} has no certificate: no port of this scenario uses TLS",
                 help="write `tls` after the port: ports http 8443 tls",
             )
-            return Refusal("tls", reason)
+            return ErrorExpr("tls", reason)
         folder = node.placement.data / FOLDER
         return {word: str(folder / name) for word, name in FILES.items()}
 

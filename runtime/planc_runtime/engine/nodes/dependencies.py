@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any
 
 from planc_runtime.errors import CannotRun, NotInstalled
 from planc_runtime.interfaces.backend import HasImages
-from planc_runtime.plan.nouns import BinaryNeed, ModuleNeed, Service
+from planc_runtime.plan.entities import BinaryNeed, ModuleNeed, Service
 from planc_vocabulary import installed
 
 if TYPE_CHECKING:

@@ -22,11 +22,11 @@ from planc_runtime.interfaces.fault_evidence import (
     skipped,
 )
 from planc_runtime.interfaces.node import Launch, Node, NodeFiles, NodeLog, NodeState, Placement
+from planc_runtime.plan.builtin_functions import host_and_port, uses_tls
+from planc_runtime.plan.entities import Service
 from planc_runtime.plan.expr import value_of
-from planc_runtime.plan.functions import host_and_port, speaks_tls
-from planc_runtime.plan.nouns import Service
 from planc_runtime.plan.requests import Http
-from planc_runtime.plan.scope import Missing, Scope, Silent
+from planc_runtime.plan.scope import Missing, Scope, StatusUnavailable
 
 UNKNOWN: Any = object()
 """The status of a node that has not responded since its last start."""
@@ -150,7 +150,7 @@ class ClusterNode:
     def _tell_silence(self, what: str) -> None:
         """Raise Silent if the node should have reported this field and did not."""
         if why := self.doubted(self):
-            raise Silent(
+            raise StatusUnavailable(
                 f"the {what} of {self.name} is not known: {why}",
                 spoke=self.spoke and not self.known,
             )
@@ -232,7 +232,7 @@ class ClusterNode:
 
     def asker(self, port: str | None) -> ProbeClient:
         """Return a new probe client for one of its ports. Raises Missing."""
-        terms = self.papers() if speaks_tls(self, port) else None
+        terms = self.papers() if uses_tls(self, port) else None
         return ProbeClient(*host_and_port(self, port), terms)
 
     # --- faults

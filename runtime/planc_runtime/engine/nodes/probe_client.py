@@ -12,9 +12,9 @@ from typing import Any, cast
 from planc_runtime.clients.answers import Answer as Answer
 from planc_runtime.clients.answers import Reader
 from planc_runtime.clients.bodies import fields_of
+from planc_runtime.clients.errors import NoAnswer as Unanswered
+from planc_runtime.clients.errors import NotSent
 from planc_runtime.clients.exchange import Exchange, place_of, settle
-from planc_runtime.clients.outcome import NoAnswer as Unanswered
-from planc_runtime.clients.outcome import NotSent
 from planc_runtime.clients.requests import Requests
 from planc_runtime.clients.spec import HttpRequest
 from planc_runtime.clients.tls.reasons import LostEarly, UncleanClose, failure_text

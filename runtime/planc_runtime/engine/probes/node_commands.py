@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.clients.outcome import NotSent
+from planc_runtime.clients.errors import NotSent
 from planc_runtime.engine.nodes.dependencies import program_of
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.templates import render_argv

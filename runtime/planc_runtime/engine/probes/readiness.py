@@ -18,9 +18,9 @@ from planc_runtime.engine.probes.node_commands import run_command
 from planc_runtime.engine.usercode.dispatcher import OBSERVER
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.backend import ReportsListeners
+from planc_runtime.plan.builtin_functions import endpoint_of, host_and_port
+from planc_runtime.plan.entities import Ready
 from planc_runtime.plan.expr import describe, value_of
-from planc_runtime.plan.functions import endpoint_of, host_and_port
-from planc_runtime.plan.nouns import Ready
 from planc_runtime.plan.requests import Command, Http, LogLine, Python, TcpOpen
 from planc_runtime.plan.scope import Missing, Scope
 
@@ -96,7 +96,7 @@ async def is_ready(node: ClusterNode, stage: Stage) -> bool:
 
 def _line(node: ClusterNode, stage: Stage) -> str:
     """Return the location of the node's service in the plan."""
-    return str(stage.line(node.service.spot))
+    return str(stage.line(node.service.location))
 
 
 def _default(node: ClusterNode) -> Ready | None:

@@ -15,8 +15,8 @@ from planc_runtime.engine.usercode.dispatcher import OBSERVER
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.plan.expr import Var, value_of
 from planc_runtime.plan.requests import Command, Http, Python
-from planc_runtime.plan.responses import Undecodable
 from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.undecodable_body import Undecodable
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage

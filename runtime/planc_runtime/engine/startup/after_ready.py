@@ -11,9 +11,9 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.startup.cluster_launcher import start_nodes
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.plan.actions import Action
-from planc_runtime.plan.expr import Known
+from planc_runtime.plan.entities import Cluster
+from planc_runtime.plan.expr import NamedValue
 from planc_runtime.plan.nodeset import NodeSet
-from planc_runtime.plan.nouns import Cluster
 from planc_runtime.plan.scope import Missing
 
 if TYPE_CHECKING:
@@ -39,7 +39,7 @@ async def start_cluster(cluster: Cluster, stage: Stage) -> None:
     for steps, home in wanted:
         await stage.observer.first_sight(nodes)
         DEFAULT_NODES.set(home)
-        await _take(steps(Known(NodeSet((home[0],), single=True), "node")), cluster, stage)
+        await _take(steps(NamedValue(NodeSet((home[0],), single=True), "node")), cluster, stage)
     for node in started:
         node.usable.set()
 
@@ -53,5 +53,5 @@ async def _take(steps: Action, cluster: Cluster, stage: Stage) -> None:
         raise CannotRun(f"{what} did not end within {AFTER_READY_TIMEOUT:g} s") from None
     except (StepFailed, Missing) as trouble:
         error = CannotRun(f"{what}: {trouble.message}", help=trouble.help)
-        error.spot = trouble.spot
+        error.location = trouble.location
         raise error from None

@@ -34,15 +34,9 @@ from planc_runtime.faults.link_faults import both_ways
 from planc_runtime.interfaces.backend import HasImages, HasLinks, ReportsMissing, World
 from planc_runtime.interfaces.fault_rules import LinkRule
 from planc_runtime.interfaces.node import Launch, NodeInfo, Peer, Placement, StopPolicy
-from planc_runtime.plan.expr import Refusal
-from planc_runtime.plan.limits import limited
-from planc_runtime.plan.nouns import (
-    Cluster,
-    Nodes,
-    NormalLinks,
-    Plant,
-    Service,
-)
+from planc_runtime.plan.entities import Cluster, Nodes, NormalLinks, PlantedBug, Service
+from planc_runtime.plan.expr import ErrorExpr
+from planc_runtime.plan.limit_checks import check_limit
 from planc_runtime.plan.scope import Scope
 from planc_vocabulary import limits
 
@@ -84,14 +78,14 @@ def _ip6(placement: Placement, world: World) -> Any:
         return placement.address6
     reason = world.missing.get("ipv6") if isinstance(world, ReportsMissing) else None
     lack = "give nodes an IPv6 address"
-    return Refusal("ip6", NotSupported(world.name, f"{lack} here: {reason}" if reason else lack))
+    return ErrorExpr("ip6", NotSupported(world.name, f"{lack} here: {reason}" if reason else lack))
 
 
 def _named(cluster: Cluster, scope: Scope) -> Iterator[tuple[str, Nodes]]:
     """Yield names in order: n1, n2, ... without `as`; gw, or gw1, gw2, ... with `as gw`."""
     numbered = 0
     for members in cluster.members:
-        count = int(limited(limits.NODES, number(members.count, scope)))
+        count = int(check_limit(limits.NODES, number(members.count, scope)))
         for position in range(1, count + 1):
             if members.name is None:
                 numbered += 1
@@ -191,7 +185,7 @@ def _cwd(path: str, folder: Path, root: Path) -> Path:
 
 
 def _parameters(
-    cluster: Cluster, service: Service, plant: Plant | None, scope: Scope
+    cluster: Cluster, service: Service, plant: PlantedBug | None, scope: Scope
 ) -> dict[str, Any]:
     """Return a service's parameters. A planted bug overrides the cluster, which overrides the
     service.
@@ -224,7 +218,7 @@ def _names(node: ClusterNode, info: NodeInfo) -> dict[str, Any]:
 
 
 def _argv(
-    service: Service, plant: Plant | None, scope: Scope, stage: Stage
+    service: Service, plant: PlantedBug | None, scope: Scope, stage: Stage
 ) -> tuple[str, ...] | None:
     if service.command is None:
         return None
@@ -311,7 +305,7 @@ async def _set_up(node: ClusterNode, stage: Stage) -> None:
         raise CannotRun(
             f"the setup command of node {node.name} ended with {done['exit']}: {said}",
             help=early
-            and f"{stage.line(node.service.spot)}: {early} is written after `setup`; "
+            and f"{stage.line(node.service.location)}: {early} is written after `setup`; "
             "work on it in `command`: sh -c 'PREPARE && exec SERVER'",
         )
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from planc_runtime.errors import CannotRun
-from planc_runtime.plan.nouns import Service
+from planc_runtime.plan.entities import Service
 
 
 def copies_of(service: Service, root: Path) -> dict[str, str]:

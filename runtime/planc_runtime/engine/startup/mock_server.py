@@ -19,8 +19,8 @@ from urllib.parse import unquote
 from planc_runtime.engine.nodes.snapshots import MockSnapshot
 from planc_runtime.engine.nodes.templates import number, plain, render_template, render_templates
 from planc_runtime.errors import CannotRun
+from planc_runtime.plan.entities import Mock, MockReply, MockRoute
 from planc_runtime.plan.expr import value_of
-from planc_runtime.plan.nouns import Mock, MockReply, MockRoute
 from planc_runtime.plan.scope import Missing, Scope
 
 if TYPE_CHECKING:

@@ -6,18 +6,18 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from planc_runtime.errors import CannotRun
+from planc_runtime.plan.compound_expr import Text
+from planc_runtime.plan.entities import PlantedBug, Service
 from planc_runtime.plan.expr import describe
-from planc_runtime.plan.forms import Text
-from planc_runtime.plan.nouns import Plant, Service
 
 
-def planted(service: Service, wanted: Sequence[str]) -> Plant | None:
+def planted(service: Service, wanted: Sequence[str]) -> PlantedBug | None:
     """Return the enabled bugs of a service as one. Raises CannotRun if they conflict."""
     plants = {name: service.plants[name] for name in wanted if name in service.plants}
     if len(plants) < 2:
         return next(iter(plants.values()), None)
     args = [piece for p in plants.values() if p.args is not None for piece in (p.args, " ")]
-    return Plant(
+    return PlantedBug(
         "; ".join(plant.sentence for plant in plants.values()),
         env=_merged("env", {name: plant.env for name, plant in plants.items()}),
         args=Text(tuple(args)) if args else None,

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Set
 from typing import Any
 
+from planc_runtime.plan.entities import Cluster
 from planc_runtime.plan.expr import Expr
-from planc_runtime.plan.nouns import Cluster
 
 
 def clusters_in(thing: Any) -> frozenset[str]:

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from planc_runtime.engine.statements.run_block import Block
 from planc_runtime.history.absent import with_absences
 from planc_runtime.history.operation import Operation
-from planc_runtime.plan.nouns import Workload
+from planc_runtime.plan.entities import Workload
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage

@@ -21,9 +21,9 @@ from planc_runtime.errors import StepFailed
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.interfaces.text_conversion import scalar_text
 from planc_runtime.interfaces.unit_formatting import show_literal
-from planc_runtime.plan.expr import Expr, Known, describe, value_of
-from planc_runtime.plan.forms import Range
-from planc_runtime.plan.spot import Spot
+from planc_runtime.plan.compound_expr import Range
+from planc_runtime.plan.expr import Expr, NamedValue, describe, value_of
+from planc_runtime.plan.location import SourceLocation
 from planc_runtime.results.summary import ExpectationSummary
 
 if TYPE_CHECKING:
@@ -49,7 +49,7 @@ class LargestSearch(AsyncIterator[Expr]):
     def __init__(
         self,
         stage: Stage,
-        spot: Spot,
+        location: SourceLocation,
         name: str,
         values: Any,
         unit: str,
@@ -57,7 +57,7 @@ class LargestSearch(AsyncIterator[Expr]):
     ) -> None:
         self._thresholds = thresholds
         self._stage = stage
-        self._spot = spot
+        self._spot = location
         self._name = name
         self._unit = unit
         self._words = f"for {name} in {describe(values)} find largest"
@@ -94,7 +94,7 @@ class LargestSearch(AsyncIterator[Expr]):
         self._stage.since = self._stage.world.now()
         line = str(self._stage.line(self._spot))
         self._stage.tell("step", line=line, text=f"{self._name} = {self._shown(value)}")
-        return Known(value, self._name)
+        return NamedValue(value, self._name)
 
     def _judge(self, place: int) -> bool:
         """Evaluate a trial and narrow the search. Return whether it violated a safety property."""

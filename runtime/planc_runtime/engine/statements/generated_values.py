@@ -18,9 +18,9 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.engine.inputs.generator_client import GeneratorClient
 from planc_runtime.errors import CannotRun, Inconclusive, StepFailed
 from planc_runtime.history.verdict import Result, Verdict
-from planc_runtime.plan.expr import Expr, Known
-from planc_runtime.plan.show import show
-from planc_runtime.plan.spot import Spot
+from planc_runtime.plan.expr import Expr, NamedValue
+from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.value_text import show
 from planc_runtime.results.summary import ExpectationSummary
 
 if TYPE_CHECKING:
@@ -41,10 +41,12 @@ class Failure:
 
 
 class Trials(AsyncIterator["Trial"]):
-    def __init__(self, stage: Stage, spot: Spot, name: str, wanted: Mapping[str, Any]) -> None:
+    def __init__(
+        self, stage: Stage, location: SourceLocation, name: str, wanted: Mapping[str, Any]
+    ) -> None:
         self.stage = stage
         self.name = name
-        self._spot = spot
+        self._spot = location
         self._wanted = wanted
         self._source: GeneratorClient | None = None
         self._tried = 0
@@ -176,7 +178,7 @@ class Trial:
         stage = self._trials.stage
         self._first = len(stage.summary.expectations)
         stage.hushed = True
-        return Known(self._value, self._trials.name)
+        return NamedValue(self._value, self._trials.name)
 
     async def __aexit__(
         self,

@@ -30,23 +30,23 @@ from planc_runtime.history.verdict import Concern
 from planc_runtime.history.windows import Window
 from planc_runtime.plan import declarations
 from planc_runtime.plan.actions import Action, Step
-from planc_runtime.plan.answers import AbsentAnswer, CommonAnswer, DataAnswer, UnsentAnswer
-from planc_runtime.plan.endings import UNSENT_HELP
-from planc_runtime.plan.expr import Answer, Expr, Known, describe, evaluate, value_of
-from planc_runtime.plan.limits import limited
-from planc_runtime.plan.nodeset import NodeSet
-from planc_runtime.plan.nouns import (
+from planc_runtime.plan.call_conditions import UNSENT_HELP
+from planc_runtime.plan.call_results import AbsentResult, DataResult, MultiNodeResult, UnsentResult
+from planc_runtime.plan.entities import (
     Client,
     Cluster,
-    Machine,
     Nodes,
     NormalLinks,
     Schedule,
+    StateMachine,
     Workload,
 )
+from planc_runtime.plan.expr import CallResult, Expr, NamedValue, describe, evaluate, value_of
+from planc_runtime.plan.limit_checks import check_limit
+from planc_runtime.plan.location import SourceLocation, caller_location, result_is_assigned
+from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.scope import Missing
-from planc_runtime.plan.spot import Spot, here, result_is_kept
 from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary import limits
 
@@ -92,7 +92,7 @@ class Interpreter:
         return block(self._stage, (), seconds, None)
 
     async def do(self, action: Action) -> None:
-        self._tell(action.spot or here(), action.describe())
+        self._tell(action.location or caller_location(), action.describe())
         await self._performer.perform(action)
 
     # --- steps ---------------------------------------------------------------------------------
@@ -100,10 +100,10 @@ class Interpreter:
     async def call(
         self, client: Client, op: str, *args: Any, on: Any = None, origin: Any = None
     ) -> Expr:
-        spot = here()
-        self._tell(spot, f"call {client.name}.{op}")
-        step = Step("call", (client, op, *args), {"on": on, "origin": origin}, spot)
-        return await self._ask(step, must=not result_is_kept())
+        location = caller_location()
+        self._tell(location, f"call {client.name}.{op}")
+        step = Step("call", (client, op, *args), {"on": on, "origin": origin}, location)
+        return await self._ask(step, must=not result_is_assigned())
 
     async def http(
         self,
@@ -116,21 +116,23 @@ class Interpreter:
         timeout: Any = None,  # noqa: ASYNC109
         origin: Any = None,
     ) -> Expr:
-        spot = here()
-        self._tell(spot, f"http {describe(method)} {describe(url)}")
+        location = caller_location()
+        self._tell(location, f"http {describe(method)} {describe(url)}")
         options = {"headers": headers, "json": json, "body": body, "timeout": timeout}
-        step = Step("http", (method, url), {**options, "origin": origin}, spot)
-        return await self._ask(step, must=not result_is_kept())
+        step = Step("http", (method, url), {**options, "origin": origin}, location)
+        return await self._ask(step, must=not result_is_assigned())
 
     async def exec(self, text: Any, on: Any = None) -> Expr:
-        spot = here()
-        self._tell(spot, f"exec {describe(text)}")
-        return await self._ask(Step("exec", (text,), {"on": on}, spot), must=not result_is_kept())
+        location = caller_location()
+        self._tell(location, f"exec {describe(text)}")
+        return await self._ask(
+            Step("exec", (text,), {"on": on}, location), must=not result_is_assigned()
+        )
 
     async def python(self, ref: str, *args: Any) -> Expr:
-        spot = here()
-        self._tell(spot, f"python {ref}")
-        return _known(await self._steps.python(ref, args), spot)
+        location = caller_location()
+        self._tell(location, f"python {ref}")
+        return _known(await self._steps.python(ref, args), location)
 
     async def cluster(
         self,
@@ -148,10 +150,10 @@ class Interpreter:
         return made
 
     async def wait(self, seconds: Any) -> None:
-        await asyncio.sleep(limited(limits.DURATION, number(seconds, self._stage.scope())))
+        await asyncio.sleep(check_limit(limits.DURATION, number(seconds, self._stage.scope())))
 
     async def wait_until(self, condition: Any, within: Any) -> None:
-        self._tell(here(), f"wait until {describe(condition)}")
+        self._tell(caller_location(), f"wait until {describe(condition)}")
         await self._wait_until(condition, within)
 
     def mark(self, name: Any) -> None:
@@ -164,19 +166,23 @@ class Interpreter:
         node.
         """
         try:
-            return Known(value_of(value, self._stage.scope(self._stage.rng("let", name))), name)
+            return NamedValue(
+                value_of(value, self._stage.scope(self._stage.rng("let", name))), name
+            )
         except Missing as nothing:
             raise StepFailed(f"{describe(value)} has no value: {nothing}") from None
 
     async def each(self, values: Any) -> Sequence[Expr]:
-        spot = here()
+        location = caller_location()
         found = await evaluate(values, self._stage.scope())
-        items = [Known(v) for v in (found.one_by_one() if isinstance(found, NodeSet) else found)]
-        self._stage.agenda.loop(spot, self._loop_text(spot), len(items))
+        items = [
+            NamedValue(v) for v in (found.one_by_one() if isinstance(found, NodeSet) else found)
+        ]
+        self._stage.agenda.loop(location, self._loop_text(location), len(items))
         return items
 
     def find_largest(self, name: str, values: Any, unit: str = "") -> AsyncIterator[Expr]:
-        return LargestSearch(self._stage, here(), name, values, unit, self._thresholds)
+        return LargestSearch(self._stage, caller_location(), name, values, unit, self._thresholds)
 
     def generated(
         self,
@@ -190,10 +196,10 @@ class Interpreter:
         scope = self._stage.scope()
         wanted: dict[str, Any] = {
             "seed": self._stage.seed,
-            "count": int(limited(limits.GENERATED, number(count, scope))),
+            "count": int(check_limit(limits.GENERATED, number(count, scope))),
         }
-        wanted |= generator_request(declarations.described(like, unlike, python), self._stage)
-        return Trials(self._stage, here(), name, wanted)
+        wanted |= generator_request(declarations.generator_spec(like, unlike, python), self._stage)
+        return Trials(self._stage, caller_location(), name, wanted)
 
     async def when(self, condition: Any) -> bool:
         found = await conditions.sample_now(condition, self._stage)
@@ -205,45 +211,48 @@ class Interpreter:
         return found.holds
 
     def times(self, n: Any) -> Iterator[int]:
-        spot, count = here(), limited(limits.REPEATS, int(value_of(n, self._stage.scope())))
-        self._stage.agenda.loop(spot, self._loop_text(spot), count)
+        location, count = (
+            caller_location(),
+            check_limit(limits.REPEATS, int(value_of(n, self._stage.scope()))),
+        )
+        self._stage.agenda.loop(location, self._loop_text(location), count)
         return iter(range(count))
 
-    def _loop_text(self, spot: Spot) -> str:
-        return self._stage.line(spot).text.partition(" {")[0]
+    def _loop_text(self, location: SourceLocation) -> str:
+        return self._stage.line(location).text.partition(" {")[0]
 
     # --- expectations --------------------------------------------------------------------------
 
     async def eventually(self, condition: Any, within: Any) -> None:
-        await self._eventually(here(), condition, within)
+        await self._eventually(caller_location(), condition, within)
 
     async def stays(self, condition: Any, seconds: Any) -> None:
-        await self._stays(here(), condition, seconds)
+        await self._stays(caller_location(), condition, seconds)
 
     def always(self, condition: Any) -> None:
-        self._watch(InvariantMonitor(condition, True, self._stage, here()))
+        self._watch(InvariantMonitor(condition, True, self._stage, caller_location()))
 
     def never(self, condition: Any) -> None:
-        self._watch(InvariantMonitor(condition, False, self._stage, here()))
+        self._watch(InvariantMonitor(condition, False, self._stage, caller_location()))
 
     async def expect(self, expectation: Any, window: Window | None = None) -> None:
-        await self._expect(here(), expectation, window)
+        await self._expect(caller_location(), expectation, window)
 
-    async def explore(self, machine: Machine, steps: Any) -> None:
-        spot = here()
-        count = int(limited(limits.REPEATS, number(steps, self._stage.scope())))
-        with self._stage.controls.exploration(spot):
+    async def explore(self, machine: StateMachine, steps: Any) -> None:
+        location = caller_location()
+        count = int(check_limit(limits.REPEATS, number(steps, self._stage.scope())))
+        with self._stage.controls.exploration(location):
             found = await explore(machine, count, self._stage, self._steps)
-        self._stage.judged(spot, f"explore {machine.name} for {count} steps", found.verdict())
+        self._stage.judged(location, f"explore {machine.name} for {count} steps", found.verdict())
 
     async def play(
         self, schedule: Schedule, client: Client, at: Any = None, showing: Any = None
     ) -> None:
-        spot = here()
+        location = caller_location()
         words = f"play {schedule.name} over {client.name}"
-        self._tell(spot, words)
+        self._tell(location, words)
         verdict = await self._steps.play(schedule, client, at, showing)
-        self._stage.judged(spot, words, verdict)
+        self._stage.judged(location, words, verdict)
 
     # --- steps as actions ----------------------------------------------------------------------
 
@@ -263,71 +272,81 @@ class Interpreter:
             case "mark":
                 self.mark(step.arguments[0])
             case "eventually":
-                await self._eventually(step.spot, step.arguments[0], options["within"])
+                await self._eventually(step.location, step.arguments[0], options["within"])
             case "stays":
-                await self._stays(step.spot, step.arguments[0], options["seconds"])
+                await self._stays(step.location, step.arguments[0], options["seconds"])
             case "expect":
-                await self._expect(step.spot, step.arguments[0], options["window"])
+                await self._expect(step.location, step.arguments[0], options["window"])
 
     async def _ask(self, step: Step, *, must: bool) -> Expr:
         """Execute a `call`, `http` or `exec` step on every node that it names."""
-        with self._stage.controls.calls_of(step.spot, examined=not must):
+        with self._stage.controls.calls_of(step.location, examined=not must):
             answers = await on_each_node(step, self._stage, partial(self._ask_one, must=must))
         if len(answers) == 1:
             return next(iter(answers.values()))
-        return CommonAnswer(None, None, step.spot, answers)
+        return MultiNodeResult(None, None, step.location, answers)
 
     async def _ask_one(self, step: Step, *, must: bool) -> Expr:
         first, *rest = step.arguments
         if step.kind == "exec":
-            return _known(await self._steps.exec(first, step.options["on"], must=must), step.spot)
+            return _known(
+                await self._steps.exec(first, step.options["on"], must=must), step.location
+            )
         if step.kind == "http":
             options = {"headers": None, "json": NOTHING, "body": None, "timeout": None}
             found = await self._steps.http(first, rest[0], **{**options, **step.options}, must=must)
-            return _known(found, step.spot)
+            return _known(found, step.location)
         on, origin = step.options["on"], step.options.get("origin")
         reply = await self._steps.call(first, rest[0], rest[1:], on, must=must, origin=origin)
         beside = {**reply.fields, "outcome": reply.outcome.value, "error": reply.error}
         if why := why_unsent(first, reply, self._stage):
             agenda, text = self._stage.agenda, step.describe()
-            entry = agenda.omit(step.spot, text, f"`{text}` was never sent: {why}; {UNSENT_HELP}")
+            entry = agenda.omit(
+                step.location, text, f"`{text}` was never sent: {why}; {UNSENT_HELP}"
+            )
             acknowledge = partial(agenda.discard, entry)
-            return UnsentAnswer(None, None, step.spot, beside, acknowledge=acknowledge)
+            return UnsentResult(None, None, step.location, beside, acknowledge=acknowledge)
         if is_not_found(first, rest[0], reply):
             assume = partial(self._steps.assume_absent, first, rest[0], reply)
-            return AbsentAnswer(None, None, step.spot, beside, assume=assume)
+            return AbsentResult(None, None, step.location, beside, assume=assume)
         is_data = reply.value is not None and first.operations[rest[0]].meaning.verb == "read"
-        return (DataAnswer if is_data else Answer)(reply.value, None, step.spot, beside)
+        return (DataResult if is_data else CallResult)(reply.value, None, step.location, beside)
 
     async def _wait_until(self, condition: Any, within: Any) -> None:
-        seconds = limited(limits.TIME_BOUND, number(within, self._stage.scope()))
+        seconds = check_limit(limits.TIME_BOUND, number(within, self._stage.scope()))
         since = self._stage.world.now()
         after, last = await conditions.becomes_true(condition, seconds, self._stage, since)
         if after is None:
             raise not_in_time(last, seconds, since, self._stage)
 
-    async def _eventually(self, spot: Spot | None, condition: Any, within: Any) -> None:
-        seconds = limited(limits.TIME_BOUND, number(within, self._stage.scope()))
+    async def _eventually(
+        self, location: SourceLocation | None, condition: Any, within: Any
+    ) -> None:
+        seconds = check_limit(limits.TIME_BOUND, number(within, self._stage.scope()))
         words = f"eventually within {seconds:g}s {describe(condition)}"
-        with self._stage.controls.check(spot, condition):
+        with self._stage.controls.check(location, condition):
             verdict = await conditions.eventually(condition, seconds, self._stage)
-            self._stage.judged(spot, words, verdict, Concern.LIVENESS)
+            self._stage.judged(location, words, verdict, Concern.LIVENESS)
 
-    async def _stays(self, spot: Spot | None, condition: Any, seconds: Any) -> None:
-        length = limited(limits.DURATION, number(seconds, self._stage.scope()))
-        record = partial(self._stage.judged, spot, f"stays for {length:g}s {describe(condition)}")
-        with self._stage.controls.check(spot, condition):
+    async def _stays(self, location: SourceLocation | None, condition: Any, seconds: Any) -> None:
+        length = check_limit(limits.DURATION, number(seconds, self._stage.scope()))
+        record = partial(
+            self._stage.judged, location, f"stays for {length:g}s {describe(condition)}"
+        )
+        with self._stage.controls.check(location, condition):
             record(await conditions.stays(condition, length, self._stage, cut=record))
 
-    async def _expect(self, spot: Spot | None, expectation: Any, window: Window | None) -> None:
+    async def _expect(
+        self, location: SourceLocation | None, expectation: Any, window: Window | None
+    ) -> None:
         if self._stage.controls.can_skip(expectation):
             return
         words = f"expect {describe(expectation)}"
         words = words if window is None else f"{words} {window}"
         earlier = {name: len(each.history) for name, each in self._stage.called.items()}
-        with self._stage.controls.check(spot, expectation, window):
+        with self._stage.controls.check(location, expectation, window):
             verdict = await evaluate_expectation(expectation, window, self._stage)
-            self._stage.judged(spot, words, verdict, concern_of(expectation))
+            self._stage.judged(location, words, verdict, concern_of(expectation))
         if self._stage.since == -math.inf or is_invariant(expectation):
             return
         calls = [
@@ -341,9 +360,9 @@ class Interpreter:
     def _watch(self, monitor: InvariantMonitor) -> None:
         self._monitors.append((monitor, asyncio.create_task(monitor.watch())))
 
-    def _tell(self, spot: Spot, text: str) -> None:
-        self._stage.tell("step", line=str(self._stage.line(spot)), text=text)
+    def _tell(self, location: SourceLocation, text: str) -> None:
+        self._stage.tell("step", line=str(self._stage.line(location)), text=text)
 
 
-def _known(value: Any, spot: Spot | None) -> Expr:
-    return Known(value, None, spot)
+def _known(value: Any, location: SourceLocation | None) -> Expr:
+    return NamedValue(value, None, location)

@@ -24,9 +24,9 @@ from planc_runtime.faults.active import uninterruptible
 from planc_runtime.faults.injector import FaultInjector
 from planc_runtime.faults.pending_statements import Entry
 from planc_runtime.plan.actions import Action
-from planc_runtime.plan.limits import limited
-from planc_runtime.plan.nouns import Workload
-from planc_runtime.plan.spot import Spot, here
+from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.limit_checks import check_limit
+from planc_runtime.plan.location import SourceLocation, caller_location
 from planc_runtime.workloads import Load
 from planc_vocabulary import limits
 
@@ -40,7 +40,7 @@ class Block:
     def __init__(self, stage: Stage) -> None:
         self._stage = stage
         self._planned: list[tuple[float, tuple[Action, ...]]] = []
-        self._conditions: list[tuple[Any, bool, Spot]] = []
+        self._conditions: list[tuple[Any, bool, SourceLocation]] = []
 
     def at(self, seconds: Any, *actions: Action) -> None:
         self._planned.append((number(seconds, self._stage.scope()), actions))
@@ -49,10 +49,10 @@ class Block:
         self._planned.append((0.0, actions))
 
     def always(self, condition: Any) -> None:
-        self._conditions.append((condition, True, here()))
+        self._conditions.append((condition, True, caller_location()))
 
     def never(self, condition: Any) -> None:
-        self._conditions.append((condition, False, here()))
+        self._conditions.append((condition, False, caller_location()))
 
     async def carry_out(
         self, workloads: Sequence[Workload], seconds: float | None, rate: Any, until: Any = None
@@ -66,7 +66,7 @@ class Block:
         made = {w: await values_for(w, stage, seconds, rate) for w in workloads}
         begun = len(stage.history)
         monitors = [
-            InvariantMonitor(c, wanted, stage, spot) for c, wanted, spot in self._conditions
+            InvariantMonitor(c, wanted, stage, location) for c, wanted, location in self._conditions
         ]
         running = BlockTasks(stage, stage.world.now() + (math.inf if seconds is None else seconds))
         stage.workloads += workloads
@@ -189,7 +189,7 @@ class BlockTasks:
 
 
 def _step(action: Action, stage: Stage) -> dict[str, str]:
-    line = stage.line(action.spot)
+    line = stage.line(action.location)
     return {"line": str(line), "text": action.describe()}
 
 
@@ -203,5 +203,5 @@ async def block(
     # `--stretch` lengthens the block, but it scales neither `at` times nor `until` deadlines.
     stretch = stage.options.stretch if until is None else 1.0
     length = None if seconds is None else number(seconds, stage.scope()) * stretch
-    limited(limits.DURATION if until is None else limits.TIME_BOUND, length or 0.0)
+    check_limit(limits.DURATION if until is None else limits.TIME_BOUND, length or 0.0)
     await collected.carry_out(workloads, length, rate, until)

@@ -13,7 +13,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.clients.outcome import NoAnswer
+from planc_runtime.clients.errors import NoAnswer
 from planc_runtime.clients.spec import ClientSpec
 from planc_runtime.clients.sql import DRIVER, SqlWire, driver_of
 from planc_runtime.engine.scenario_folder import FILES, FILES_VARIABLE
@@ -25,7 +25,7 @@ from planc_runtime.errors import CannotRun, NotSupported, StepFailed
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.backend import HOST, CanExec, HostCommand, RunsUserCodeInProcess
-from planc_runtime.plan.nouns import Service
+from planc_runtime.plan.entities import Service
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -72,7 +72,7 @@ class UserCode:
             except CannotRun as missing:
                 if client.over == "sql":
                     driver = client.python.partition(":")[0].partition(".")[0]
-                    missing.spot = client.spot
+                    missing.location = client.location
                     missing.help = f"client {client.name!r} needs it: pip install {driver}"
                 raise
         for reference in named.functions:

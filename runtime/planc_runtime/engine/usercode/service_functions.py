@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from planc_runtime.plan.needs import Needs, needs_of
-from planc_runtime.plan.nouns import Service
+from planc_runtime.plan.entities import Service
 from planc_runtime.plan.requests import Python
 from planc_runtime.plan.scenario import ScenarioDeclaration
+from planc_runtime.plan.scenario_requirements import ScenarioRequirements, requirements_of
 
 
-def named_by(declaration: ScenarioDeclaration) -> Needs:
+def named_by(declaration: ScenarioDeclaration) -> ScenarioRequirements:
     """Return the clients over python and the functions that the scenario itself uses."""
-    return needs_of(declaration.body)
+    return requirements_of(declaration.body)
 
 
 def probe_functions(service: Service) -> list[str]:

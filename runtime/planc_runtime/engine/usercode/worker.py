@@ -19,7 +19,7 @@ from pathlib import Path
 from random import Random
 from typing import Any, NamedTuple
 
-from planc_runtime.clients.outcome import NotSent
+from planc_runtime.clients.errors import NotSent
 from planc_runtime.clients.python import PythonWire
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec
 from planc_runtime.engine.overload.detector import OverloadMonitor, busy_process

@@ -12,7 +12,7 @@ from collections.abc import Awaitable, Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any, NoReturn, Protocol, runtime_checkable
 
-from planc_runtime.clients.outcome import NoAnswer, NotSent
+from planc_runtime.clients.errors import NoAnswer, NotSent
 from planc_runtime.engine.nodes.snapshots import RemoteObject
 from planc_runtime.engine.usercode import serialization
 from planc_runtime.engine.usercode.pickle_references import (

@@ -15,19 +15,19 @@ from planc_runtime.engine.verdicts.overload_correction import check_with_correct
 from planc_runtime.engine.verdicts.window_checks import condition_in_window
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
-from planc_runtime.plan.answers import per_node
+from planc_runtime.plan.call_results import per_node
+from planc_runtime.plan.compound_expr import Both, Either, Negate
 from planc_runtime.plan.expectations import (
     AcknowledgedWrites,
     HistoryIs,
     IllegalRefused,
-    Judged,
     Near,
     NoLogLine,
     NotSlower,
     Reached,
+    RunExpectation,
 )
 from planc_runtime.plan.expr import Binary, Expr, describe
-from planc_runtime.plan.forms import Both, Either, Negate
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -70,7 +70,7 @@ async def evaluate_expectation(expectation: Any, window: Window | None, stage: S
 
 def needs_checker(thing: Any) -> bool:
     """Return whether an expression refers to the run as a whole."""
-    return isinstance(thing, Judged) or (
+    return isinstance(thing, RunExpectation) or (
         isinstance(thing, Expr) and any(needs_checker(part) for part in thing.parts())
     )
 

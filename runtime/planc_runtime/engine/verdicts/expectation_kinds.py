@@ -14,8 +14,8 @@ from planc_runtime.errors import StepFailed
 from planc_runtime.history.judged import judged_operation
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern
-from planc_runtime.plan.answers import CommonAnswer, DataAnswer
-from planc_runtime.plan.endings import Ends
+from planc_runtime.plan.call_conditions import CallCondition
+from planc_runtime.plan.call_results import DataResult, MultiNodeResult
 from planc_runtime.plan.expectations import (
     AcknowledgedWrites,
     HistoryIs,
@@ -81,7 +81,7 @@ def compares_data(expectation: Any, calls: Sequence[Operation]) -> bool:
     `calls` are the operations that the expectation itself has sent.
     """
     match expectation:
-        case Ends(has=Binary(symbol="==") as has) if any(map(_is_value, has.parts())):
+        case CallCondition(has=Binary(symbol="==") as has) if any(map(_is_value, has.parts())):
             sent = map(judged_operation, calls)
             return bool(calls) and all(o.f == "read" and o.value is not None for o in sent)
         case Binary(symbol="=="):
@@ -94,9 +94,9 @@ def _is_value(side: Expr) -> bool:
 
 
 def _is_data(side: Expr) -> bool:
-    if isinstance(side, CommonAnswer):
+    if isinstance(side, MultiNodeResult):
         return all(map(_is_data, side.parts()))
-    return isinstance(side, DataAnswer)
+    return isinstance(side, DataResult)
 
 
 def refuses_service(wanted: Binary) -> bool:

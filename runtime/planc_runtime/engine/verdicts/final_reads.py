@@ -34,7 +34,7 @@ from planc_runtime.history.judged import judged_operation
 from planc_runtime.history.operation import Operation as Recorded
 from planc_runtime.interfaces.client import Connection
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.nouns import Client, Operation, Workload
+from planc_runtime.plan.entities import Client, Operation, Workload
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage

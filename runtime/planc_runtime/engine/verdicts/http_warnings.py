@@ -10,8 +10,8 @@ from planc_runtime.clients.bodies import TRUNCATED
 from planc_runtime.history.absent import NOT_THERE
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.verdict import Concern
-from planc_runtime.plan.nouns import Workload
-from planc_runtime.plan.responses import UNDECODABLE
+from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.undecodable_body import UNDECODABLE
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage

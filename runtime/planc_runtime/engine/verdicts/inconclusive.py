@@ -15,7 +15,7 @@ from planc_runtime.history.windows import SETTLE
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.sql_row import NO_COLUMN
-from planc_runtime.plan.needs import names_in
+from planc_runtime.plan.scenario_requirements import names_in
 from planc_runtime.workloads import Load
 
 if TYPE_CHECKING:
@@ -56,7 +56,7 @@ def reasons(stage: Stage) -> Iterator[str]:
 def _omissions(stage: Stage) -> Iterator[str]:
     """Yield a sentence for each statement that was not executed, or only in part."""
     for entry in stage.agenda.omitted():
-        yield f"{stage.line(entry.spot)}: {entry.reason}"
+        yield f"{stage.line(entry.location)}: {entry.reason}"
 
 
 def _nothing_evaluated(stage: Stage) -> Iterator[str]:

@@ -11,8 +11,8 @@ from planc_runtime.history.history import History
 from planc_runtime.history.judged import judged_operation
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
-from planc_runtime.plan.library import declared
-from planc_runtime.plan.nouns import Client
+from planc_runtime.plan.entities import Client
+from planc_runtime.plan.library_loader import declared
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage

@@ -13,8 +13,8 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals, Timeline, Window
 from planc_runtime.plan.expectations import NoLogLine, Reached
 from planc_runtime.plan.expr import value_of
+from planc_runtime.plan.node_targets import nodes_in
 from planc_runtime.plan.scope import Missing
-from planc_runtime.plan.targets import nodes_in
 
 if TYPE_CHECKING:
     from planc_runtime.engine.nodes.node import ClusterNode

@@ -26,8 +26,8 @@ from planc_runtime.plan.expectations import (
     Near,
 )
 from planc_runtime.plan.expr import Binary, describe, value_of
+from planc_runtime.plan.node_targets import nodes_in
 from planc_runtime.plan.scope import Missing
-from planc_runtime.plan.targets import nodes_in
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage

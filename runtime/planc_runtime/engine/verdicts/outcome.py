@@ -26,10 +26,10 @@ from planc_runtime.history.arrivals import Noted
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.interfaces.backend import HasRemarks, ReportsBreakage, ReportsUnsupported
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.sourcemap import PlanLine, locate, statements_after, statements_of
-from planc_runtime.plan.spot import Spot
 from planc_runtime.results.summary import (
     ExpectationSummary,
     NodeSummary,
@@ -80,7 +80,7 @@ def initial_summary(
         test=test.name,
         params={name: plain(value, scope) for name, value in parameters.items()},
         units=dict(declaration.units),
-        line=str(locate(declaration.spot, plan.source)) if declaration.spot else "",
+        line=str(locate(declaration.location, plan.source)) if declaration.location else "",
         backend=options.backend,
         seed=seed,
         simulator=replay_command.simulator_version(declaration, options),
@@ -94,10 +94,10 @@ def initial_summary(
         catches=list(declaration.catches),
     )
     code = declaration.body.__code__
-    spot = Spot(code.co_filename, code.co_firstlineno)
+    location = SourceLocation(code.co_filename, code.co_firstlineno)
     summary.statements = [
         StatementSummary(line=str(line), text=line.text)
-        for line in statements_of(spot, plan.source)
+        for line in statements_of(location, plan.source)
     ]
     summary.replay = replay_command.command(summary, options.stretch)
     return summary
@@ -117,10 +117,10 @@ def record_error(
     """
     if summary.verdict not in (ScenarioVerdict.INTERRUPTED, ScenarioVerdict.PASSED):
         return
-    spot = _body_spot(trouble, declaration)
+    location = _body_spot(trouble, declaration)
     # A block executes when the body leaves it, so the error's own location is more precise.
-    own = trouble.spot if isinstance(trouble, PlancError) else None
-    own = own if isinstance(own, Spot) else spot
+    own = trouble.location if isinstance(trouble, PlancError) else None
+    own = own if isinstance(own, SourceLocation) else location
     where = None if own is None else locate(own, declaration.plan.source)
     match trouble:
         case NotInstalled():
@@ -139,10 +139,10 @@ def record_error(
             summary.because = f"planc itself failed: {said}"
         case _:
             summary.because = f"the run was interrupted ({type(trouble).__name__})"
-    if spot is not None:
+    if location is not None:
         summary.not_reached = [
             StatementSummary(line=str(line), text=line.text)
-            for line in statements_after(spot, declaration.plan.source)
+            for line in statements_after(location, declaration.plan.source)
         ]
 
 
@@ -152,8 +152,12 @@ def _skip(summary: ScenarioSummary, cause: NotSupported, because: str) -> None:
 
 
 def locate_scenario(declaration: ScenarioDeclaration) -> PlanLine:
-    spot = declaration.spot
-    return locate(spot, declaration.plan.source) if spot else PlanLine(declaration.plan.source, 0)
+    location = declaration.location
+    return (
+        locate(location, declaration.plan.source)
+        if location
+        else PlanLine(declaration.plan.source, 0)
+    )
 
 
 def _ended_step(summary: ScenarioSummary, trouble: PlancError, line: PlanLine) -> None:
@@ -173,12 +177,12 @@ def _ended_step(summary: ScenarioSummary, trouble: PlancError, line: PlanLine) -
     )
 
 
-def _body_spot(trouble: BaseException, declaration: ScenarioDeclaration) -> Spot | None:
+def _body_spot(trouble: BaseException, declaration: ScenarioDeclaration) -> SourceLocation | None:
     """Return the line of the scenario body that an exception passed through."""
     code = declaration.body.__code__
     for frame, line in traceback.walk_tb(trouble.__traceback__):
         if frame.f_code is code:
-            return Spot(code.co_filename, line)
+            return SourceLocation(code.co_filename, line)
     # Before Python 3.11.4, a timeout has the cancellation as its context rather than its cause.
     behind = trouble.__cause__ or trouble.__context__
     return None if behind is None else _body_spot(behind, declaration)
@@ -275,7 +279,7 @@ def fill_in(stage: Stage) -> None:
     if isinstance(stage.world, HasRemarks):
         summary.remarks = list(dict.fromkeys((*summary.remarks, *stage.world.remarks)))
     summary.not_executed = [
-        OmissionSummary(line=str(stage.line(entry.spot)), text=entry.text, reason=entry.reason)
+        OmissionSummary(line=str(stage.line(entry.location)), text=entry.text, reason=entry.reason)
         for entry in stage.agenda.omitted()
     ]
     loads = [load for block in stage.blocks for load in block.loads]

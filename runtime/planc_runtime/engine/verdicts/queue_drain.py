@@ -17,8 +17,8 @@ from planc_runtime.engine.verdicts.final_reads import endpoints_of
 from planc_runtime.history.judged import judged_form
 from planc_runtime.history.operation import Operation as Recorded
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.plan.library import declared
-from planc_runtime.plan.nouns import Client, Operation, Workload
+from planc_runtime.plan.entities import Client, Operation, Workload
+from planc_runtime.plan.library_loader import declared
 from planc_runtime.workloads.arguments import told
 
 if TYPE_CHECKING:

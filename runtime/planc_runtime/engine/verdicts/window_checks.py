@@ -11,13 +11,13 @@ from planc_runtime.history.absent import with_absences
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import NO_RESPONSE, Timeline, Window
+from planc_runtime.plan.builtin_functions import CountBy
+from planc_runtime.plan.entities import Cluster, Mock
 from planc_runtime.plan.expectations import HistoryOf
-from planc_runtime.plan.expr import Expr, Known, describe, evaluate
-from planc_runtime.plan.functions import CountBy
+from planc_runtime.plan.expr import Expr, NamedValue, describe, evaluate
+from planc_runtime.plan.node_targets import InRole, OneNode
 from planc_runtime.plan.nodeset import NodeSet
-from planc_runtime.plan.nouns import Cluster, Mock
 from planc_runtime.plan.scope import Missing
-from planc_runtime.plan.targets import InRole, OneNode
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -74,7 +74,7 @@ def _reads_nodes(condition: Any) -> bool:
     """Return whether a condition depends on the running system, and not only on recorded values."""
     return any(
         isinstance(part, Cluster | Mock | OneNode | InRole | CountBy)
-        or (isinstance(part, Known) and isinstance(part.known, NodeSet))
+        or (isinstance(part, NamedValue) and isinstance(part.known, NodeSet))
         for part in _parts(condition)
     )
 

@@ -12,41 +12,41 @@ from dataclasses import replace
 from itertools import zip_longest
 from typing import Any
 
+from planc_runtime.plan.compound_expr import Both, Call, Negate
 from planc_runtime.plan.expr import Binary, Expr, Field, Var, describe, value_of
-from planc_runtime.plan.forms import Both, Call, Negate
 from planc_runtime.plan.nodeset import Each, NodeSet
 from planc_runtime.plan.scope import Missing, Scope
-from planc_runtime.plan.show import show
+from planc_runtime.plan.value_text import show
 
 _SHORT = 60
 """Length in characters up to which a value is shown whole instead of as a difference."""
-_NAMED = 5
+_MAX_LISTED = 5
 """Maximum number of listed elements that only one side has."""
-_BEFORE = 10
+_CONTEXT_CHARS = 10
 """Number of characters of a string that are shown before its first difference."""
 _ABSENT = object()
 
 
-def witnessed(condition: Expr, scope: Scope) -> Iterator[str]:
+def evidence_lines(condition: Expr, scope: Scope) -> Iterator[str]:
     """Yield the values of a condition's operands. For long values, yield only their difference."""
     if isinstance(condition, Both | Negate):
         for part in condition.parts():
-            yield from witnessed(part, scope)
+            yield from evidence_lines(part, scope)
         return
-    lines, told = list(condition.witness(scope)), None
+    lines, summary = list(condition.witness(scope)), None
     if any(len(line) > _SHORT for line in lines):
         with contextlib.suppress(Missing):
             match condition:
                 case Binary(symbol="==" | "!="):
-                    told = _of_sides(condition, scope)
+                    summary = _diff_operands(condition, scope)
                 case Call(name="same", arguments=(listed,)):
-                    told = _of_all(listed, scope)
-    yield from [told] if told else lines
+                    summary = _diff_list(listed, scope)
+    yield from [summary] if summary else lines
 
 
-def _of_sides(compared: Binary, scope: Scope) -> str | None:
+def _diff_operands(compared: Binary, scope: Scope) -> str | None:
     left, right = value_of(compared.left, scope), value_of(compared.right, scope)
-    if not _of_one_form(left, right) or not _any_long(left, right):
+    if not _same_shape(left, right) or not _any_long(left, right):
         return None
     one, other = _name(compared.left, "(left side)"), _name(compared.right, "(right side)")
     if left == right:
@@ -54,7 +54,7 @@ def _of_sides(compared: Binary, scope: Scope) -> str | None:
     return _difference(one, left, other, right)
 
 
-def _of_all(listed: Any, scope: Scope) -> str | None:
+def _diff_list(listed: Any, scope: Scope) -> str | None:
     values = value_of(listed, scope)
     if not isinstance(values, list | tuple) or not _any_long(values):
         return None
@@ -93,7 +93,7 @@ def _any_long(*values: Any) -> bool:
     return any(len(show(value)) > _SHORT for value in values)
 
 
-def _of_one_form(left: Any, right: Any) -> bool:
+def _same_shape(left: Any, right: Any) -> bool:
     forms = (Mapping, list, tuple, str)
     return any(isinstance(left, form) and isinstance(right, form) for form in forms)
 
@@ -110,7 +110,7 @@ def _difference(one: str, left: Any, other: str, right: Any) -> str:
     if isinstance(left, str) and isinstance(right, str) and _any_long(left, right):
         letters = enumerate(zip(left, right, strict=False))
         at = next((at for at, (a, b) in letters if a != b), min(len(left), len(right)))
-        left, right = _from(left, at), _from(right, at)
+        left, right = _suffix_at(left, at), _suffix_at(right, at)
         notes.insert(0, f"they differed from character {at + 1:,} on")
     here, there = ("not there" if each is _ABSENT else show(each) for each in (left, right))
     if here == there:
@@ -136,14 +136,14 @@ def _notes(one: str, left: Any, other: str, right: Any) -> list[str]:
         notes.append(f"{one} had a length of {len(left):,} and {other} of {len(right):,}")
     if sum(here != there for _, here, there in _pairs(left, right)) == 1:
         return notes
-    sides = ((one, _surplus(left, right)), (other, _surplus(right, left)))
+    sides = ((one, _extra_elements(left, right)), (other, _extra_elements(right, left)))
     notes += [f"only {name} had {surplus}" for name, surplus in sides if surplus]
     if lists and not notes:
         return [f"{one} and {other} had the same elements in another order"]
     return notes
 
 
-def _surplus(values: Any, others: Any) -> str:
+def _extra_elements(values: Any, others: Any) -> str:
     """List the elements that occur more often in `values` than in `others`."""
     left = Counter(map(_frozen, others))
     found = []
@@ -152,8 +152,8 @@ def _surplus(values: Any, others: Any) -> str:
             left[key] -= 1
         else:
             found.append(("another " if key in left else "", value))
-    more = f" and {len(found) - _NAMED:,} more" if len(found) > _NAMED else ""
-    return ", ".join(word + _brief(show(value)) for word, value in found[:_NAMED]) + more
+    more = f" and {len(found) - _MAX_LISTED:,} more" if len(found) > _MAX_LISTED else ""
+    return ", ".join(word + _brief(show(value)) for word, value in found[:_MAX_LISTED]) + more
 
 
 def _frozen(value: Any) -> Hashable:
@@ -167,9 +167,9 @@ def _frozen(value: Any) -> Hashable:
     return type(value).__name__, show(value)
 
 
-def _from(text: str, at: int) -> str:
+def _suffix_at(text: str, at: int) -> str:
     """Drop the common prefix of two strings. The end of a message often contains the cause."""
-    start = max(0, at - _BEFORE)
+    start = max(0, at - _CONTEXT_CHARS)
     return ("…" if start else "") + text[start:]
 
 

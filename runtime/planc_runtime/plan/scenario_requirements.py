@@ -12,13 +12,13 @@ from dataclasses import dataclass
 from types import CodeType, FunctionType
 from typing import Any
 
-from planc_runtime.plan.nouns import Client, Machine, Workload
+from planc_runtime.plan.entities import Client, StateMachine, Workload
 
-_SAID = "planc_needs"
+_ATTRIBUTE = "planc_needs"
 
 
 @dataclass(frozen=True, slots=True)
-class Needs:
+class ScenarioRequirements:
     words: tuple[str, ...] = ()
     """Functions of `planc_runtime.api`: faults, and measures that are read from the nodes."""
     functions: tuple[str, ...] = ()
@@ -27,17 +27,19 @@ class Needs:
     """Clients that are declared `over python`."""
 
 
-def say(body: Callable[..., Any], words: Sequence[str], python: Sequence[str | Client]) -> None:
+def declare_requirements(
+    body: Callable[..., Any], words: Sequence[str], python: Sequence[str | Client]
+) -> None:
     """Attach the requirements that a generated module declares to a scenario's body."""
     functions = tuple(each for each in python if isinstance(each, str))
     clients = tuple(each for each in python if isinstance(each, Client))
-    setattr(body, _SAID, Needs(tuple(words), functions, clients))
+    setattr(body, _ATTRIBUTE, ScenarioRequirements(tuple(words), functions, clients))
 
 
-def needs_of(body: Callable[..., Any]) -> Needs:
+def requirements_of(body: Callable[..., Any]) -> ScenarioRequirements:
     """Return the declared or inferred requirements of a scenario's body."""
-    said = getattr(body, _SAID, None)
-    return said if isinstance(said, Needs) else _read_off(body)
+    declared = getattr(body, _ATTRIBUTE, None)
+    return declared if isinstance(declared, ScenarioRequirements) else _infer_from_bytecode(body)
 
 
 def names_in(body: Callable[..., Any]) -> set[str]:
@@ -52,22 +54,22 @@ def strings_in(body: Callable[..., Any]) -> set[str]:
     return {each for code in codes for each in code.co_consts if isinstance(each, str)}
 
 
-def _read_off(body: Callable[..., Any]) -> Needs:
+def _infer_from_bytecode(body: Callable[..., Any]) -> ScenarioRequirements:
     words: dict[str, None] = {}
     functions: dict[str, None] = {}
     clients: dict[Client, None] = {}
     names = body.__globals__
     for code in _codes(body.__code__, names, set()):
-        words.update(dict.fromkeys(_called_of_planc(code)))
+        words.update(dict.fromkeys(_api_names(code)))
         functions.update(dict.fromkeys(_functions(code)))
         for name in code.co_names:
             match names.get(name):
                 case Client() as client:
                     clients[client] = None
-                case Workload(client=client) | Machine(client=client):
+                case Workload(client=client) | StateMachine(client=client):
                     clients[client] = None
     python = tuple(client for client in clients if client.python is not None)
-    return Needs(tuple(words), tuple(functions), python)
+    return ScenarioRequirements(tuple(words), tuple(functions), python)
 
 
 def _codes(code: CodeType, names: dict[str, Any], seen: set[CodeType]) -> Iterator[CodeType]:
@@ -85,7 +87,7 @@ def _codes(code: CodeType, names: dict[str, Any], seen: set[CodeType]) -> Iterat
             yield from _codes(used.__code__, names, seen)
 
 
-def _called_of_planc(code: CodeType) -> Iterator[str]:
+def _api_names(code: CodeType) -> Iterator[str]:
     """Yield the attributes that the code loads from `planc`, ignoring those of other objects."""
     owner = ""
     for instruction in dis.get_instructions(code):

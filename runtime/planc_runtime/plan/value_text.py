@@ -36,10 +36,10 @@ def as_text(value: Any) -> str:
 
 
 def _as_json(value: Any) -> str:
-    return json.dumps(value, ensure_ascii=False, default=_foreign)
+    return json.dumps(value, ensure_ascii=False, default=_json_default)
 
 
-def _foreign(value: Any) -> str:
+def _json_default(value: Any) -> str:
     """Format a value that JSON cannot encode: a node by its name, anything else with `repr`."""
     if isinstance(value, NodeSet | bytes):
         return as_text(value)

@@ -10,7 +10,7 @@ from planc_vocabulary.limits import Limit
 Number = TypeVar("Number", int, float)
 
 
-def limited(limit: Limit, value: Number) -> Number:
+def check_limit(limit: Limit, value: Number) -> Number:
     """Return the value. Raises CannotRun if it breaks the limit."""
     if message := limit.violation(value):
         raise CannotRun(message, help=limit.fix)

@@ -16,10 +16,10 @@ from json.encoder import encode_basestring_ascii as quoted
 from typing import Any
 
 from planc_runtime.interfaces.http_headers import Headers
-from planc_runtime.plan.expr import BINARY, Binary, Expr, Field, Known, Var, value_of
-from planc_runtime.plan.forms import Both, Call, Either, IfElse, Items, Negate, Record, Text
-from planc_runtime.plan.scope import Scope, View
-from planc_runtime.plan.show import as_text
+from planc_runtime.plan.compound_expr import Both, Call, Either, IfElse, Items, Negate, Record, Text
+from planc_runtime.plan.expr import BINARY, Binary, Expr, Field, NamedValue, Var, value_of
+from planc_runtime.plan.scope import Scope, SystemView
+from planc_runtime.plan.value_text import as_text
 
 Names = Any
 """A mapping from names to values, or a tuple of values; see `ExprCompiler.positions`."""
@@ -29,31 +29,31 @@ _LEAF = "\ue000-{}-\ue000"
 _LEAVES = re.compile(r'"\\ue000-\d+-\\ue000"')
 
 
-class NotQuick(Exception):
+class NotCompilable(Exception):
     """The expression has a form that only tree evaluation supports."""
 
 
 @dataclass(slots=True)
-class Quick:
+class ExprCompiler:
     """Compiles expressions to closures, and collects the names that they use."""
 
-    looks: set[str] = field(default_factory=set)
-    places: Mapping[str, int] | None = None
+    used_names: set[str] = field(default_factory=set)
+    positions: Mapping[str, int] | None = None
     """The index of each name, if the closures take a tuple instead of a mapping."""
 
     @classmethod
-    def of_arguments(cls, parameters: Sequence[str]) -> Quick:
+    def of_arguments(cls, parameters: Sequence[str]) -> ExprCompiler:
         """Return a compiler for closures that take an operation's arguments as a tuple."""
-        return cls(places={name: place for place, name in enumerate(parameters)})
+        return cls(positions={name: place for place, name in enumerate(parameters)})
 
     def function(self, thing: Any) -> Function:
         """Compile an expression. Raises NotCompilable for an unsupported form."""
         if not isinstance(thing, Expr):
             return lambda names: thing
         # Dispatch on the exact type, because a subclass may have different semantics.
-        make = _FORMS.get(type(thing))
+        make = _COMPILERS.get(type(thing))
         if make is None:
-            raise NotQuick
+            raise NotCompilable
         return make(self, thing)
 
     def json(self, literal: Any) -> Callable[[Names], bytes]:
@@ -66,7 +66,7 @@ class Quick:
             return lambda names: whole
         parts = list(zip(leaves, others, strict=True))
         if len(parts) == 1:
-            return _with_one(first, *parts[0])
+            return _single_leaf_encoder(first, *parts[0])
 
         def write(names: Names) -> bytes:
             made = first
@@ -94,11 +94,11 @@ class Quick:
 
     # One method per supported expression type follows.
 
-    def _known(self, expr: Known) -> Function:
+    def _known(self, expr: NamedValue) -> Function:
         return self.function(expr.known)
 
     def _var(self, expr: Var) -> Function:
-        place = self._place(expr.name)
+        place = self._position(expr.name)
 
         def get(names: Names) -> Any:
             value = names[place]
@@ -108,21 +108,21 @@ class Quick:
 
         return get
 
-    def _place(self, name: str) -> Any:
+    def _position(self, name: str) -> Any:
         """Return the key or index under which a name's value is found."""
-        self.looks.add(name)
-        if self.places is None:
+        self.used_names.add(name)
+        if self.positions is None:
             return name
-        if name not in self.places:
-            raise NotQuick
-        return self.places[name]
+        if name not in self.positions:
+            raise NotCompilable
+        return self.positions[name]
 
     def _field(self, expr: Field) -> Function:
         owner = self.function(expr.owner)
         key: Any = expr.key
         kind: Any = dict if isinstance(key, str) else list
         if isinstance(key, Expr) or not isinstance(key, str | int):
-            raise NotQuick
+            raise NotCompilable
 
         if isinstance(key, str) and type(expr.owner) is Var:
             return self._field_of_name(expr.owner.name, key)
@@ -137,7 +137,7 @@ class Quick:
 
     def _field_of_name(self, name: str, key: str) -> Function:
         """Compile `name.field`, the most common form, into a single closure."""
-        place = self._place(name)
+        place = self._position(name)
 
         def get(names: Names) -> Any:
             value = names[place]
@@ -175,7 +175,7 @@ class Quick:
 
     def _call(self, expr: Call) -> Function:
         if expr.wants_scope:
-            raise NotQuick
+            raise NotCompilable
         arguments, function = (
             [self.function(argument) for argument in expr.arguments],
             expr.function,
@@ -183,7 +183,7 @@ class Quick:
         return lambda names: function(*[argument(names) for argument in arguments])
 
 
-def _with_one(first: str, leaf: Function, after: str) -> Callable[[Names], bytes]:
+def _single_leaf_encoder(first: str, leaf: Function, after: str) -> Callable[[Names], bytes]:
     """Return a JSON encoder for the common case of exactly one embedded expression."""
 
     def write(names: Names) -> bytes:
@@ -195,29 +195,31 @@ def _with_one(first: str, leaf: Function, after: str) -> Callable[[Names], bytes
     return write
 
 
-_FORMS: dict[type, Callable[[Quick, Any], Function]] = {
-    Known: Quick._known,
-    Var: Quick._var,
-    Field: Quick._field,
-    Binary: Quick._binary,
-    Text: Quick._text,
-    Both: Quick._both,
-    Either: Quick._either,
-    Negate: Quick._negate,
-    IfElse: Quick._if_else,
-    Call: Quick._call,
+_COMPILERS: dict[type, Callable[[ExprCompiler, Any], Function]] = {
+    NamedValue: ExprCompiler._known,
+    Var: ExprCompiler._var,
+    Field: ExprCompiler._field,
+    Binary: ExprCompiler._binary,
+    Text: ExprCompiler._text,
+    Both: ExprCompiler._both,
+    Either: ExprCompiler._either,
+    Negate: ExprCompiler._negate,
+    IfElse: ExprCompiler._if_else,
+    Call: ExprCompiler._call,
 }
 
 
-def unguarded(expression: Any) -> Function | None:
+def compile_unguarded(expression: Any) -> Function | None:
     """Compile an expression without the fallback to the tree. Returns None if it is unsupported."""
     try:
-        return Quick().function(expression)
-    except NotQuick:
+        return ExprCompiler().function(expression)
+    except NotCompilable:
         return None
 
 
-def bound(expression: Any, view: View | None) -> tuple[Function, frozenset[str] | None]:
+def compile_expr(
+    expression: Any, view: SystemView | None
+) -> tuple[Function, frozenset[str] | None]:
     """Compile an expression with a fallback to the tree, and return the names that it uses.
 
     The set of names is None if the expression cannot be compiled.
@@ -226,10 +228,10 @@ def bound(expression: Any, view: View | None) -> tuple[Function, frozenset[str] 
     def slow(names: Names) -> Any:
         return value_of(expression, Scope(names, view))
 
-    quick = Quick()
+    quick = ExprCompiler()
     try:
         fast = quick.function(expression)
-    except NotQuick:
+    except NotCompilable:
         return slow, None
 
     def value(names: Names) -> Any:
@@ -238,4 +240,4 @@ def bound(expression: Any, view: View | None) -> tuple[Function, frozenset[str] 
         except Exception:
             return slow(names)
 
-    return value, frozenset(quick.looks)
+    return value, frozenset(quick.used_names)

@@ -6,12 +6,12 @@ from collections.abc import Mapping
 from typing import Any
 
 from planc_runtime.plan.nodeset import NodeSet
-from planc_runtime.plan.show import show
+from planc_runtime.plan.value_text import show
 
 _EQUALITY = frozenset({"==", "!="})
 
 
-def unlike(symbol: str, left: Any, right: Any) -> str | None:
+def type_mismatch(symbol: str, left: Any, right: Any) -> str | None:
     """Describe why the operands of a comparison have incomparable types, or return None.
 
     None is comparable with every value, because a plan may test whether a value exists.

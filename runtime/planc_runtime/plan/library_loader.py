@@ -10,8 +10,8 @@ from types import ModuleType
 from typing import Any
 
 from planc_runtime.errors import CannotRun
-from planc_runtime.plan.nouns import Client, Service
-from planc_runtime.plan.spot import here
+from planc_runtime.plan.entities import Client, Service
+from planc_runtime.plan.location import caller_location
 
 _NAME = "planc_generated.library_"
 
@@ -22,7 +22,7 @@ def library(path: str) -> Any:
     Each library is loaded once. It is located without `sys.path`, so loading does not depend on
     pytest's import mode or on the location of the generated directory.
     """
-    place = os.path.realpath(os.path.join(os.path.dirname(here().file), path))
+    place = os.path.realpath(os.path.join(os.path.dirname(caller_location().file), path))
     try:
         state = os.stat(place)
     except OSError as error:

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from planc_runtime.plan.actions import Fault
 
 
-def trouble_text(fault: Fault) -> str:
+def fault_text(fault: Fault) -> str:
     """Return a fault in plan syntax."""
     text = FAULTS[fault.kind].told(_values(fault))
     if fault.seconds is not None:

@@ -7,10 +7,10 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.plan.expr import Expr
+from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.requests import Request
 from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.spot import Spot
 from planc_vocabulary import Meaning, by_names
 
 
@@ -24,7 +24,7 @@ class Plan:
     severity: str = "medium"
     about: str = ""
     seed: int | None = None
-    spot: Spot | None = None
+    location: SourceLocation | None = None
     version: int = 1
     """The format version of the generated module."""
     simulator: int | None = None
@@ -79,7 +79,7 @@ class Stop:
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class Plant:
+class PlantedBug:
     """A planted bug that is enabled through the environment, arguments or parameters."""
 
     sentence: str
@@ -114,11 +114,11 @@ class Service:
     setup: Any = None
     user: Any = None
     stop: Stop = Stop()
-    plants: Mapping[str, Plant] = field(default_factory=dict)
+    plants: Mapping[str, PlantedBug] = field(default_factory=dict)
     hooks: Mapping[str, Request] = field(default_factory=dict)
     mortal: bool = False
     """True if its nodes are allowed to exit on their own."""
-    spot: Spot | None = None
+    location: SourceLocation | None = None
     after_ready: Callable[[Expr], Any] | None = None
     """Takes the cluster's first node and returns steps that run once per cluster."""
 
@@ -154,7 +154,7 @@ class Cluster(Expr):
     after_ready: Callable[[Expr], Any] | None = None
 
     def value(self, scope: Scope) -> NodeSet:
-        return scope.seen().cluster(self.name)
+        return scope.system().cluster(self.name)
 
     def describe(self) -> str:
         return self.name
@@ -215,7 +215,7 @@ class Client:
     isolation: Any = None
     tls: ClientTls | None = None
     token: Token | None = None
-    spot: Spot | None = None
+    location: SourceLocation | None = None
     ok_on: tuple[str, ...] = ()
     absent_when: Any = None
     """The condition on a response that means that the key does not exist."""
@@ -249,7 +249,7 @@ class Steps:
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class Described:
+class GeneratorSpec:
     """A source of generated values: `like` or `unlike` a schema, or a `python` generator."""
 
     form: str
@@ -262,7 +262,7 @@ class Values:
 
     low: Any = None
     high: Any = None
-    described: Described | None = None
+    described: GeneratorSpec | None = None
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -279,7 +279,7 @@ class Workload:
     steps: Steps | None = None
     operations: Any = None
     timeout: Any = None
-    spot: Spot | None = None
+    location: SourceLocation | None = None
     nodes: Any = None
     """The target nodes. None means all nodes."""
     processes: Any = 1
@@ -319,7 +319,7 @@ class Mock(Expr):
     port: int | None = None
 
     def value(self, scope: Scope) -> Any:
-        return scope.seen().mock(self.name)
+        return scope.system().mock(self.name)
 
     def describe(self) -> str:
         return self.name
@@ -333,7 +333,7 @@ class Transition:
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class Turn:
+class SessionStep:
     """One query of a database session. `returns` is the result that indicates the anomaly."""
 
     session: str
@@ -344,7 +344,7 @@ class Turn:
 @dataclass(frozen=True, eq=False, slots=True)
 class Interleaving:
     title: str
-    turns: tuple[Turn, ...]
+    turns: tuple[SessionStep, ...]
     given: tuple[Any, ...] = ()
 
 
@@ -357,7 +357,7 @@ class Schedule:
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class Machine:
+class StateMachine:
     name: str
     client: Client
     transitions: tuple[Transition, ...]

@@ -11,10 +11,10 @@ import re
 from typing import Any
 from urllib.parse import quote
 
+from planc_runtime.plan.compound_expr import Text
 from planc_runtime.plan.expr import value_of
-from planc_runtime.plan.forms import Text
 from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.show import as_text
+from planc_runtime.plan.value_text import as_text
 
 _LONE_PERCENT = re.compile(r"%(?![0-9A-Fa-f]{2})")
 _IN_PATH = "/:@!$&'()*+,;=%"
@@ -22,7 +22,7 @@ _IN_QUERY = "/:@!$'()*,;?%"
 _ANYWHERE = _IN_PATH + "?#[]"
 
 
-class Address(Text):
+class UrlTemplate(Text):
     """A string template for a path or URL, whose interpolated values are percent-encoded."""
 
     __slots__ = ()
@@ -31,19 +31,19 @@ class Address(Text):
         made = ""
         for piece in self.pieces:
             if isinstance(piece, str):
-                made += encoded(piece, _ANYWHERE)
+                made += percent_encode(piece, _ANYWHERE)
             else:
                 text = as_text(value_of(piece, scope))
-                made += encoded(text, _safe_after(made, text))
+                made += percent_encode(text, _safe_after(made, text))
         return made
 
 
-def address(thing: Any) -> Any:
+def as_url_template(thing: Any) -> Any:
     """Convert a string template into one that percent-encodes its values."""
-    return Address(thing.pieces) if isinstance(thing, Text) else thing
+    return UrlTemplate(thing.pieces) if isinstance(thing, Text) else thing
 
 
-def encoded(text: str, safe: str) -> str:
+def percent_encode(text: str, safe: str) -> str:
     return quote(_LONE_PERCENT.sub("%25", text), safe=safe, errors="surrogateescape")
 
 

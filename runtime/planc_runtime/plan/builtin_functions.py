@@ -9,12 +9,12 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.interfaces.unit_formatting import show_literal
+from planc_runtime.plan.compound_expr import Call, Text
 from planc_runtime.plan.expr import Expr, Field, Probe, Var, only_expressions, value_of
-from planc_runtime.plan.forms import Call, Text
+from planc_runtime.plan.node_targets import with_port
 from planc_runtime.plan.nodeset import Each, NodeSet, NodeView
 from planc_runtime.plan.scope import Missing, Scope
-from planc_runtime.plan.show import as_text, show
-from planc_runtime.plan.targets import with_port
+from planc_runtime.plan.value_text import as_text, show
 
 
 def _per_node(of_one: Callable[[NodeView], Any], target: Any) -> Any:
@@ -41,7 +41,7 @@ def _distinct(values: Iterable[Any]) -> list[Any]:
     return found
 
 
-def _end(position: int) -> Callable[[Any], Any]:
+def _element_at(position: int) -> Callable[[Any], Any]:
     def of(values: Any) -> Any:
         if not len(values):
             raise Missing("the list is empty")
@@ -62,7 +62,7 @@ def _decode(value: Any) -> Any:
     return None if value is None else b64decode(value).decode(errors="surrogateescape")
 
 
-def _whole(value: Any) -> int:
+def _to_int(value: Any) -> int:
     return int(float(value)) if isinstance(value, str) and "." in value else int(value)
 
 
@@ -109,10 +109,10 @@ def _url(target: Any, port: str | None = None) -> Any:
 
 
 def _scheme(node: NodeView, port: str | None) -> str:
-    return "https" if speaks_tls(node, port) else "http"
+    return "https" if uses_tls(node, port) else "http"
 
 
-def speaks_tls(node: NodeView, port: str | None) -> bool:
+def uses_tls(node: NodeView, port: str | None) -> bool:
     """Return whether a port of a node uses TLS. `port` defaults to the node's only port."""
     return (port or next(iter(node.placement.ports), None)) in node.tls
 
@@ -131,7 +131,7 @@ class CountBy(Expr):
 
     def _most(self, scope: Scope) -> tuple[Any, NodeSet]:
         name = getattr(self.cluster, "name", None) or value_of(self.cluster, scope).nodes[0].cluster
-        return scope.seen().most_seen(name, self.role, self.by, scope.since)
+        return scope.system().most_seen(name, self.role, self.by, scope.since)
 
     def describe(self) -> str:
         return f"count({self.words} by {self.by})"
@@ -199,7 +199,7 @@ def str_(x: Any) -> Expr:
 
 def int_(x: Any) -> Expr:
     """Convert a string or number to an integer."""
-    return Call("int", _whole, (x,))
+    return Call("int", _to_int, (x,))
 
 
 def float_(x: Any) -> Expr:
@@ -219,12 +219,12 @@ def same(x: Any) -> Expr:
 
 def first(x: Any) -> Expr:
     """Return the first value of a list."""
-    return Call("first", _end(0), (x,))
+    return Call("first", _element_at(0), (x,))
 
 
 def last(x: Any) -> Expr:
     """Return the last value of a list."""
-    return Call("last", _end(-1), (x,))
+    return Call("last", _element_at(-1), (x,))
 
 
 def base64(x: Any) -> Expr:

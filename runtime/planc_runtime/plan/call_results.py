@@ -6,12 +6,12 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from planc_runtime.plan.differences import witnessed
-from planc_runtime.plan.endings import Ends
-from planc_runtime.plan.expr import Answer, Expr, Field, Known, subexpressions
-from planc_runtime.plan.forms import Call
+from planc_runtime.plan.call_conditions import CallCondition
+from planc_runtime.plan.compound_expr import Call
+from planc_runtime.plan.expr import CallResult, Expr, Field, NamedValue, subexpressions
 from planc_runtime.plan.scope import Disagreement, Missing, Scope
-from planc_runtime.plan.show import show
+from planc_runtime.plan.value_diff import evidence_lines
+from planc_runtime.plan.value_text import show
 
 _PER_NODE_HELP = (
     "to use the result of each node, loop over the nodes: "
@@ -21,7 +21,7 @@ _PER_NODE_HELP = (
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class UnsentAnswer(Answer):
+class UnsentResult(CallResult):
     """The result of a call that was never sent. Reading `error` acknowledges that failure."""
 
     acknowledge: Callable[[], None] = field(kw_only=True)
@@ -29,11 +29,11 @@ class UnsentAnswer(Answer):
     def part(self, key: Any, scope: Scope) -> Any:
         if key == "error":
             self.acknowledge()
-        return Answer.part(self, key, scope)
+        return CallResult.part(self, key, scope)
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class AbsentAnswer(Answer):
+class AbsentResult(CallResult):
     """The result of a read that got 404. Its value is none, if that status means "absent"."""
 
     assume: Callable[[], None] = field(kw_only=True)
@@ -43,12 +43,12 @@ class AbsentAnswer(Answer):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class DataAnswer(Answer):
+class DataResult(CallResult):
     """The result of a read that found a value."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class CommonAnswer(Known):
+class MultiNodeResult(NamedValue):
     """The result of a step on several nodes. A field has a value only where all nodes agree."""
 
     answers: Mapping[str, Expr] = field(default_factory=dict)
@@ -109,7 +109,7 @@ class OnEachNode(Expr):
             own = replace(scope, responder=node)
             try:
                 holds = self.condition.value(own)
-                seen[node] = list(witnessed(self.condition, own))
+                seen[node] = list(evidence_lines(self.condition, own))
             except Missing as missing:
                 holds, seen[node] = False, [missing.message]
             if not holds:
@@ -120,7 +120,7 @@ class OnEachNode(Expr):
 
 def per_node(condition: Any) -> Any:
     """Apply a condition to each node's result, if it reads the result of a multi-node step."""
-    if not isinstance(condition, Expr) or isinstance(condition, Ends):
+    if not isinstance(condition, Expr) or isinstance(condition, CallCondition):
         return condition
     nodes = dict.fromkeys(_responders(condition))
     # These functions compare values with each other, which one node's result would always satisfy.
@@ -133,5 +133,5 @@ def per_node(condition: Any) -> Any:
 
 def _responders(expression: Expr) -> Iterator[str]:
     for part in subexpressions(expression):
-        if isinstance(part, CommonAnswer):
+        if isinstance(part, MultiNodeResult):
             yield from part.answers

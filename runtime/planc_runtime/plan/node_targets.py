@@ -8,7 +8,7 @@ from typing import Any
 
 from planc_runtime.plan.expr import Expr, describe, only_expressions, value_of
 from planc_runtime.plan.nodeset import NodeSet, NodeView
-from planc_runtime.plan.scope import Missing, Scope, Unseen
+from planc_runtime.plan.scope import Missing, NotObserved, Scope
 
 Target = Expr
 
@@ -26,7 +26,7 @@ def nodes_in(thing: Any, scope: Scope) -> NodeSet:
     raise Missing(f"{describe(thing)} is not a node")
 
 
-def draw(population: Sequence[NodeView], count: int, scope: Scope) -> tuple[NodeView, ...]:
+def sample_nodes(population: Sequence[NodeView], count: int, scope: Scope) -> tuple[NodeView, ...]:
     """Choose up to `count` nodes at random, and return them in cluster order."""
     if scope.rng is None:
         raise Missing("a random choice of nodes is not possible here")
@@ -64,7 +64,7 @@ class InRole(Expr):
 
     def value(self, scope: Scope) -> NodeSet:
         clusters = dict.fromkeys(node.cluster for node in nodes_in(self.cluster, scope))
-        found = [n for name in clusters for n in scope.seen().with_role(name, self.role)]
+        found = [n for name in clusters for n in scope.system().with_role(name, self.role)]
         return NodeSet(tuple(found))
 
     def describe(self) -> str:
@@ -75,7 +75,7 @@ class InRole(Expr):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class TheLeader(InRole):
+class Leader(InRole):
     """`leader(C)`. If several nodes claim the role, the one with the highest term is chosen."""
 
     def value(self, scope: Scope) -> NodeSet:
@@ -95,7 +95,7 @@ def _term(node: NodeView) -> float:
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class Part(Expr):
+class RandomQuorum(Expr):
     """`minority(C)`, `majority(C)`: a random subset of that size."""
 
     cluster: Expr
@@ -105,7 +105,7 @@ class Part(Expr):
         placed = [node for node in nodes_in(self.cluster, scope) if not node.spare]
         majority = len(placed) // 2 + 1
         size = majority if self.which == "majority" else len(placed) - majority
-        return NodeSet(draw(placed, size, scope))
+        return NodeSet(sample_nodes(placed, size, scope))
 
     def describe(self) -> str:
         return f"{self.which}({describe(self.cluster)})"
@@ -115,7 +115,7 @@ class Part(Expr):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class Among(Expr):
+class FilteredNodes(Expr):
     """`nodes(C)`, `running(C)`, `spares(C)`, `zone east of C`."""
 
     cluster: Expr
@@ -148,7 +148,7 @@ class Among(Expr):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class Changed(Expr):
+class ChangedNodes(Expr):
     """`changed(T, "term")`: the nodes whose value has changed since the statement began."""
 
     target: Expr
@@ -158,7 +158,7 @@ class Changed(Expr):
         what, among = str(value_of(self.what, scope)), nodes_in(self.target, scope)
         moments = [(node, node.changes[what]) for node in among if what in node.changes]
         if among.nodes and not moments:
-            raise Unseen(f"no status of {describe(self.target)} has shown a field {what!r}")
+            raise NotObserved(f"no status of {describe(self.target)} has shown a field {what!r}")
         return NodeSet(tuple(node for node, moment in moments if moment > scope.since))
 
     def describe(self) -> str:
@@ -179,7 +179,7 @@ class AnyOf(Expr):
         population = nodes_in(self.target, scope).nodes
         running = [node for node in population if node.running]
         wanted = int(value_of(self.count, scope))
-        chosen = draw(running if len(running) >= wanted else population, wanted, scope)
+        chosen = sample_nodes(running if len(running) >= wanted else population, wanted, scope)
         return NodeSet(chosen, single=wanted == 1 and len(chosen) == 1)
 
     def describe(self) -> str:
@@ -190,7 +190,7 @@ class AnyOf(Expr):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class Several(Expr):
+class NodeGroup(Expr):
     """`each of T` (one after the other, with `every`), `all of T`, `n1, n2`."""
 
     targets: tuple[Expr, ...]
@@ -214,7 +214,7 @@ class Others(Expr):
 
     def value(self, scope: Scope) -> NodeSet:
         clusters = dict.fromkeys(node.cluster for node in scope.taken)
-        everyone = [node for name in clusters for node in scope.seen().cluster(name)]
+        everyone = [node for name in clusters for node in scope.system().cluster(name)]
         return NodeSet(tuple(n for n in everyone if n not in scope.taken))
 
     def describe(self) -> str:
@@ -260,7 +260,7 @@ def node(cluster: Expr, name: str) -> Expr:
 
 def leader(cluster: Expr) -> Expr:
     """Select the leader of a cluster. Evaluation raises Missing if there is none."""
-    return TheLeader(cluster, "leader")
+    return Leader(cluster, "leader")
 
 
 def leaders(cluster: Expr) -> Expr:
@@ -275,32 +275,32 @@ def followers(cluster: Expr) -> Expr:
 
 def minority(cluster: Expr) -> Expr:
     """Select a random minority of the largest possible size."""
-    return Part(cluster, "minority")
+    return RandomQuorum(cluster, "minority")
 
 
 def majority(cluster: Expr) -> Expr:
     """Select a random majority of the smallest possible size."""
-    return Part(cluster, "majority")
+    return RandomQuorum(cluster, "majority")
 
 
 def running(cluster: Expr) -> Expr:
     """Select every running node."""
-    return Among(cluster, "running")
+    return FilteredNodes(cluster, "running")
 
 
 def nodes_of(cluster: Expr) -> Expr:
     """Select every node of a cluster. Spares are included once they run."""
-    return Among(cluster, "nodes")
+    return FilteredNodes(cluster, "nodes")
 
 
 def changed(target: Expr, what: Any) -> Expr:
     """Select the nodes whose role or status field has changed since the statement began."""
-    return Changed(target, what)
+    return ChangedNodes(target, what)
 
 
 def spares(cluster: Expr) -> Expr:
     """Select the nodes that are placed but were not started with the cluster."""
-    return Among(cluster, "spares")
+    return FilteredNodes(cluster, "spares")
 
 
 def any_of(count: Any, target: Expr) -> Expr:
@@ -310,17 +310,17 @@ def any_of(count: Any, target: Expr) -> Expr:
 
 def each(target: Expr) -> Expr:
     """Select the nodes of a target, one at a time."""
-    return Several((target,), "each")
+    return NodeGroup((target,), "each")
 
 
 def all_of(target: Expr) -> Expr:
     """Select the nodes of a target, all at once."""
-    return Several((target,), "all")
+    return NodeGroup((target,), "all")
 
 
 def zone(name: Any, target: Expr) -> Expr:
     """Select the nodes of a target that are in a zone."""
-    return Among(target, "zone", name)
+    return FilteredNodes(target, "zone", name)
 
 
 def others() -> Expr:
@@ -330,4 +330,4 @@ def others() -> Expr:
 
 def group(*targets: Expr) -> Expr:
     """Select the union of several targets."""
-    return Several(targets, "group")
+    return NodeGroup(targets, "group")

@@ -7,19 +7,19 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Literal
 
 from planc_runtime.plan.actions import Action, Step
-from planc_runtime.plan.expr import Expr, Reading, Var, describe, only_expressions, value_of
-from planc_runtime.plan.scope import Missing, Scope, Unseen
+from planc_runtime.plan.expr import AsyncExpr, Expr, Var, describe, only_expressions, value_of
+from planc_runtime.plan.scope import Missing, NotObserved, Scope
 
-Wanted = Literal["ok", "fails", "late", "has"]
+ExpectedOutcome = Literal["ok", "fails", "late", "has"]
 UNSENT_HELP = "remove that cause, or check the call's `error` if it is what you expect"
 
 
 @dataclass(frozen=True, slots=True)
-class Ending:
+class CallOutcome:
     """The outcome of a call, with the details that conditions and evidence need."""
 
     ok: bool
-    told: str
+    summary: str
     """A description for evidence, such as `ended ok` or `answered 503`."""
     late: bool = False
     """True if no response arrived in time."""
@@ -27,7 +27,7 @@ class Ending:
     """The response fields that a condition can use."""
     help: str = ""
     """A suggested fix, shown if the call was expected to succeed."""
-    mistaken: bool = False
+    invalid_request: bool = False
     """True if the request itself was invalid, so the failure is not a rejection by the system."""
     assume_absent: Callable[[], None] | None = None
     """Set if a read got 404, so its `value` is none. Called when a condition relies on that."""
@@ -36,40 +36,40 @@ class Ending:
 
 
 @dataclass(frozen=True, eq=False, slots=True)
-class Ends(Reading):
+class CallCondition(AsyncExpr):
     """A condition that holds if a call has the expected outcome."""
 
     step: Step
-    wanted: Wanted
+    wanted: ExpectedOutcome
     has: Any = None
     """With "has", the condition on the response. It applies to any outcome."""
 
     @property
-    def question(self) -> tuple[str, tuple[Any, ...]]:
+    def query(self) -> tuple[str, tuple[Any, ...]]:
         return "ending", (self.step,)
 
     def value(self, scope: Scope) -> bool:
-        ending = self._ending(scope)
-        holds = self._holds(ending, scope)
-        if ending.unsent and (holds or self.wanted == "late") and not self._asks_why():
-            raise Unseen(f"the call was never sent: {ending.unsent}; {UNSENT_HELP}")
+        outcome = self._outcome(scope)
+        holds = self._holds(outcome, scope)
+        if outcome.unsent and (holds or self.wanted == "late") and not self._inspects_error():
+            raise NotObserved(f"the call was never sent: {outcome.unsent}; {UNSENT_HELP}")
         return holds
 
-    def _asks_why(self) -> bool:
+    def _inspects_error(self) -> bool:
         """Return whether the condition inspects the cause of a failure, and so expects one."""
         return any(_uses(self.has, name) for name in ("error", "errors"))
 
-    def _holds(self, ending: Ending, scope: Scope) -> bool:
+    def _holds(self, outcome: CallOutcome, scope: Scope) -> bool:
         match self.wanted:
             case "ok":
-                return ending.ok
+                return outcome.ok
             case "fails":
-                return not ending.ok and not ending.mistaken
+                return not outcome.ok and not outcome.invalid_request
             case "late":
-                return ending.late
-        if ending.assume_absent is not None and _uses(self.has, "value"):
-            ending.assume_absent()
-        return bool(value_of(self.has, self._inside(scope, ending)))
+                return outcome.late
+        if outcome.assume_absent is not None and _uses(self.has, "value"):
+            outcome.assume_absent()
+        return bool(value_of(self.has, self._inside(scope, outcome)))
 
     def describe(self) -> str:
         ends = {"ok": "", "fails": " fails", "late": " times out", "has": " has "}[self.wanted]
@@ -80,24 +80,24 @@ class Ends(Reading):
 
     def witness(self, scope: Scope) -> Iterator[str]:
         try:
-            ending = self._ending(scope)
+            outcome = self._outcome(scope)
         except Missing as missing:
             yield f"{self.step.describe()}: {missing.message}"
             return
-        yield f"{self.step.describe()} {ending.told}"
-        if ending.help and (self.wanted == "ok" or ending.mistaken):
-            yield ending.help
+        yield f"{self.step.describe()} {outcome.summary}"
+        if outcome.help and (self.wanted == "ok" or outcome.invalid_request):
+            yield outcome.help
         if isinstance(self.has, Expr):
-            yield from self.has.witness(self._inside(scope, ending))
+            yield from self.has.witness(self._inside(scope, outcome))
 
-    def _ending(self, scope: Scope) -> Ending:
-        found = Reading.value(self, scope)
-        assert isinstance(found, Ending)
+    def _outcome(self, scope: Scope) -> CallOutcome:
+        found = AsyncExpr.value(self, scope)
+        assert isinstance(found, CallOutcome)
         return found
 
-    def _inside(self, scope: Scope, ending: Ending) -> Scope:
-        absent = {} if ending.assume_absent is None else {"value": None}
-        return replace(scope, names={**scope.names, **absent, **ending.names})
+    def _inside(self, scope: Scope, outcome: CallOutcome) -> Scope:
+        absent = {} if outcome.assume_absent is None else {"value": None}
+        return replace(scope, names={**scope.names, **absent, **outcome.names})
 
 
 def _uses(condition: Any, name: str) -> bool:
@@ -108,24 +108,24 @@ def _uses(condition: Any, name: str) -> bool:
 
 def succeeds(call: Action) -> Expr:
     """Build the condition that a call ends ok."""
-    return _ends(call, "ok")
+    return _call_condition(call, "ok")
 
 
 def fails(call: Action) -> Expr:
     """Build the condition that a call does not end ok."""
-    return _ends(call, "fails")
+    return _call_condition(call, "fails")
 
 
 def times_out(call: Action) -> Expr:
     """Build the condition that a call times out."""
-    return _ends(call, "late")
+    return _call_condition(call, "late")
 
 
 def answers(call: Action, has: Any) -> Expr:
     """Build a condition on the response to a call."""
-    return _ends(call, "has", has)
+    return _call_condition(call, "has", has)
 
 
-def _ends(call: Action, wanted: Wanted, has: Any = None) -> Expr:
+def _call_condition(call: Action, wanted: ExpectedOutcome, has: Any = None) -> Expr:
     assert isinstance(call, Step)
-    return Ends(call, wanted, has)
+    return CallCondition(call, wanted, has)
