@@ -95,7 +95,8 @@ def test_wrong_options_are_explained(project, planc, command, message):
     assert message in done.err
 
 
-def test_a_campaign_that_tests_nothing_is_not_clean(register, planc):
+def test_a_campaign_that_tests_nothing_is_not_clean(register, planc, monkeypatch):
+    monkeypatch.delenv("PLANC_REQUIRE_SYSTEMS", raising=False)
     missing = """service absent {
       needs binary nosuchd from package "nosuchd"
       command "nosuchd"

@@ -1,3 +1,3 @@
-"""The stored project is a user's: its plans and modules are run in a copy."""
+"""The stored releases are users' projects: tests run copies of them and never collect them."""
 
-collect_ignore = ["first_release"]
+collect_ignore = ["first_release", "second_release"]

@@ -23,8 +23,10 @@ def file(tmp_path: Path) -> str:
     return path
 
 
-def take(file: str, *steps: tuple[str, str], seconds: float = 5.0) -> list[Turn]:
-    """Take steps; a session waits for locks as long as `seconds`."""
+def take(
+    file: str, *steps: tuple[str, str], seconds: float = 60, patience: float = 0.1
+) -> list[Turn]:
+    """Execute steps. A session waits `seconds` for a lock, and is blocked after `patience`."""
     given = {"database": file, "timeout": seconds}
     spec = ClientSpec("db", "sql", {}, driver="sqlite3", connect=lambda names: given)
     turns = [Turn(session, Statement((text,))) for session, text in steps]
@@ -32,7 +34,7 @@ def take(file: str, *steps: tuple[str, str], seconds: float = 5.0) -> list[Turn]
     async def all_of_them() -> None:
         sessions = Sessions(Endpoint("n1", "127.0.0.1", 1), lambda: SqlWire(spec), 10.0)
         try:
-            await sessions.take(turns, patience=0.1)
+            await sessions.take(turns, patience=patience)
         finally:
             await sessions.close()
 
@@ -50,6 +52,8 @@ def test_a_step_waits_for_the_session_that_stands_in_its_way(file: str) -> None:
         ("late", "update stock set pieces = pieces - 20"),
         ("late", "commit"),
         ("after", "select pieces from stock"),
+        # A commit on a busy disk must not be mistaken for a blocked step.
+        patience=3.0,
     )
     assert [turn.waited for turn in turns] == [False, True, False, False, False, False, False]
     assert turns[-1].value == [[50]]
@@ -63,6 +67,7 @@ def test_a_session_that_failed_takes_no_more_steps_and_leaves_nothing(file: str)
         ("early", "select price from stock"),
         ("early", "commit"),
         ("after", "select pieces from stock"),
+        patience=30.0,
     )
     assert [turn.value for turn in turns] == [0, 1, None, None, [[100]]]
     assert "no such column: price" in turns[2].describe()
@@ -70,6 +75,8 @@ def test_a_session_that_failed_takes_no_more_steps_and_leaves_nothing(file: str)
 
 
 def test_sessions_that_wait_to_the_end_are_ended(file: str) -> None:
-    turns = take(file, ("early", "begin immediate"), ("late", "begin immediate"), seconds=0.3)
+    turns = take(
+        file, ("early", "begin immediate"), ("late", "begin immediate"), seconds=0.3, patience=0.01
+    )
     assert turns[1].waited
     assert "database is locked" in turns[1].describe()

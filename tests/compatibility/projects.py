@@ -1,0 +1,31 @@
+"""Helpers that run the current planc in a copy of a stored project."""
+
+import json
+import sqlite3
+import subprocess
+import sys
+from contextlib import closing
+
+
+def python(folder, *arguments):
+    command = [sys.executable, *arguments]
+    return subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
+
+
+def planc(folder, *arguments):
+    return python(folder, "-m", "planc", *arguments)
+
+
+def verdicts(reports):
+    """Return the verdict of each scenario, by plan and test."""
+    found = {}
+    for path in reports.glob("*/*/scenarios/*/summary.json"):
+        summary = json.loads(path.read_text(encoding="utf-8"))
+        found[summary["plan"], summary["test"]] = summary["verdict"]
+    return found
+
+
+def recorded_runs(reports):
+    """Return the verdict of each run in the trend database."""
+    with closing(sqlite3.connect(reports / "trends.sqlite")) as trends:
+        return dict(trends.execute("SELECT id, verdict FROM runs"))
