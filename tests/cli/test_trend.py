@@ -165,4 +165,4 @@ def test_a_damaged_file_is_named(runs: Runs) -> None:
     (runs.reports / trends.FILE).write_text("no database")
     gate = runs.add([1])
     assert gate.state is GateVerdict.UNKNOWN
-    assert "delete it to begin anew" in gate.details[0]
+    assert "delete it to start over" in gate.details[0]

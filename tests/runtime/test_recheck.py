@@ -48,9 +48,9 @@ def test_what_passes_says_what_it_would_have_noticed(
 ) -> None:
     """An answer stays one, also where nothing could have been wrong."""
     assert main([record(tmp_path / "h.jsonl", 2)]) == 0
-    assert "1 of 1 stale reads would have been noticed" in capsys.readouterr().out
+    assert "1 of 1 stale reads would have been detected" in capsys.readouterr().out
     assert main([str(tmp_path / "h.jsonl"), "--property", "sequential"]) == 0
-    assert "can be ordered, which proves nothing: " in capsys.readouterr().out
+    assert "can be ordered, which is inconclusive: " in capsys.readouterr().out
 
 
 def test_a_stale_read_is_found_with_its_evidence(
@@ -100,14 +100,14 @@ def test_what_cannot_be_read_is_said(
 @pytest.mark.parametrize(
     ("change", "wrong"),
     [
-        ({"index": None}, "line 2 is not an operation: its `index` is no whole number"),
-        ({"invoked": "soon"}, "its `invoked` is no moment in seconds"),
-        ({"completed": float("nan")}, "its `completed` is no moment in seconds"),
+        ({"index": None}, "line 2 is not an operation: its `index` is not an integer"),
+        ({"invoked": "soon"}, "its `invoked` is not a time in seconds"),
+        ({"completed": float("nan")}, "its `completed` is not a time in seconds"),
         ({"completed": 0.5}, "it is `completed` before it was `invoked`"),
-        ({"args": "k"}, "its `f` is no name, or its `args` no list"),
-        ({"outcome": "maybe"}, "its `outcome` is none of ok, fail, unknown"),
+        ({"args": "k"}, "its `f` is not a string, or its `args` is not a list"),
+        ({"outcome": "maybe"}, "its `outcome` is not one of ok, fail, unknown"),
         ({"node": 3}, "its `node` is no text"),
-        ({"began": "x"}, "its `began` is no whole number"),
+        ({"began": "x"}, "its `began` is not an integer"),
         ({"index": 0}, "line 2 has the index 0 a second time"),
     ],
 )

@@ -1,7 +1,8 @@
-"""Judges: plain functions from a history to a verdict, found by the names that plans use.
+"""History checkers: functions from a history to a verdict, registered under their plan names.
 
-Each can be called on its own, with a history read back from a file. A verdict is passed, failed
-with the smallest evidence, or inconclusive; what a checker does not know is never green.
+Each checker can be called on its own, for example on a history that was read from a file. A verdict
+is passed, failed with a minimal counterexample, or inconclusive. A checker that cannot decide never
+passes.
 """
 
 from __future__ import annotations
@@ -77,16 +78,17 @@ NEED_FINAL_READS = frozenset(
         "no-acknowledged-write-lost",
     }
 )
-"""Checks that want every key read once more, as `final_read`, when all faults are healed. Where
-that is not possible they say themselves what they could not judge."""
+"""Checkers that need a `final_read` of every key after all faults are healed. If a key cannot be
+read, the checker reports what it could not check.
+"""
 
 
 NEED_FINAL_READS_OF_EACH_NODE = frozenset({"replicas-equal"})
-"""Checks that want every key read from every node by itself."""
+"""Checkers that need a final read of every key from each node separately."""
 
 
 class _Registry(Mapping[str, HistoryCheck]):
-    """Imports a checker when it is asked for: a run needs one or two of them."""
+    """Lazy registry that imports a checker on first use, because a run needs only one or two."""
 
     def __getitem__(self, name: str) -> HistoryCheck:
         module, function = _WHERE[name].split(":")
@@ -101,9 +103,9 @@ class _Registry(Mapping[str, HistoryCheck]):
 
 
 def _in_one_form(check: HistoryCheck) -> HistoryCheck:
-    """Return a check that gets every client's operations in the words of the judges.
+    """Wrap a checker so that it receives a normalized history.
 
-    A model of the user's own knows the client's words, and gets these.
+    A custom model expects the client's own operation names, so it receives the history unchanged.
     """
 
     @wraps(check)
@@ -115,10 +117,10 @@ def _in_one_form(check: HistoryCheck) -> HistoryCheck:
 
 
 def _resting(check: HistoryCheck) -> HistoryCheck:
-    """Return a check that runs without the collector of garbage.
+    """Wrap a checker so that it runs with the garbage collector disabled.
 
-    A judge makes millions of objects and no garbage in circles; to look for that again and again
-    takes longer than to judge.
+    A checker allocates millions of objects and creates no reference cycles. Repeated collections
+    would take longer than the check itself.
     """
 
     @wraps(check)
@@ -135,4 +137,4 @@ def _resting(check: HistoryCheck) -> HistoryCheck:
 
 
 HISTORY_CHECKS: Mapping[str, HistoryCheck] = _Registry()
-"""By the language's name of the property: "linearizable", "read-your-writes", ..."""
+"""Checkers by the name of their property in the plan language, such as "linearizable"."""

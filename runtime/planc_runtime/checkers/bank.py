@@ -1,7 +1,7 @@
-"""`bank-total`: transfers move money, they never make or lose any.
+"""Checker for `bank-total`: transfers preserve the total balance of all accounts.
 
-Every read of all accounts at once must find the same total; that is the test of Jepsen's bank
-workload. A read that finds another one saw a part of a transfer.
+As in Jepsen's bank workload, every read of all accounts must return the same total. A read with a
+different total has observed a partial transfer.
 """
 
 from __future__ import annotations
@@ -18,17 +18,17 @@ from planc_runtime.checkers.words import describe, plural
 from planc_runtime.history import History, Operation, Outcome, Verdict
 
 Read = tuple[Operation, list[float]]
-"""A read and the balances that it found."""
+"""A read and the balances that it returned."""
 _READS = frozenset({"read", "get", "final_read", "balances", "read_all"})
 
 
 def bank_total(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
-    """Judge that all reads of all accounts found one total.
+    """Check that all reads of all accounts return the same total.
 
-    A read returns its balances as a list or a record, or is a transaction of reads alone. Requests
-    that are never answered with all accounts ask for a part of them and say nothing. Options:
-    `total`, what it must be, without which the first read says it; `overdraft` False: no balance
-    may be below zero.
+    A read returns its balances as a list or a record, or it is a read-only transaction. A request
+    that never returns all accounts is a partial read and is ignored. The option `total` gives the
+    expected total; by default the first read defines it. With `overdraft` set to False, no balance
+    may be negative.
     """
     wanted = "bank-total"
     whole, most = _whole(history)
@@ -48,14 +48,14 @@ def bank_total(history: History, *, options: Mapping[str, Any], budget: Budget) 
     if len(whole) < 2 and "total" not in options:
         return inconclusive(wanted, "the accounts were read only once, so nothing was compared")
     if "total" not in options and not _moved(history, whole):
-        return inconclusive(wanted, "no money was moved, so nothing could have been lost of it")
+        return inconclusive(wanted, "no transfer succeeded, so the total could not have changed")
     every = "adds" if len(whole) == 1 else "all add"
     measured = f"{plural(len(whole), 'read')} of {most} accounts {every} up to {total:g}"
     return passed(wanted, measured, total=total, reads=len(whole))
 
 
 def _whole(history: History) -> tuple[list[Read], int]:
-    """Return the reads that asked for all accounts, whatever they found, and how many there are."""
+    """Return the reads that requested all accounts, and the number of accounts."""
     requests: dict[Hashable, list[Read]] = {}
     for operation in history:
         if balances := _balances(operation):
@@ -73,7 +73,7 @@ def _request(operation: Operation) -> Hashable:
 
 
 def _moved(history: History, whole: Sequence[Read]) -> bool:
-    """Say whether anybody moved money, as he was told, or as is seen."""
+    """Return whether a transfer was acknowledged or the balances changed between reads."""
     if any(balances != whole[0][1] for _, balances in whole):
         return True
     return any(o.outcome is Outcome.OK and not _only_reads(o) for o in history)
@@ -88,7 +88,7 @@ def _only_reads(operation: Operation) -> bool:
 
 
 def _balances(operation: Operation) -> list[float]:
-    """Return what a read found in all accounts; empty for anything else."""
+    """Return the balances that a read returned, or an empty list for any other operation."""
     if operation.outcome is not Outcome.OK:
         return []
     found = operation.value

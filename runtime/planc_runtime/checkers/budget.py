@@ -1,8 +1,8 @@
-"""How hard a checker may try before it says that it does not know.
+"""Resource limits for a checker's search, after which the verdict is inconclusive.
 
-Checking a history can take for ever. On a simulator the answer must be a function of the history
-alone, so the bound that counts is a number of states visited; wall time is a second bound for
-those who are willing to have an answer that depends on the machine.
+Checking a history can take exponential time. On the simulator a verdict must depend on the history
+alone, so the primary limit is the number of visited states. A wall-clock limit is optional, and it
+makes the verdict depend on the host.
 """
 
 from __future__ import annotations
@@ -14,20 +14,20 @@ from pathlib import Path
 
 _LOOK_EVERY = 1024
 _CLOCK_EVERY = 64
-"""States after which the clock is read; a state of a user's model may take its time."""
+"""The number of states between clock reads. It is small because a custom model can be slow."""
 _STATM = Path("/proc/self/statm")
 
 
 class OutOfBudget(Exception):
-    """The search was given up; nothing is known about what it was searching for."""
+    """The search exceeded its budget, so its result is unknown."""
 
 
 @dataclass(slots=True)
 class Budget:
-    """States that may still be visited, and the moment at which to stop in any case.
+    """Limits on the states, time and memory that a search may use.
 
-    A state stands for about 300 bytes kept in memory, and large configurations count for several,
-    so that `states` bounds memory as well. `mebibytes` bounds what the whole process holds.
+    A state takes about 300 bytes, and a large configuration counts as several states, so `states`
+    also bounds memory. `mebibytes` limits the resident memory of the whole process.
     """
 
     states: int = 1_000_000
@@ -41,7 +41,7 @@ class Budget:
             self._deadline = time.perf_counter() + self.seconds
 
     def spend(self, states: int = 1) -> None:
-        """Account for states visited; raises OutOfBudget when there is nothing left."""
+        """Charge visited states to the budget. Raises OutOfBudget when a limit is exceeded."""
         self.spent += states
         if self.spent > self.states:
             raise OutOfBudget(f"gave up after {self.states:,} states")
@@ -53,22 +53,24 @@ class Budget:
             raise OutOfBudget(f"gave up with {self.mebibytes:,.0f} MiB in use")
 
     def look_at_clock(self) -> None:
-        """Raise OutOfBudget when the time is over."""
+        """Raise OutOfBudget if the deadline has passed."""
         if self._deadline is not None and time.perf_counter() > self._deadline:
             raise OutOfBudget(f"gave up after {self.seconds:g} s")
 
     def part(self, states: int) -> Budget:
-        """Return a budget of its own for a lesser task, at most as large as what is left here."""
+        """Return a separate budget for a subtask, capped at the states that remain in this one."""
         allowed = max(0, min(states, self.states - self.spent))
         return self.aside(allowed)
 
     def aside(self, states: int) -> Budget:
-        """Return a budget with states of its own, for evidence; time and memory stay the same."""
+        """Return a budget with its own states for shrinking. It shares the time and memory
+        limits.
+        """
         return Budget(states, self.seconds, self.mebibytes, _deadline=self._deadline)
 
 
 def resident() -> float:
-    """Return how many MiB of memory this process holds; 0 where the system does not tell."""
+    """Return the resident memory of this process in MiB, or 0 if the system does not report it."""
     try:
         pages = int(_STATM.read_text(encoding="ascii").split()[1])
     except (OSError, ValueError, IndexError):

@@ -1,4 +1,6 @@
-"""`queue-total`, `at-least-once`, `exactly-once`, `ordered-per-sender`."""
+"""Checkers for message delivery: `queue-total`, `at-least-once`, `exactly-once` and
+`ordered-per-sender`.
+"""
 
 from __future__ import annotations
 
@@ -15,22 +17,22 @@ from planc_runtime.history import History, Operation, Outcome, Verdict
 from planc_runtime.history.operation import READS
 
 Trouble = tuple[str, list[Operation]]
-"""What is wrong with a message, in words, and the operations that show it."""
+"""A description of a delivery anomaly, and the operations that show it."""
 _WRONG = ("lost", "duplicated", "unexpected")
 _MARKS: Mapping[tuple[str, ...], str] = {
     ("lost",): "lost",
     ("duplicated",): "again",
     ("unexpected",): "from nowhere",
 }
-"""The word at what is to blame, where it is of one kind."""
+"""The label for the culprit operations when all anomalies are of one kind."""
 
 
 def queue_total(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
-    """Judge that nothing acknowledged was lost, nothing came out twice or from nowhere.
+    """Check that no acknowledged message is lost and that none is duplicated or unexpected.
 
-    Loss can only be told of a queue that was drained: a dequeue after the last acknowledged put
-    found nothing. How many messages overtook each other is reported in `data["reordered"]` and not
-    judged; `linearizable as queue` does that.
+    Loss can be shown only for a drained queue, in which a dequeue after the last acknowledged
+    enqueue found nothing. `data["reordered"]` counts reordered messages, but they do not fail this
+    check. Use `linearizable as queue` to check the order.
     """
     return _judge(
         history,
@@ -40,14 +42,14 @@ def queue_total(history: History, *, options: Mapping[str, Any], budget: Budget)
 
 
 def at_least_once(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
-    """Judge that every acknowledged message came out; it may have come out repeatedly."""
+    """Check that every acknowledged message is delivered. Duplicates are allowed."""
     return _judge(history, "at-least-once", _lost)
 
 
 def exactly_once(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
-    """Judge that every acknowledged message came out once, and none of the others more than once.
+    """Check that every acknowledged message is delivered once and that no message is duplicated.
 
-    A message whose put failed must not come out at all; one whose put has an unknown outcome may.
+    A message whose send failed must not be delivered. One whose send has an unknown outcome may be.
     """
     return _judge(
         history,
@@ -61,10 +63,10 @@ def _judge(history: History, wanted: str, judge: Callable[[Channel], Sequence[Tr
     acknowledged = sum(1 for channel in found for _ in channel.acknowledged())
     troubles = [trouble for channel in found for trouble in judge(channel)]
     if not acknowledged and not troubles:
-        return inconclusive(wanted, "no message was acknowledged, so there is nothing to follow")
+        return inconclusive(wanted, "no message was acknowledged, so no delivery could be checked")
     data: dict[str, Any] = _numbers(found) | {"acknowledged": acknowledged}
     if troubles:
-        # One read of the whole may have found a message twice.
+        # A single read of the whole collection can contain a message twice.
         told = (f"{what}: {describe(o)}" for what, operations in troubles for o in operations)
         words = list(dict.fromkeys(told))
         proof = [operation for _, operations in troubles for operation in operations]
@@ -74,7 +76,7 @@ def _judge(history: History, wanted: str, judge: Callable[[Channel], Sequence[Tr
         return violated(wanted, measured, proof, words, culprits=culprits, mark=mark, **data)
     if undecided := [channel for channel in found if channel.undecided()]:
         return inconclusive(wanted, _why_undecided(undecided), **data)
-    return passed(wanted, f"{plural(acknowledged, 'acknowledged message')} came out", **data)
+    return passed(wanted, f"{plural(acknowledged, 'acknowledged message')} delivered", **data)
 
 
 def _why_undecided(found: Sequence[Channel]) -> str:
@@ -82,17 +84,17 @@ def _why_undecided(found: Sequence[Channel]) -> str:
     if all(channel.drained for channel in found):
         unanswered = plural(sum(channel.unanswered for channel in found), "dequeue")
         return (
-            f"{messages} never came out, but {unanswered} got no response and may have taken "
+            f"{messages} had no delivery, but {unanswered} got no response and may have removed "
             "them: stop the consumers during the faults, or raise the client's `timeout`"
         )
     return (
-        f"{messages} may still be in a queue: it takes a `dequeue` that finds the queue empty "
-        "after the last message was sent, or a `read` of the whole"
+        f"{messages} may still be in a queue: add a `dequeue` that finds the queue empty after "
+        "the last message was sent, or a `read` of the whole queue"
     )
 
 
 def _to_blame(operations: list[Operation]) -> list[Operation]:
-    """Return those that took out a message wrongly; where none did, all of them."""
+    """Return the operations that delivered the message, or all operations if none did."""
     return [o for o in operations if o.f in TAKES | READS] or operations
 
 
@@ -116,20 +118,26 @@ def _lost(channel: Channel) -> list[Trouble]:
 
 def _duplicated(channel: Channel) -> list[Trouble]:
     return [
-        (f"{value_text(message)} came out {len(takes)} times", [*channel.puts[message], *takes])
+        (
+            f"{value_text(message)} was delivered {len(takes)} times",
+            [*channel.puts[message], *takes],
+        )
         for message, takes in channel.duplicated()
     ]
 
 
 def _unexpected(channel: Channel) -> list[Trouble]:
     return [
-        (f"{value_text(message)} was never put in", [take, *channel.puts.get(message, ())])
+        (
+            f"{value_text(message)} was delivered but never sent",
+            [take, *channel.puts.get(message, ())],
+        )
         for message, take in channel.unexpected()
     ]
 
 
 def _overtaken(channel: Channel) -> int:
-    """Return how many messages came out before one that was certainly put in before them."""
+    """Return how many messages were delivered before a message that was definitely sent earlier."""
     pairs = [
         (puts[0], takes[0])
         for message, puts in channel.puts.items()
@@ -143,11 +151,11 @@ def _overtaken(channel: Channel) -> int:
 
 
 def ordered_per_sender(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
-    """Judge that each consumer got every sender's messages in the order they were sent in.
+    """Check that each consumer receives the messages of each sender in the order of sending.
 
-    A sender is a process. What a consumer gets again does not count: only the first time does. A
-    message whose put has an unknown outcome may have gone in late, and so come late.
-    Of a log that is read whole, each final read is a consumer of its own.
+    A sender is a process. Only the first delivery of a message to a consumer counts. A send with an
+    unknown outcome may take effect late, so its message may arrive late. For a log that is read as
+    a whole, each final read is a separate consumer.
     """
     wanted = "ordered-per-sender"
     compared = 0
@@ -169,13 +177,13 @@ def ordered_per_sender(history: History, *, options: Mapping[str, Any], budget: 
     if not compared:
         return inconclusive(
             wanted,
-            "no consumer got two messages of one sender: use fewer clients, or run longer",
+            "no consumer received two messages from one sender: use fewer clients, or run longer",
         )
-    return passed(wanted, f"{plural(compared, 'pair')} of messages came in the order of sending")
+    return passed(wanted, f"{plural(compared, 'pair')} of messages arrived in the order of sending")
 
 
 def _places(channel: Channel) -> dict[Any, tuple[int, Operation]]:
-    """Return for each message that one put sent its place among all puts, and that put."""
+    """Return the position in send order, and the send, of each message that was sent once."""
     sent = [
         (put, message)
         for message, puts in channel.puts.items()
@@ -206,5 +214,5 @@ def _out_of_order(
 ) -> Verdict:
     _, later_put, earlier_take = before
     measured = f"client {put.process} sent {put.args[-1]} before {later_put.args[-1]}, "
-    measured += "but the second came first"
+    measured += "but they were delivered in the opposite order"
     return violated(wanted, measured, [put, later_put, earlier_take, take])

@@ -1,7 +1,7 @@
-"""The evidence of a violation as data: what a report draws, and a program reads.
+"""Counterexamples as structured data, for the HTML report and for other programs.
 
-The shape is stable and documented in docs/internals/checkers.md. It stands in a failed verdict's
-`data["evidence"]`, and so in a scenario's `summary.json`.
+The format is stable and documented in docs/internals/checkers.md. It appears in `data["evidence"]`
+of a failed verdict, and therefore in the scenario's `summary.json`.
 """
 
 from __future__ import annotations
@@ -14,15 +14,15 @@ from planc_runtime.checkers.words import action
 from planc_runtime.history import Operation, Outcome
 
 MOST = 100
-"""Operations in one picture at most."""
+"""The maximum number of operations in a counterexample."""
 LEAST_OTHERS = 5
-"""Of these, operations that are no culprits: what a lost write is missing from, say."""
+"""The places reserved for operations other than culprits, such as the read that misses a write."""
 IMPOSSIBLE = "impossible"
 
 
 @dataclass(frozen=True, slots=True)
 class Dependency:
-    """One arrow of a cycle: `source` came before `target`, and why."""
+    """An edge of a dependency cycle: `source` must precede `target`, for the reason in `text`."""
 
     source: Operation
     target: Operation
@@ -30,7 +30,7 @@ class Dependency:
     """"ww", "wr", "rw", "session" or "realtime"."""
     text: str
     key: str = ""
-    """What it is about; empty for session and realtime."""
+    """The key that causes the dependency. It is empty for session and realtime edges."""
 
 
 def picture(
@@ -40,12 +40,12 @@ def picture(
     against: int | None = None,
     mark: str = IMPOSSIBLE,
 ) -> dict[str, Any]:
-    """Return operations, and the cycle among them if there is one, as plain data.
+    """Return a counterexample, with its dependency cycle if it has one, as plain data.
 
-    `culprits` are indices of the operations to point at; without them it is the ok operation that
-    ended last: what went before can be ordered, with it no more. None of a cycle is more to blame
-    than another. `against` is the one operation that speaks most plainly against the culprit, and
-    `mark` the word for what is wrong with culprits.
+    `culprits` holds the indices of the operations to highlight. The default is the ok operation
+    that completed last, because the history is valid up to that operation. A cycle has no default
+    culprit. `against` is the operation that most directly contradicts the culprit, and `mark` is
+    the label that the report shows on culprits.
     """
     unique = {operation.index: operation for operation in operations}
     proof = list(unique.values())
@@ -79,7 +79,9 @@ def picture(
 
 
 def _most_telling(proof: Sequence[Operation], culprits: Collection[int]) -> list[Operation]:
-    """Return as many as go into a picture: culprits before others, but never culprits alone."""
+    """Select the operations that fit into a counterexample: culprits first, but never only
+    those.
+    """
     others = [o.index for o in proof if o.index not in culprits]
     blamed = [o.index for o in proof if o.index in culprits]
     kept = {*others[: max(MOST - len(blamed), LEAST_OTHERS)]}

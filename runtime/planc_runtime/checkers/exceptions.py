@@ -1,6 +1,6 @@
-"""What nodes say in their logs about their own defects: exceptions, panics, and where they began.
+"""Extraction of exceptions and panics, with their source locations, from node logs.
 
-Clients see "connection lost" two hundred times; the line of code behind it stands in a log.
+Clients see only errors such as "connection lost". The line of code that caused them is in a log.
 """
 
 from __future__ import annotations
@@ -14,9 +14,9 @@ from planc_runtime.checkers.logs import Log, lines_of
 from planc_runtime.checkers.words import plural
 
 LINES = 200_000
-"""Of a log that are read: what a node repeats for longer it has said by then."""
+"""The number of lines read from each log. A recurring exception will have appeared by then."""
 TOLD = 3
-"""Different ones that are told, the most frequent first."""
+"""The number of distinct exceptions that are reported, most frequent first."""
 _WIDEST = 160
 _BEGINS = "Traceback (most recent call last):"
 _FRAME = re.compile(r'\s*File "(?P<file>[^"]+)", line (?P<line>\d+), in ')
@@ -24,22 +24,22 @@ _RAISED = re.compile(r"(?P<type>[A-Za-z_][\w.]*)(: .*)?$")
 _OTHERS = re.compile(
     r"(panic: |fatal error: |thread '.*' panicked at |Exception in thread \"[^\"]*\" ).*"
 )
-"""Of programs in Go, Rust and Java."""
+"""Panics and uncaught exceptions in Go, Rust and Java."""
 _BY_FAULTS = re.compile(r"Connection\w*Error|BrokenPipeError|TimeoutError|\w*CancelledError"
                         r"|IncompleteReadError|KeyboardInterrupt|SystemExit")  # fmt: skip
-"""What connections that end bring about in healthy nodes."""
+"""Exceptions that healthy nodes raise when a connection is closed."""
 _OF_OTHERS = re.compile(r"[\\/]lib[\\/]python\d|[\\/](site|dist)-packages[\\/]|^<")
 _NUMBER = re.compile(r"\d+")
 
 
 @dataclass(frozen=True, slots=True)
 class Raised:
-    """One exception as a log tells it."""
+    """An exception found in a log."""
 
     said: str
-    """KeyError: 'value'."""
+    """The type and message, such as "KeyError: 'value'"."""
     place: str = ""
-    """Of the author's code: plans/shop/stock.py:47."""
+    """The location in user code, such as "plans/shop/stock.py:47"."""
 
     def __str__(self) -> str:
         short = self.said if len(self.said) <= _WIDEST else f"{self.said[:_WIDEST]}…"
@@ -47,7 +47,7 @@ class Raised:
 
 
 def told(logs: Sequence[Log], root: Path) -> list[str]:
-    """Return a line for each of the most frequent exceptions: who logged it, and how often."""
+    """Return one line for each of the most frequent exceptions, with its nodes and its count."""
     kinds: dict[tuple[str, str], tuple[Raised, dict[str, int]]] = {}
     for log in logs:
         for each in _of(log, root):
@@ -60,7 +60,7 @@ def told(logs: Sequence[Log], root: Path) -> list[str]:
 
 
 def _of(log: Log, root: Path) -> Iterator[Raised]:
-    """Yield the exceptions of a log; one that cannot be read has none."""
+    """Yield the exceptions in a log, or none if the log cannot be read."""
     try:
         texts = (line.text for line, _ in zip(lines_of(log), range(LINES), strict=False))
         yield from raised_in(texts, root)
@@ -69,7 +69,7 @@ def _of(log: Log, root: Path) -> Iterator[Raised]:
 
 
 def raised_in(lines: Iterable[str], root: Path) -> Iterator[Raised]:
-    """Yield what was raised, each with the innermost place in the author's own code."""
+    """Yield each exception in the lines, with its innermost frame in user code."""
     places: list[str] | None = None
     for line in lines:
         if _BEGINS in line:
@@ -87,6 +87,6 @@ def raised_in(lines: Iterable[str], root: Path) -> Iterator[Raised]:
 
 
 def _below(file: str, root: Path) -> str:
-    """Return a path as the project calls it."""
+    """Return a path relative to the project root, if it is inside the project."""
     path = Path(file)
     return path.relative_to(root).as_posix() if path.is_relative_to(root) else file

@@ -1,9 +1,10 @@
-"""`mutually-exclusive`: locks and leases, judged by who certainly held them when.
+"""Checker for `mutually-exclusive`: no two owners hold a lock or a lease at the same time.
 
-`linearizable as lock` judges the lock itself. This judges what it is for: that nobody works under
-it while somebody else does. A holder certainly has a lock from the answer to its acquire until it
-begins to release it, a lease no longer than its time to live after it asked for it or renewed it.
-A process that paused may believe for longer; against that only fencing helps.
+`linearizable as lock` checks the lock object. This checker tests the lock's purpose, which is that
+critical sections do not overlap. An owner definitely holds a lock from the response to its acquire
+until it invokes release. It holds a lease no longer than the time to live after it requested or
+renewed it. A paused process may believe that it holds a lease for longer, and only fencing protects
+against that.
 """
 
 from __future__ import annotations
@@ -33,17 +34,18 @@ class Holding:
     acquire: Operation
     start: Moment
     end: Moment
-    """It certainly held the lock between these."""
+    """The owner definitely held the lock from `start` to `end`."""
     release: Operation | None
 
 
 def mutually_exclusive(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
-    """Judge that no two owners held one lock at the same time.
+    """Check that no two owners hold the same lock at the same time.
 
-    `acquire(lock, owner, ttl)`, `release(lock, owner)`, `renew(lock, owner, ttl)`: the owner is the
-    process where it is not named; with a `ttl` in seconds, or the option of that name, it is a
-    lease. An acquire that answered false was refused. One of unknown outcome holds nothing. Who
-    asked for a release relies on the lock no more, whatever the answer was.
+    The operations are `acquire(lock, owner, ttl)`, `release(lock, owner)` and `renew(lock, owner,
+    ttl)`. The owner defaults to the process. A `ttl` in seconds, given as an argument or as an
+    option, makes the lock a lease. An acquire that returned false was refused, and one with an
+    unknown outcome holds nothing. An owner that has invoked release no longer relies on the lock,
+    whatever the response.
     """
     wanted, count, contended = "mutually-exclusive", 0, False
     for name, operations in _by_lock(history).items():
@@ -54,8 +56,10 @@ def mutually_exclusive(history: History, *, options: Mapping[str, Any], budget: 
         if both is not None:
             return _held_twice(wanted, name, *both)
     if not contended:
-        return inconclusive(wanted, "no two owners ever got the same lock, so nothing was tested")
-    return passed(wanted, f"{plural(count, 'holding')} never overlapped", holdings=count)
+        return inconclusive(
+            wanted, "no two owners ever acquired the same lock, so nothing was tested"
+        )
+    return passed(wanted, f"{plural(count, 'critical section')} never overlapped", holdings=count)
 
 
 def _by_lock(history: History) -> dict[Hashable, list[Operation]]:
@@ -88,7 +92,7 @@ def _holdings(operations: Sequence[Operation], ttl: Any) -> Iterator[Holding]:
 
 
 def _ended(release: Operation) -> Moment:
-    """Return until when a release may be that of a holding: a refused one is over when answered."""
+    """Return the latest time at which a release can apply. A failed one ends with its response."""
     if release.outcome is Outcome.FAIL and release.completed is not None:
         return (release.completed, release.ended)
     return completion(release)
@@ -103,7 +107,9 @@ def _owner(operation: Operation) -> Hashable:
 
 
 def _expiry(acquire: Operation, renewals: Sequence[Operation], ttl: Any, released: Moment) -> float:
-    """Return until when a lease lasts at least, if it was renewed while it still did."""
+    """Return the earliest expiry of a lease, counting the renewals that completed before it
+    expired.
+    """
     lasts = acquire.invoked + _ttl(acquire, ttl)
     for renewal in sorted(renewals, key=invocation):
         if invocation(acquire) < invocation(renewal) and completion(renewal) < released:
@@ -120,7 +126,7 @@ def _ttl(operation: Operation, default: Any) -> float:
 
 
 def _overlap(holdings: Sequence[Holding]) -> tuple[Holding, Holding] | None:
-    """Return two owners' holdings that overlap; `holdings` are sorted by their start."""
+    """Return overlapping holdings of two different owners. `holdings` must be sorted by start."""
     longest: Holding | None = None
     other: Holding | None = None
     for held in holdings:
@@ -139,17 +145,17 @@ def _overlap(holdings: Sequence[Holding]) -> tuple[Holding, Holding] | None:
 
 
 def _held_twice(wanted: str, name: Hashable, one: Holding, other: Holding) -> Verdict:
-    # When the other one gave it back says nothing of the moment in which it got it.
+    # The second owner's release is irrelevant to the time at which it acquired the lock.
     proof = [each for each in (one.acquire, other.acquire, one.release) if each is not None]
-    until = "for good" if one.end[0] == inf else f"until {one.end[0]:.3f} s"
+    until = "onwards" if one.end[0] == inf else f"until {one.end[0]:.3f} s"
     measured = (
-        f"{_who(other)} got {value_text(name)} at {other.start[0]:.3f} s, "
-        f"which {_who(one)} held from {one.start[0]:.3f} s {until}"
+        f"{_who(other)} acquired {value_text(name)} at {other.start[0]:.3f} s, which {_who(one)} "
+        f"held from {one.start[0]:.3f} s {until}"
     )
     return violated(wanted, measured, proof, culprits={other.acquire.index})
 
 
 def _who(held: Holding) -> str:
-    """Return the owner's own name, or the client's where it has none."""
+    """Return the owner's name, or the client's if the acquire names no owner."""
     named = len(held.acquire.args) > 1
     return value_text(held.owner) if named else f"client {held.owner}"

@@ -1,4 +1,4 @@
-"""`fenced`: every grant has a greater token than those before, and stale tokens are refused.
+"""Checker for `fenced`: fencing tokens increase with every grant, and stale tokens are refused.
 
 A token is stale once a write with a greater one has been acknowledged. A resource that ignores
 tokens looks correct until it gets a stale one, so the check passes only if one was refused.
@@ -26,10 +26,10 @@ _Tokened = tuple[float, Operation]
 
 
 def fenced(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
-    """Judge that tokens grow, and that nothing was accepted under an older token after a newer.
+    """Check that tokens increase and that no write with an older token follows a newer one.
 
-    The token is what an acquire returned, a number, or `token` in a record; guarded operations
-    carry it as their last argument: `write(key, value, token)`.
+    The token is the number that an acquire returned, or the `token` field of a returned record. A
+    guarded operation carries it as its last argument: `write(key, value, token)`.
     """
     grants = writes = 0
     stale: list[Operation] = []
@@ -47,9 +47,9 @@ def fenced(history: History, *, options: Mapping[str, Any], budget: Budget) -> V
     if not refused:
         return inconclusive(_WANTED, _untested(history, stale))
     measured = (
-        f"{plural(grants, 'grant')} had a greater token than those before; "
-        f"{plural(writes, 'accepted write')} carried no older one than before, "
-        f"and {refused:,} with a stale one {'was' if refused == 1 else 'were'} refused"
+        f"{plural(grants, 'grant')} had a greater token than all earlier grants; "
+        f"{plural(writes, 'accepted write')} carried no stale token, and {refused:,} with a stale "
+        f"one {'was' if refused == 1 else 'were'} refused"
     )
     return passed(_WANTED, measured, refused=refused)
 
@@ -136,7 +136,7 @@ def _went_back(
     one, other = f"token {token:g}", f"token {newest[0]:g}"
     if operation.f in ACQUIRE:
         again = "the same one" if token == newest[0] else other
-        measured = f"{name}: {one} was given to client {operation.process} after {again} to"
+        measured = f"{name}: {one} was granted to client {operation.process} after {again} to"
         measured += f" client {newest[1].process}"
     else:
         measured = f"{name}: {one} of client {operation.process} was accepted after {other}"

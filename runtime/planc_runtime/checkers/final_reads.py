@@ -1,4 +1,7 @@
-"""Final reads may be repeated while replicas converge. The last answer of each node counts."""
+"""Removal of superseded final reads.
+
+The engine repeats final reads while replicas converge. Only the last response of each node counts.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +13,7 @@ NO_NEW_KEYS = "the store keeps only the keys that it was set up with"
 
 
 def without_repeated(history: History) -> History:
-    """Return a history without the answered final reads that a later one has superseded."""
+    """Return the history without the final reads that a later successful one supersedes."""
     answered = [o for o in history if o.f == "final_read" and o.outcome is Outcome.OK]
     last = {(canonical(o.key), o.node): o for o in answered}
     if len(last) == len(answered):

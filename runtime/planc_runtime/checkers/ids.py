@@ -1,4 +1,4 @@
-"""`unique-ids`: what was given out once is never given out again."""
+"""Checker for `unique-ids`: no ID is issued twice."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ _READS = frozenset({"read", "get", "final_read"})
 _NO_IDS = frozenset(
     {"write", "put", "set", "cas", "delete", "remove", "contains", "release", "unlock", "renew"}
 )
-"""Operations whose answers say how it went; ids are what others return."""
+"""Operations that return a status and not an ID."""
 
 
 def unique_ids(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
-    """Judge that no two operations returned the same value.
+    """Check that no two operations return the same value.
 
-    Option `of` names the operation that makes ids; without it every ok operation counts that
-    returned a value, other than yes or no, and is neither a read nor a write of one.
+    The option `of` names the operation that generates IDs. By default, every ok operation counts
+    that returns a value other than a Boolean and is neither a read nor a write.
     """
     wanted = "unique-ids"
     made: dict[Hashable, Operation] = {}
@@ -31,12 +31,12 @@ def unique_ids(history: History, *, options: Mapping[str, Any], budget: Budget) 
             continue
         twin = made.setdefault(canonical(operation.value), operation)
         if twin is not operation:
-            measured = f"{value_text(operation.value)} was given out twice"
+            measured = f"{value_text(operation.value)} was issued twice"
             return violated(wanted, measured, [twin, operation], mark="again")
     if len(made) < 2:
         few = "only one id was" if made else "no id was"
-        return inconclusive(wanted, f"{few} given out, so there is nothing to compare")
-    return passed(wanted, f"{plural(len(made), 'id')} all differ", ids=len(made))
+        return inconclusive(wanted, f"{few} issued, so there is nothing to compare")
+    return passed(wanted, f"all {plural(len(made), 'id')} are unique", ids=len(made))
 
 
 def _is_id(operation: Operation, of: Any) -> bool:

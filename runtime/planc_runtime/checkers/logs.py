@@ -1,8 +1,8 @@
-"""Log lines that must not be: a panic, a data race, an assertion, on any node at any time.
+"""Checker for forbidden log lines, such as panics, data races and failed assertions.
 
-A line belongs to a part of the run by the moment at which the engine saw that it was there, some
-tenths of a second after it was written. So an exception lasts a second longer than its window: what
-a fault brought about is often told when it is over.
+A line's timestamp is the time at which the engine saw it, a few tenths of a second after it was
+written. An excepted window is therefore extended by one second: the effects of a fault are often
+logged just after it ends.
 """
 
 from __future__ import annotations
@@ -19,20 +19,20 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals
 
 SETTLE = 1.0
-"""Seconds that an exception lasts longer than its window."""
+"""The number of seconds by which an excepted window is extended."""
 _SHOWN = 20
-"""Lines that stand in the evidence."""
+"""The maximum number of lines in the evidence."""
 _WIDEST = 20_000
-"""Bytes of a line that are looked at."""
+"""The number of bytes of a line that are searched."""
 _WIDEST_SHOWN = 300
 _BEFORE = 100
-"""Characters of a long line that are shown before what matches."""
+"""The number of characters of a long line that are shown before the match."""
 _ESCAPES = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]|[\x00-\x08\x0b-\x1f\x7f]")
 
 
 @dataclass(frozen=True, slots=True)
 class Log:
-    """One node's log: its file, and what is known of when it grew."""
+    """The log file of one node, with the times at which it grew."""
 
     node: str
     path: Path
@@ -52,7 +52,7 @@ class Line:
         return f"{self.node}, line {self.number}{when}: {self.text}"
 
     def around(self, place: int) -> Line:
-        """Return the line with no more of its text than what stands around a place."""
+        """Return the line with its text trimmed to the context of a character position."""
         if len(self.text) <= _WIDEST_SHOWN:
             return self
         start = max(min(place - _BEFORE, len(self.text) - _WIDEST_SHOWN), 0)
@@ -73,15 +73,15 @@ def no_line_matches(
     excepted: Sequence[Intervals] = (),
     wanted: str = "",
 ) -> Verdict:
-    """Judge that no line, over a window and outside the excepted ones, matches a pattern.
+    """Check that no log line inside `window` and outside `excepted` matches a pattern.
 
-    Without a window every line counts. A log that cannot be read leaves the verdict open, unless
-    another one holds such a line.
+    Without a window, every line counts. An unreadable log makes the verdict inconclusive, unless
+    another log has a matching line.
     """
     try:
         matches = re.compile(pattern, re.IGNORECASE if ignoring_case else 0).search
     except (re.error, OverflowError, RecursionError) as error:
-        reason = f"the pattern {pattern!r} cannot be read: {error}"
+        reason = f"the pattern {pattern!r} is not a valid regular expression: {error}"
         return Verdict(Result.INCONCLUSIVE, reason, wanted)
     wider = [_wider(spans) for spans in excepted]
     found: list[Line] = []
@@ -98,7 +98,7 @@ def no_line_matches(
                         (found if known else undated).append(line.around(match.start()))
         except OSError as trouble:
             unread.append(f"the log of {log.node} could not be read: {trouble.strerror or trouble}")
-    unread += [f"nobody knows when this line came: {line.shown}" for line in undated[:_SHOWN]]
+    unread += [f"this line has no timestamp: {line.shown}" for line in undated[:_SHOWN]]
     return _verdict(found, unread, count, len(logs), wanted)
 
 
@@ -110,7 +110,7 @@ def _verdict(
         if unread:
             return Verdict(Result.INCONCLUSIVE, unread[0], wanted, unread)
         if not logs:
-            return Verdict(Result.INCONCLUSIVE, "there is no log to be read", wanted)
+            return Verdict(Result.INCONCLUSIVE, "there is no log to read", wanted)
         if not count:
             return Verdict(Result.PASSED, f"no line was written to {plural(logs, 'log')}", wanted)
         return Verdict(Result.PASSED, f"none of {looked} matches", wanted)
@@ -120,13 +120,13 @@ def _verdict(
         evidence.append(f"and {plural(len(found) - _SHOWN, 'more line')}")
     nodes = list(dict.fromkeys(line.node for line in found))
     verb = "matches" if len(found) == 1 else "match"
-    text = f"{len(found):,} of {looked} {verb}, of {', '.join(nodes)}; the first: {found[0].shown}"
+    text = f"{len(found):,} of {looked} {verb}, on {', '.join(nodes)}; the first: {found[0].shown}"
     data = {"count": len(found), "lines": [line.data() for line in found[:_SHOWN]]}
     return Verdict(Result.FAILED, text, wanted, [*evidence, *unread], data)
 
 
 def lines_of(log: Log) -> Iterator[Line]:
-    """Yield the lines of a log as people see them, without colours; raises OSError."""
+    """Yield the lines of a log without terminal escape sequences. Raises OSError."""
     offset = 0
     with log.path.open("rb") as file:
         for number, raw in enumerate(_rows(file.readline), 1):
@@ -136,7 +136,7 @@ def lines_of(log: Log) -> Iterator[Line]:
 
 
 def _rows(read: Callable[[int], bytes]) -> Iterator[tuple[bytes, int]]:
-    """Yield each line's beginning and its whole length; a line without end fills no memory."""
+    """Yield the start and the full length of each line, using bounded memory for endless lines."""
     while row := read(_WIDEST):
         length = len(row)
         while not row.endswith(b"\n") and (more := read(_WIDEST)):

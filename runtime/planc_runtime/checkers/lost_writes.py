@@ -1,20 +1,19 @@
-"""`no acknowledged write is lost`: what was acknowledged is there after everything was mended.
+"""Checker for `no acknowledged write is lost`.
 
-Judged by final reads, which the engine makes of every written key when all faults are healed, the
-cluster has a leader again, and a probe write was acknowledged and read back. Could not read is not
-lost: a key that no final read reached leaves the verdict open. A history without any, of another
-tool perhaps, is judged by the last read of each key.
+It uses the final reads. The engine reads every written key after all faults are healed, the cluster
+has a leader, and a probe write was acknowledged and read back. A key that no final read reached is
+not lost, but it makes the verdict inconclusive. A history without final reads, such as an imported
+one, is checked against the last read of each key.
 
-A register shows only what was written last. Of what was written before, all other reads tell: who
-found the value after it had been acknowledged has shown that it was kept. A read that misses a
-write may have been stale: `missed_writes` decides. What nobody read before it was overwritten is
-counted as not judged.
+A register shows only its last write. Earlier writes are checked against all other reads: a read
+that returns the value after its acknowledgement proves that it survived. A read that misses a write
+may be merely stale, and `missed_writes` decides that. A write that was overwritten before any read
+is counted as unchecked.
 
-For a register a final read may return the value of any write that can have been the last: one that
-no later acknowledged write certainly followed. A write of unknown outcome may take effect at any
-later time, so it always can have been the last. For a set every acknowledged element must be
-there, unless a remove that did not certainly precede the add may have taken it away. A counter
-must not be below the sum of what was acknowledged.
+A final read of a register may return any write that can have been the last, meaning that no
+acknowledged write definitely followed it. An indeterminate write can always be the last. A set must
+contain every acknowledged element, unless a remove that did not definitely precede the add may have
+removed it. A counter must not be less than the sum of the acknowledged changes.
 """
 
 from __future__ import annotations
@@ -58,13 +57,13 @@ class _Key:
     removes: list[Operation] = field(default_factory=list)
     counts: list[Operation] = field(default_factory=list)
     reads: list[Operation] = field(default_factory=list)
-    """Those that decide: the final reads."""
+    """The final reads, which decide the verdict."""
     answered: list[Operation] = field(default_factory=list)
-    """All reads."""
+    """All successful reads."""
     last: Operation | None = None
-    """The last read that was answered, whoever made it."""
+    """The last successful read, final or not."""
     seen: dict[Hashable, Moment] = field(default_factory=dict)
-    """When the latest read began that found a value."""
+    """The invocation of the latest read that returned each value."""
 
     @property
     def acknowledged(self) -> int:
@@ -80,7 +79,7 @@ class _Key:
             self.seen[found] = max(began, self.seen.get(found, BEGINNING))
 
     def judged(self) -> int:
-        """Return of how many acknowledged writes it is known what became of them."""
+        """Return the number of acknowledged writes whose survival was observed."""
         left = [_present(read) for read in self.reads if self.adds]
         kept = (
             any(completion(write) < self.seen.get(value, BEGINNING) for value in stored(write))
@@ -94,7 +93,7 @@ class _Key:
 @dataclass(frozen=True, slots=True)
 class _Loss:
     lost: Sequence[Operation]
-    """The acknowledged writes of which nothing is left; at least one."""
+    """The acknowledged writes that are lost. There is at least one."""
     read: Operation
 
     @property
@@ -110,10 +109,11 @@ class _Loss:
 def no_acknowledged_write_lost(
     history: History, *, options: Mapping[str, Any], budget: Budget
 ) -> Verdict:
-    """Judge whether the final reads (`f` "final_read") show every acknowledged write.
+    """Check that the final reads (`f` is "final_read") reflect every acknowledged write.
 
-    Inconclusive when nothing was acknowledged or a key could not be read. The engine passes the
-    `faults` of the run as an option; without them only the last read of each key can show a loss.
+    The verdict is inconclusive if no write was acknowledged or a key could not be read. The engine
+    passes the run's `faults` as an option. Without them, only the last read of each key can show a
+    loss.
     """
     keys = [key for key in _by_key(history).values() if key.acknowledged]
     if not any(operation.f == "final_read" for operation in history):
@@ -146,12 +146,16 @@ def no_acknowledged_write_lost(
         return Verdict(Result.INCONCLUSIVE, reason, wanted=_WANTED)
     judged = sum(key.judged() for key in keys)
     if not judged:
-        reason = f"{plural(acknowledged, 'acknowledged write')} had been replaced before any read"
+        reason = (
+            f"{plural(acknowledged, 'acknowledged write')} had been overwritten before any read"
+        )
         return Verdict(Result.INCONCLUSIVE, reason, wanted=_WANTED)
-    reason = f"the final reads of {plural(len(keys), 'key')} show all that must be left"
+    reason = f"the final reads of {plural(len(keys), 'key')} show no loss"
     measured = f"{reason} of {plural(acknowledged, 'acknowledged write')}"
     if judged < acknowledged:
-        measured += f"; {judged:,} could be judged, the others had been replaced before any read"
+        measured += (
+            f"; {judged:,} could be checked, and the others had been overwritten before any read"
+        )
     data = {"acknowledged": acknowledged, "judged": judged, "keys": len(keys), "lost": 0}
     return Verdict(Result.PASSED, measured, wanted=_WANTED, data=data)
 
@@ -166,7 +170,7 @@ def _by_key(history: History) -> dict[Hashable, _Key]:
         if unsupported and canonical(operation.key) in unsupported:
             continue
         if not operation.args and operation.f not in ("delete", *READS, *COUNTS):
-            continue  # It named nothing that could be lost.
+            continue  # It has no value that could be lost.
         unnamed = operation.f in _ADDS | {"remove"} and len(operation.args) == 1
         name = None if unnamed else operation.key
         key = keys.setdefault(canonical(name), _Key(value_text(name)))
@@ -186,7 +190,7 @@ def _by_key(history: History) -> dict[Hashable, _Key]:
 
 
 def _losses(key: _Key) -> list[_Loss]:
-    # What is added or counted after a write changes what a read shows of that write.
+    # An add or an increment after a write changes the value that a read must return.
     is_register = key.writes and not key.adds and not key.counts
     found = [_missing_write(key, read) for read in key.reads if is_register]
     found += [_missing_elements(key, read) for read in key.reads if key.adds]
@@ -224,7 +228,7 @@ def _missing_elements(key: _Key, read: Operation) -> _Loss | None:
 
 
 def _present(read: Operation) -> frozenset[Hashable] | str:
-    """Return the elements that a read shows, or the text that was appended to."""
+    """Return the elements that a read returned, or the string if the key holds a string."""
     found = canonical(read.value)
     return found if isinstance(found, str) else elements(found)
 
@@ -245,7 +249,7 @@ def _miscounted(key: _Key) -> Verdict | None:
 
     for read in key.reads:
         value, least, most = number(canonical(read.value)), tally.least(read), tally.most(read)
-        # A counter that is too high may also have begun above zero, unless a read rules that out.
+        # A high value may mean that the counter started above zero, unless a read rules that out.
         if value < least or (value > most and decrements and any(map(fits, key.answered))):
             bound = f"at least {least:g}" if value < least else f"at most {most:g}"
             measured = f"acknowledged changes were lost: {key.name} is {value:g}, not {bound}"
@@ -263,7 +267,7 @@ def _perhaps_lost(miss: Miss) -> Verdict:
 
 
 def _told(losses: Sequence[_Loss]) -> list[str]:
-    """Return the losses of one key: each write once, and one of the reads that say the same."""
+    """Describe the losses of one key, listing each write once and merging equal reads."""
     lost = {write.index: write for loss in losses for write in loss.lost}
     lines = [f"acknowledged: {describe(lost[index])}" for index in sorted(lost)]
     alike: dict[Hashable, list[_Loss]] = defaultdict(list)

@@ -1,10 +1,11 @@
-"""Messages: what was put into a queue, a log or a set, and how often it came out.
+"""Reconstruction of message channels: what was sent to a queue, log or set, and how often it was
+delivered.
 
-The ground for queue totals, at-least-once, exactly-once and order per sender. A message is told by
-its value, which workloads make unique. It is put in by enqueue, append, add, send or publish. It
-comes out by dequeue, receive, consume or poll, each of which hands out one message or several, or
-where none of these is used, by reads of the whole: the final reads, or without them the last read.
-What was removed from a set need not come out.
+The checkers in `message_delivery` build on it. A message is identified by its value, which
+workloads make unique. It is sent by enqueue, append, add, send or publish. It is delivered by
+dequeue, receive, consume or poll, each of which returns one or several messages. In a history
+without those operations, reads of the whole collection deliver it: the final reads, or else the
+last read. An element that was removed from a set need not be delivered.
 """
 
 from __future__ import annotations
@@ -27,59 +28,61 @@ UNNAMED = "the queue"
 
 @dataclass(slots=True)
 class Channel:
-    """One queue or log: what went in and what came out, by message."""
+    """The sends and deliveries of one queue or log, by message."""
 
     name: str
     puts: dict[Hashable, list[Operation]] = field(default_factory=dict)
-    """Attempts to put a message in, by message; of every outcome."""
+    """The sends of each message, with any outcome."""
     takes: dict[Hashable, list[Operation]] = field(default_factory=dict)
-    """Ok operations that handed a message out, as often as they did so."""
+    """The ok operations that delivered each message, with one entry per delivery."""
     reads: list[Operation] = field(default_factory=list)
-    """Where nothing is consumed: the reads of the whole that show what it holds in the end."""
+    """The whole reads that show the final content, for a channel without consumers."""
     unanswered: int = 0
-    """Takes of unknown outcome: each may have removed what nobody saw."""
+    """The number of indeterminate takes. Each may have removed an unseen message."""
     in_batches: bool = False
-    """Takes hand out lists, so that one may remove any number of messages."""
+    """Whether takes return lists, so that one take may remove any number of messages."""
     removed: set[Hashable] = field(default_factory=set)
-    """Messages that somebody took away on purpose, or may have."""
+    """Messages that a remove deleted or may have deleted."""
     drained: bool = False
-    """Everything that was ever going to come out has come out."""
+    """Whether all messages that will ever be delivered have been delivered."""
 
     def acknowledged(self) -> Iterator[tuple[Hashable, Operation]]:
         for message, puts in self.puts.items():
             yield from ((message, put) for put in puts if put.outcome is Outcome.OK)
 
     def uncertain(self) -> int:
-        """Return how many messages may be in it although nobody was told so."""
+        """Return the number of messages that may have been sent but were never acknowledged."""
         return sum(all(p.outcome is not Outcome.OK for p in puts) and
                    any(p.outcome is Outcome.UNKNOWN for p in puts)
                    for puts in self.puts.values())  # fmt: skip
 
     def lost(self) -> list[tuple[Hashable, Operation]]:
-        """Return acknowledged messages that never came out of a drained channel.
+        """Return the acknowledged messages that a drained channel never delivered.
 
-        Takes of unknown outcome may each account for one of them, or where takes hand out several
-        at once, for all.
+        Each indeterminate take may account for one of them, or for all of them if takes return
+        batches.
         """
         missing = self.missing()
         return missing if self.drained and len(missing) > self._unseen() else []
 
     def missing(self) -> list[tuple[Hashable, Operation]]:
-        """Return the acknowledged messages that have not come out."""
+        """Return the acknowledged messages that have not been delivered."""
         return [(message, put) for message, put in self.acknowledged()
                 if message not in self.takes and message not in self.removed]  # fmt: skip
 
     def _unseen(self) -> float:
-        """Return how many messages takes of unknown outcome may have removed."""
+        """Return the number of messages that indeterminate takes may have removed."""
         return inf if self.unanswered and self.in_batches else self.unanswered
 
     def undecided(self) -> int:
-        """Return how many acknowledged messages may still be inside or may have been taken."""
+        """Return the number of acknowledged messages that may still be queued or were taken
+        unseen.
+        """
         missing = len(self.missing())
         return missing if not self.drained or missing <= self._unseen() else 0
 
     def duplicated(self) -> list[tuple[Hashable, list[Operation]]]:
-        """Return messages that came out more often than they were put in."""
+        """Return the messages that were delivered more often than they were sent."""
         return [
             (message, takes)
             for message, takes in self.takes.items()
@@ -90,7 +93,9 @@ class Channel:
         return max(1, sum(put.outcome is not Outcome.FAIL for put in self.puts[message]))
 
     def unexpected(self) -> list[tuple[Hashable, Operation]]:
-        """Return messages that came out but were never put in, or surely not."""
+        """Return the messages that were delivered although they were never sent or their send
+        failed.
+        """
         return [
             (message, takes[0])
             for message, takes in self.takes.items()
@@ -124,13 +129,13 @@ def channels(history: History) -> list[Channel]:
 
 
 def _is_answered(operation: Operation) -> bool:
-    """Say whether a look got an answer; a 404 that means "absent" is that of an empty queue."""
+    """Return whether a take or read got a response. A 404 that means "absent" is an empty queue."""
     absent = operation.own is not None and operation.own.error in NOT_THERE
     return operation.outcome is Outcome.OK or (absent and operation.error is None)
 
 
 def _read_whole(channel: Channel, reads: Sequence[Operation]) -> None:
-    """Enter what reads show. Two reads that show a message do not make it come out twice."""
+    """Record the messages that whole reads return. A message in two reads is not a duplicate."""
     finals = {read.node: read for read in reads if read.f == "final_read"}
     channel.reads = list(finals.values()) or sorted(reads, key=invocation)[-1:]
     deciding = set(map(id, channel.reads))
@@ -159,7 +164,7 @@ def _take(channel: Channel, operation: Operation) -> None:
 
 
 def handed_out(operation: Operation) -> list[Hashable]:
-    """Return the messages that an ok operation handed out, in order."""
+    """Return the messages that an ok operation delivered, in order."""
     if operation.value is None:
         return []
     if isinstance(operation.value, (list, tuple)):
@@ -168,6 +173,8 @@ def handed_out(operation: Operation) -> list[Hashable]:
 
 
 def _drained(channel: Channel, looks: Iterable[Operation]) -> bool:
-    """Say whether the channel was seen empty (or read whole) after the last acknowledged put."""
+    """Return whether the channel was seen empty, or read whole, after the last acknowledged
+    send.
+    """
     last: Moment = max((completion(put) for _, put in channel.acknowledged()), default=(0.0, -1))
     return any((o.f in READS or not handed_out(o)) and last < invocation(o) for o in looks)

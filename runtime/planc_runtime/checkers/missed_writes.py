@@ -1,8 +1,8 @@
-"""Reads of a register that miss an acknowledged write which is overwritten before the final read.
+"""Detection of reads that miss an acknowledged register write which is later overwritten.
 
-Such a read shows either a loss or a stale replica. It was stale if a later read shows the write.
-Otherwise only the circumstances tell: a store that gives no other stale read, and misses a write
-right after a fault, has probably lost it.
+Such a read shows either a lost write or a stale replica. It was stale if a later read returns the
+write. Otherwise only the circumstances decide: a store that misses a write right after a fault, and
+has no other stale reads, has probably lost it.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ class Miss:
 def misses(
     registers: Iterable[tuple[Sequence[Operation], Sequence[Operation]]], faults: Sequence[Fault]
 ) -> list[Miss]:
-    """Return the misses of the writes and reads of some keys; none if the store has stale reads."""
+    """Return the missed writes of some registers, or none if the store also has stale reads."""
     found = []
     for writes, reads in registers if faults else ():
         for write, read, shown_later in _missed(writes, reads):

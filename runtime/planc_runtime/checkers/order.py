@@ -1,8 +1,8 @@
-"""Which operation came before which: real-time order without guessing at ties.
+"""Real-time order of operations.
 
-A moment is (seconds, ordinal of the event). Recorded histories carry the ordinal, so that two
-events of one instant of virtual time keep their order; where it is missing, events at equal times
-count as concurrent, which can hide a violation but never invent one.
+A moment is a pair of a time in seconds and an event ordinal. Recorded histories carry the ordinal,
+so two events at the same virtual time keep their order. Without ordinals, events at equal times
+count as concurrent, which can hide a violation but never causes a false alarm.
 """
 
 from __future__ import annotations
@@ -24,10 +24,10 @@ def invocation(operation: Operation) -> Moment:
 
 
 def completion(operation: Operation) -> Moment:
-    """Return when its effect had certainly taken place.
+    """Return the moment by which an operation had definitely taken effect.
 
-    Only an ok operation has such a moment: one of unknown outcome may still take effect at any
-    later time, whatever the client was told.
+    Only an ok operation has one. An operation with an unknown outcome may take effect at any later
+    time, whatever response the client received.
     """
     if operation.outcome is Outcome.OK and operation.completed is not None:
         return (operation.completed, operation.ended)
@@ -35,17 +35,19 @@ def completion(operation: Operation) -> Moment:
 
 
 def precedes(a: Operation, b: Operation) -> bool:
-    """Say whether a's effect had certainly taken place when b was invoked."""
+    """Return whether `a` had definitely taken effect when `b` was invoked."""
     return completion(a) < invocation(b)
 
 
 def changed_nothing(operation: Operation) -> bool:
-    """Say whether a cas answered that it found another value."""
+    """Return whether the operation is a cas that reported a mismatch."""
     return operation.f == "cas" and operation.outcome is Outcome.OK and operation.value is False
 
 
 def was_refused(operation: Operation) -> bool:
-    """Say whether the system looked at a request and said no, unlike one that it never served."""
+    """Return whether the system processed a request and rejected it, as opposed to not serving
+    it.
+    """
     if operation.outcome is Outcome.OK:
         return operation.value is False
     error = operation.error or ""

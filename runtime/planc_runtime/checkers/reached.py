@@ -1,7 +1,7 @@
-"""Rare states that a run must visit: a node tells of one by a line `reached "name"` in its log.
+"""Checker for `reached`: a node must log the line `reached "name"` during the run.
 
-A line is all that a service in any language needs, and it does nothing where nobody looks for it.
-The quotes may be of any kind, and escaped, as they are in logs of JSON.
+A log line works for a service in any language and has no effect outside tests. The quotes may be of
+any kind, and may be escaped as in JSON logs.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from planc_runtime.history.windows import Intervals
 WORD = "reached"
 _TOLD = re.compile(r"\b" + WORD + r""":? (\\?["'`])(.+?)\1""")
 _SHOWN = 20
-"""Lines that stand in the evidence."""
+"""The maximum number of lines in the evidence."""
 
 
 def was_reached(
@@ -29,10 +29,10 @@ def was_reached(
     faults: int = 0,
     wanted: str = "",
 ) -> Verdict:
-    """Judge that a node told of a state, over a window where one is given.
+    """Check that a node logged a state, inside `window` if one is given.
 
-    A state that nobody visited leaves the verdict open: nothing is wrong, and what the plan was
-    written for has not been tried.
+    A state that was never reached makes the verdict inconclusive. Nothing is wrong, but the
+    situation that the plan was written for has not been tested.
     """
     found: list[Line] = []
     elsewhere: list[Line] = []
@@ -58,12 +58,12 @@ def was_reached(
         return Verdict(Result.INCONCLUSIVE, unread[0], wanted, unread)
     if elsewhere:
         outside = [line.shown for line in elsewhere[:_SHOWN]]
-        text = f"it was reached only at another time: {outside[0]}"
+        text = f"it was reached only outside the window: {outside[0]}"
         return Verdict(Result.INCONCLUSIVE, text, wanted, outside)
     text = f'no line `{WORD} "{name}"` in {plural(len(logs), "log")}: {_way_out(faults)}'
     if close := get_close_matches(name, others, 1):
         text = f'no node reached "{name}"; did you mean "{close[0]}", which was reached?'
-    seen = [f'reached was "{other}"' for other in list(others)[:_SHOWN]]
+    seen = [f'another state was reached: "{other}"' for other in list(others)[:_SHOWN]]
     return Verdict(Result.INCONCLUSIVE, text, wanted, seen)
 
 
@@ -77,7 +77,7 @@ def _visited(found: Sequence[Line], wanted: str) -> Verdict:
 
 
 def _way_out(faults: int) -> str:
-    """Say what may bring such a state about, the likeliest first."""
+    """Suggest how to reach the state, with the most likely remedy first."""
     if not faults:
-        return "the run had no fault, and one may bring it about; so may more load or other seeds"
-    return "other faults, longer ones, more load or other seeds (`--repeat 10`) may bring it about"
+        return "the run had no fault; try injecting one, or use more load or other seeds"
+    return "try other or longer faults, more load, or other seeds (`--repeat 10`)"

@@ -1,7 +1,7 @@
-"""`replicas-equal`: after everything was mended, all nodes hold the same.
+"""Checker for `replicas-equal`: after all faults are healed, all nodes hold the same data.
 
-Judged by final reads that went to one node each: of every key, every node that answered must have
-the same. The engine makes them when this is expected of a history.
+It compares final reads that were each sent to a single node. The engine makes those reads when a
+plan expects this property.
 """
 
 from __future__ import annotations
@@ -17,10 +17,10 @@ from planc_runtime.history import History, Operation, Outcome, Verdict
 
 
 def replicas_equal(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
-    """Judge that the last final reads of each key found the same on every node.
+    """Check that the last final read of each key returned the same value on every node.
 
-    Option `unordered`: lists are compared as sets. Inconclusive where no key was read on two nodes,
-    or a node did not answer for a key that others did.
+    With the option `unordered`, lists are compared as sets. The verdict is inconclusive if no key
+    was read on two nodes, or if a node did not respond for some key.
     """
     wanted = "replicas-equal"
     keys, silent = _last_reads(history)
@@ -39,16 +39,16 @@ def replicas_equal(history: History, *, options: Mapping[str, Any], budget: Budg
     if silent:
         fix = f"`start` or `heal` {', '.join(sorted(set(silent)))} first, or read the log"
         reads = plural(len(silent), "read")
-        return inconclusive(wanted, f"{reads} of single nodes had no answer; {fix}")
+        return inconclusive(wanted, f"{reads} of single nodes got no response; {fix}")
     if all(read.value is None for found in keys.values() for read in found.values()):
-        return inconclusive(wanted, "no node held anything, so nothing was compared")
+        return inconclusive(wanted, "no node held any value, so nothing was compared")
     alike = "is" if compared == 1 else "are"
     measured = f"{plural(compared, 'key')} {alike} the same on {plural(len(nodes), 'node')}"
     return passed(wanted, measured, keys=compared, nodes=len(nodes))
 
 
 def _differ(name: Hashable, one: Operation, other: Operation) -> str:
-    """Say what differs; of collections only the elements that one of them lacks."""
+    """Describe a difference. For collections, name only the elements that one replica lacks."""
     held, also = canonical(one.value), canonical(other.value)
     said = value_text(name)
     if not isinstance(held, tuple) or not isinstance(also, tuple):
@@ -61,13 +61,13 @@ def _differ(name: Hashable, one: Operation, other: Operation) -> str:
         return f"{where}: {', '.join(lacks)}"
     pairs = enumerate(zip(held, also, strict=False), 1)
     place = next((at for at, (a, b) in pairs if a != b), min(len(held), len(also)) + 1)
-    return f"{where} from number {place} on"
+    return f"{where} from position {place} on"
 
 
 def _last_reads(
     history: History,
 ) -> tuple[dict[Hashable, dict[str, Operation]], list[str]]:
-    """Return by key and node the last final read that was answered; the node of each other."""
+    """Return the last successful final read by key and node, and the nodes that never responded."""
     keys: dict[Hashable, dict[str, Operation]] = {}
     unanswered: set[tuple[Hashable, str]] = set()
     for read in history.of_operation("final_read"):

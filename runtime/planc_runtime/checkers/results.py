@@ -1,4 +1,4 @@
-"""Verdicts as every checker of this package words them."""
+"""Constructors for the verdicts that the checkers return."""
 
 from __future__ import annotations
 
@@ -11,12 +11,13 @@ from planc_runtime.history import Operation, Result, Verdict
 from planc_runtime.interfaces.text_conversion import head_lines
 
 LINES = 1_000
-"""More than anybody reads. Whoever shows evidence shows its beginning, and a report all of it."""
+"""The maximum number of stored evidence lines. The terminal shows the first few, the report all."""
 
 
 UNTESTED = "untested"
-"""In the data of an inconclusive verdict: all was judged, and nothing could have been wrong. True,
-or what was judged, in words."""
+"""The data key that marks an inconclusive verdict on a vacuous history. Its value is True or a
+description of what was checked.
+"""
 
 
 def passed(wanted: str, measured: str, **data: Any) -> Verdict:
@@ -39,9 +40,9 @@ def violated(
     mark: str = IMPOSSIBLE,
     **data: Any,
 ) -> Verdict:
-    """Return a failed verdict that shows operations: by default, a line each.
+    """Return a failed verdict whose evidence is, by default, one line per operation.
 
-    `culprits`, `cycle`, `against` and `mark` go into the evidence as data: see `picture`.
+    `culprits`, `cycle`, `against` and `mark` go into the structured counterexample.
     """
     proof = list(operations)
     lines = describe_all(proof) if evidence is None else list(evidence)
@@ -52,5 +53,5 @@ def violated(
 
 
 def kept(lines: Sequence[str]) -> list[str]:
-    """Return evidence as it is stored."""
+    """Truncate evidence lines to the stored maximum."""
     return head_lines(lines, LINES, "of the kind: `operations` in summary.json has them all")

@@ -1,9 +1,9 @@
-"""`sequential`: one order for all, that keeps each process's own order but not real time.
+"""Checker for sequential consistency: a total order that respects each process's order.
 
-Lamport, "How to Make a Multiprocessor Computer That Correctly Executes Multiprocess Programs"
-(1979). Unlike linearizability it cannot be judged object by object, and deciding it is NP-complete
-even where all values differ; so a linearizable history is passed at once, and any other is searched
-with a budget. Meant for small histories.
+The definition is from Lamport, "How to Make a Multiprocessor Computer That Correctly Executes
+Multiprocess Programs" (1979). Unlike linearizability it ignores real time and is not a local
+property, and deciding it is NP-complete even with unique values. A linearizable history passes
+immediately, and any other is searched with a budget. The checker is meant for small histories.
 """
 
 from __future__ import annotations
@@ -29,13 +29,13 @@ _WANTED = "sequential"
 _TRIAL_STATES = 20_000
 _OBJECT_STATES = 100_000
 _LARGEST_TO_REDUCE = 400
-"""Operations up to which the evidence is reduced: every trial searches what is left."""
+"""The largest history that is shrunk. Every shrinking trial is a full search."""
 
 
 def sequential(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
-    """Judge whether one order of all operations keeps every process's own.
+    """Check that some total order of all operations respects the order of every process.
 
-    Options: `model`, `initial`, as of `linearizable`.
+    The options `model` and `initial` are the same as for `linearizable`.
     """
     strict = linearizable(history, options=options, budget=budget.part(budget.states // 2))
     if strict.result is Result.PASSED:
@@ -58,7 +58,7 @@ def sequential(history: History, *, options: Mapping[str, Any], budget: Budget) 
     except ModelFailed as trouble:
         return inconclusive(_WANTED, str(trouble))
     except OutOfBudget as reason:
-        return inconclusive(_WANTED, f"not decided for {len(calls):,} operations: {reason}")
+        return inconclusive(_WANTED, f"undecided for {len(calls):,} operations: {reason}")
     return _violated(calls, budget)
 
 
@@ -78,13 +78,13 @@ class Step:
 @dataclass(slots=True)
 class _Node:
     places: tuple[int, ...]
-    """How many calls of each process are ordered."""
+    """The number of calls of each process that are already ordered."""
     states: dict[Hashable, Any]
     choices: Iterator[tuple[tuple[int, ...], dict[Hashable, Any]]]
 
 
 def orderable(steps: Sequence[Step], budget: Budget) -> bool:
-    """Search an order, following real time as long as that is possible; raises OutOfBudget."""
+    """Search for a valid order, trying real-time order first. Raises OutOfBudget."""
     queues: dict[int, list[Step]] = defaultdict(list)
     first: dict[Hashable, Any] = {}
     for step in steps:
@@ -132,7 +132,7 @@ def _unorderable_object(steps: Sequence[Step], budget: Budget) -> list[Step]:
 
 
 def _complete(lines: Sequence[Sequence[Step]], places: tuple[int, ...]) -> bool:
-    """Say whether what is left are calls that need not have happened."""
+    """Return whether only indeterminate calls remain."""
     return all(
         not any(step.call.certain for step in line[place:])
         for line, place in zip(lines, places, strict=True)
@@ -142,7 +142,7 @@ def _complete(lines: Sequence[Sequence[Step]], places: tuple[int, ...]) -> bool:
 def _choices(
     lines: Sequence[Sequence[Step]], places: tuple[int, ...], states: dict[Hashable, Any]
 ) -> Iterator[tuple[tuple[int, ...], dict[Hashable, Any]]]:
-    """Yield what may come next. A pure call that the state allows is taken at once, alone."""
+    """Yield the successor states. A read-only call that the state allows is the only successor."""
     heads = [
         (line[place], number)
         for number, (line, place) in enumerate(zip(lines, places, strict=True))
@@ -169,14 +169,14 @@ def _violated(steps: Sequence[Step], budget: Budget) -> Verdict:
     proof = _reduced(list(steps), budget) if len(steps) <= _LARGEST_TO_REDUCE else list(steps)
     shown = [step.operation for step in proof if step.call.certain and not step.call.given]
     measured = (
-        "no single order of all operations keeps the order in which each client sent its own;"
-        f" {len(shown)} of them show it"
+        "no total order of the operations respects the order in which each client sent its own; "
+        f"{len(shown)} of them show it"
     )
     return violated(_WANTED, measured, shown)
 
 
 def _reduced(steps: list[Step], budget: Budget) -> list[Step]:
-    """Leave out pure calls, and forget of others that they happened, while a violation remains."""
+    """Remove read-only calls and make other calls indeterminate while the history stays invalid."""
     for step in list(steps):
         position = steps.index(step)
         lesser = steps[:position] + _weakened(step) + steps[position + 1 :]

@@ -1,8 +1,8 @@
-"""Whether the evidence of a history spans its faults.
+"""Check that the evidence in a history spans its faults.
 
-A store that loses everything in a crash has a valid history if nobody looks at the old data again.
-So a check of what a system keeps passes only if data that was acknowledged before each fault was
-observed after it. All functions take histories in the form of the checkers.
+A store that loses everything in a crash still has a valid history if the old data is never read
+again. A durability check therefore passes only if data that was acknowledged before each fault was
+observed after it. All functions take normalized histories.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ class Fault:
     name: str
     start: float
     end: float | None = None
-    """None while it is active."""
+    """None while the fault is active."""
     targets: Sequence[str] = ()
     restarts: bool = False
     """Whether its targets lose their memory."""
@@ -51,7 +51,7 @@ class _Witness(NamedTuple):
 
 
 class Evidence:
-    """When the data of some histories was acknowledged, and when it was observed again."""
+    """The times at which data in some histories was acknowledged and later observed."""
 
     def __init__(self, histories: Iterable[History]) -> None:
         self.changes: list[Operation] = []
@@ -79,7 +79,7 @@ class Evidence:
             self._deletions += [_Witness(_acknowledged(last), o.invoked) for o in reads[-1:]]
 
     def threatens(self, fault: Fault) -> bool:
-        """Say whether a fault had any acknowledged data to destroy."""
+        """Return whether a fault had any acknowledged data to destroy."""
         if self._first <= fault.start:
             return True
         # What a restarted node acknowledged belongs to its next incarnation.
@@ -89,10 +89,12 @@ class Evidence:
         )
 
     def spans(self, fault: Fault, *, healed: bool = True) -> bool:
-        """Say whether data from before a fault was observed after its end, or after its start."""
+        """Return whether data from before a fault was observed after its end (or start, if not
+        `healed`).
+        """
         before = fault.start if fault.restarts and self._first <= fault.start else _end(fault)
         after = fault.end if healed and fault.end is not None else fault.start
-        # That deleted data stays deleted is evidence only where nothing else is left to look at.
+        # A deletion that persists counts as evidence only if no other data remains.
         emptied = not any(w.observed >= after for w in self._witnesses)
         return any(
             w.acknowledged <= before and w.observed >= (fault.start if w.consumed else after)
@@ -109,7 +111,7 @@ class Evidence:
         return [f for f in faults if self.threatens(f) and not self.spans(f, healed=healed)]
 
     def premature(self, faults: Sequence[Fault]) -> Fault | None:
-        """Return a fault that came before all data, unless one of its kind came later too.
+        """Return a fault that preceded all data, unless a fault of its kind also came later.
 
         A restart before the first operation may set the scenario up, but cannot be its only test.
         """
@@ -137,7 +139,7 @@ def _by_object(history: Iterable[Operation]) -> Iterable[list[Operation]]:
 
 
 def stored(operation: Operation) -> tuple[Hashable, ...]:
-    """Return the values that a read may show of a change: a write may have several parameters."""
+    """Return the values by which a read may show a write, which can have several parameters."""
     if operation.f == "delete":
         return (None,)
     first = 2 if operation.f == "cas" else 1
@@ -152,7 +154,8 @@ def _witnesses(operations: Sequence[Operation]) -> Iterator[_Witness]:
             # A value that is written again proves only that its last write survived.
             written = _acknowledged(operation)
             if operation.f == "cas" and operation.outcome is Outcome.OK and operation.args[1:]:
-                # A cas succeeds only on the value before it, so its own value vouches for that.
+                # A cas succeeds only on the previous value, so its new value is evidence of that
+                # one too.
                 written = min(written, since.get(canonical(operation.args[1]), inf))
                 yield _Witness(written, operation.invoked)
             if (value := stored(operation)[0]) is not None:
@@ -174,7 +177,7 @@ def _shown(operation: Operation, known: dict[Hashable, float]) -> Iterable[Hasha
     if found in known:
         return (found,)
     if isinstance(found, str):
-        # A text that is appended to begins with its oldest piece.
+        # A string that is appended to starts with its oldest piece.
         return [
             each for each in list(known)[:8] if isinstance(each, str) and found.startswith(each)
         ]
@@ -187,10 +190,12 @@ def _shows_a_sum(operation: Operation) -> bool:
 
 
 def _was_counted(tally: Tally, read: Operation, before: float, *, reset: bool) -> bool:
-    """Say whether a read includes the changes before a moment; with `reset`, beyond doubt."""
+    """Return whether a read includes the changes before a time. With `reset`, it must prove
+    that.
+    """
     earlier = tally.acknowledged(min((before, 2**62), invocation(read)))
     value, least, most = number(canonical(read.value)), tally.least(read), tally.most(read)
     if not reset:
         return bool(earlier)
-    # Changes of unknown outcome could make up for a counter that began again at zero.
+    # Indeterminate changes could compensate for a counter that was reset to zero.
     return least <= value <= most and not least <= value + earlier <= most

@@ -1,4 +1,4 @@
-"""The least and the greatest value that a read of a counter may return."""
+"""Lower and upper bounds on the value that a read of a counter may return."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ COUNTS = frozenset({"increment", "decrement"})
 
 
 class Tally:
-    """The changes of one counter, summed up by when they began and by when they had ended."""
+    """Prefix sums of one counter's changes, by invocation and by completion."""
 
     def __init__(self, operations: Iterable[Operation]) -> None:
         changes = [(operation, _amount(operation)) for operation in operations]
@@ -23,7 +23,9 @@ class Tally:
         self._ended = _Sums((completion(o), amount) for o, amount in changes)
 
     def least(self, read: Operation) -> float:
-        """Return the sum if of all that may or may not be counted only what lowers it is."""
+        """Return the lower bound: of the concurrent and indeterminate changes, only decrements
+        count.
+        """
         return self._ended.gains(invocation(read)) + self._begun.losses(completion(read))
 
     def most(self, read: Operation) -> float:
@@ -34,7 +36,7 @@ class Tally:
         return self._ended.gains(before) + self._ended.losses(before)
 
     def counted(self, read: Operation) -> bool:
-        """Say whether anything had certainly been counted when a read began."""
+        """Return whether any change was acknowledged before a read was invoked."""
         return self._ended.any(invocation(read))
 
     def sums(self, read: Operation) -> list[str]:
@@ -42,12 +44,12 @@ class Tally:
         low, high = self.least(read) - sure, self.most(read) - sure
         return [
             f"changes acknowledged before it began: {sure:+g}",
-            f"changes under way or of unknown outcome: {low:+g} to {high:+g}",
+            f"changes concurrent with it or of unknown outcome: {low:+g} to {high:+g}",
         ]
 
 
 class _Sums:
-    """Running sums of what raises and what lowers a counter, over moments."""
+    """Separate prefix sums of a counter's increments and decrements over time."""
 
     def __init__(self, changes: Iterable[tuple[Moment, float]]) -> None:
         ordered = sorted(changes)

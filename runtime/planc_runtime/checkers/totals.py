@@ -1,4 +1,6 @@
-"""`set-total`, `counter-total`: sums that must come out right in the end."""
+"""Checkers for `set-total` and `counter-total`, which compare reads with all acknowledged
+changes.
+"""
 
 from __future__ import annotations
 
@@ -20,19 +22,19 @@ from planc_runtime.history.operation import READS
 
 _ADDS = frozenset({"add", "append"})
 _Wrong = tuple[str, Operation]
-"""What is wrong with an element, in words, and the operation that shows it."""
+"""A description of an element's anomaly, and the operation that shows it."""
 _MISSING = " is missing"
 _NAMED = 5
-"""Objects that a reason names."""
+"""The maximum number of objects that a message names."""
 
 
 def set_total(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
-    """Judge that the final reads show exactly the elements that must be there.
+    """Check that the final reads return exactly the expected elements.
 
-    An acknowledged element must be there unless a remove may have come after it; an element that
-    was removed must not, unless an add may have come after that; one that nobody added must not.
-    A history without final reads is judged by the last read of each set. Option `initial` lists
-    what was in it at first, and may be there.
+    An acknowledged element must be present, unless a remove may have followed it. A removed element
+    must be absent, unless an add may have followed that. An element that was never added must be
+    absent. A history without final reads is checked against the last read of each set. The option
+    `initial` lists initial elements, which may be present.
     """
     wanted = "set-total"
     finals = _last_reads(without_repeated(history))
@@ -50,7 +52,8 @@ def set_total(history: History, *, options: Mapping[str, Any], budget: Budget) -
     telling: list[Operation] = []
     for final in finals:
         if found := _wrong_elements(final, objects.get(_object(final, 0), ()), known):
-            # Once, however many reads show it; long elements may be alike in words.
+            # Report each anomaly once across reads. Long elements can have equal truncated
+            # descriptions.
             times: Counter[str] = Counter()
             for what, operation in found:
                 times[what] += 1
@@ -63,8 +66,8 @@ def set_total(history: History, *, options: Mapping[str, Any], budget: Budget) -
         reason = f"{plural(len(unread), 'set')} of {len(objects)} could not be read at the end"
         return inconclusive(wanted, f"{reason}: {_named(unread, 'the set')}")
     count = sum(len(elements(canonical(final.value))) for final in finals)
-    holds = f"{plural(count, 'element')}, and no other one, {'is' if count == 1 else 'are'} there"
-    return passed(wanted, f"{holds}, as must be")
+    holds = f"{plural(count, 'element')} {'is' if count == 1 else 'are'} present"
+    return passed(wanted, f"{holds}; none is missing or unexpected")
 
 
 def _wrongly_held(wanted: str, wrong: Sequence[_Wrong], finals: Iterable[Operation]) -> Verdict:
@@ -82,14 +85,16 @@ def _wrongly_held(wanted: str, wrong: Sequence[_Wrong], finals: Iterable[Operati
 
 
 def _read_whole(name: Hashable, changes: Iterable[Operation], finals: Iterable[Operation]) -> bool:
-    """Say whether a final read shows what became of all that was acknowledged."""
+    """Return whether a final read follows all acknowledged adds."""
     sure = [o for o in changes if o.f in _ADDS and o.outcome is Outcome.OK]
     reads = [final for final in finals if _object(final, 0) == name]
     return not sure or any(all(precedes(add, read) for add in sure) for read in reads)
 
 
 def _last_reads(history: History) -> list[Operation]:
-    """Return the answered final reads; where nobody made any, the last read of each object."""
+    """Return the successful final reads or, if there are no final reads, each object's last
+    read.
+    """
     if any(operation.f == "final_read" for operation in history):
         return [o for o in history if o.f == "final_read" and o.outcome is Outcome.OK]
     last: dict[Hashable, Operation] = {}
@@ -137,20 +142,24 @@ def _present(
     possible = [add for add in adds if add.outcome is not Outcome.FAIL]
     if not possible:
         return [
-            (f"{value_text(element)} is there, although its add failed", adds[0] if adds else final)
+            (
+                f"{value_text(element)} is present, although its add failed",
+                adds[0] if adds else final,
+            )
         ]
     for remove in removes:
         if precedes(remove, final) and all(precedes(add, remove) for add in possible):
-            return [(f"{value_text(element)} is there, although it was removed", remove)]
+            return [(f"{value_text(element)} is present, although it was removed", remove)]
     return []
 
 
 def counter_total(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
-    """Judge that every read lies between what must and what may have been counted by then.
+    """Check that every read of a counter is between its lower and upper bound.
 
-    Option `initial` is the counter's first value. What was acknowledged before a read began must
-    be counted in it; what began before the read ended, and did not fail, may be. An increment that
-    returned a number is a read as well, whether that is the sum before it or after it.
+    The option `initial` is the counter's initial value. A read must include the changes
+    acknowledged before its invocation. It may include those that were invoked before its completion
+    and did not fail. An increment that returned a number is also a read, of the value either before
+    or after it.
     """
     wanted = "counter-total"
     initial = number(canonical(options.get("initial", 0)))
@@ -175,19 +184,19 @@ def counter_total(history: History, *, options: Mapping[str, Any], budget: Budge
             return _miscounted(wanted, read, tally, low, high)
         told += tally.counted(read)
     if counting and not told:
-        return inconclusive(wanted, "no read came after anything that was certainly counted")
+        return inconclusive(wanted, "no read followed an acknowledged change")
     unread = _unread_at_the_end(history, changes)
     if unread:
         reason = f"{plural(len(unread), 'counter')} of {len(changes)} could not be read at the end"
         return inconclusive(wanted, f"{reason}: {_named(unread, 'the counter')}")
     lie = "lies" if len(reads) == 1 else "lie"
-    return passed(wanted, f"{plural(len(reads), 'read')} {lie} within what was possible")
+    return passed(wanted, f"{plural(len(reads), 'read')} {lie} within the possible range")
 
 
 def _of_unknown_beginning(
     wanted: str, reads: Sequence[Operation], changes: Mapping[Hashable, Sequence[Operation]]
 ) -> Verdict:
-    """Judge reads that may show what a counter began with: no two may rule out every beginning."""
+    """Check a counter with an unknown initial value: some initial value must explain all reads."""
     for name, own in _by_object(reads).items():
         tally = Tally(changes.get(name, ()))
         values = [number(canonical(read.value)) for read in own]
@@ -197,9 +206,11 @@ def _of_unknown_beginning(
         if least[highest] > most[lowest]:
             told = sorted((own[highest], own[lowest]), key=invocation)
             seen = " and ".join(value_text(read.value) for read in told)
-            measured = f"reads returned {seen}: too little may have been counted for both"
+            measured = (
+                f"reads returned {seen}: the changes between them cannot explain the difference"
+            )
             return violated(wanted, measured, told, [describe(read) for read in told])
-    return inconclusive(wanted, "nothing was certainly counted")
+    return inconclusive(wanted, "no change of the counter was acknowledged")
 
 
 def _by_object(reads: Iterable[Operation]) -> dict[Hashable, list[Operation]]:
@@ -212,7 +223,7 @@ def _by_object(reads: Iterable[Operation]) -> dict[Hashable, list[Operation]]:
 def _unread_at_the_end(
     history: History, changes: Mapping[Hashable, Sequence[Operation]]
 ) -> list[Hashable]:
-    """Return the counters whose final reads all failed although something had been counted."""
+    """Return the counters that have acknowledged changes and no successful final read."""
     answered: dict[Hashable, bool] = {}
     for read in history.of_operation("final_read"):
         name = _object(read, 0)
@@ -245,5 +256,5 @@ def _tells_a_sum(operation: Operation) -> bool:
 
 
 def _object(operation: Operation, payloads: int) -> Hashable:
-    """Return the name of what is acted on; None for the only one there is."""
+    """Return the key of the object, or None if the history has a single unnamed object."""
     return canonical(operation.args[0]) if len(operation.args) > payloads else None

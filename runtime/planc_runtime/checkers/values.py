@@ -1,9 +1,9 @@
-"""Values as checkers compare them.
+"""Canonical form of values, in which checkers compare them.
 
-What a client writes and what it reads back have travelled through a protocol that may know only
-text: 7 and "7" are the same value to a key-value store behind HTTP or Redis. Checkers therefore
-compare scalars by their text, and anything else by its structure. The price, blindness to a store
-that confuses the two, is smaller than accusing every store that keeps text.
+Values travel through protocols that may support only strings, so 7 and "7" are the same value to a
+key-value store behind HTTP or Redis. Checkers therefore compare scalars by their string form and
+other values by structure. This misses a store that confuses the two, but it avoids false alarms for
+every store that keeps strings.
 """
 
 from __future__ import annotations
@@ -15,9 +15,9 @@ from planc_runtime.interfaces.text_conversion import bytes_text, scalar_text
 
 
 def canonical(value: Any) -> Hashable:
-    """Return the form in which two values are equal exactly when a checker takes them for equal.
+    """Return a hashable form in which values are equal exactly when a checker treats them as equal.
 
-    None stays None: it is the value of a key that was never written, or was deleted.
+    None stays None. It is the value of a key that was never written or was deleted.
     """
     kind = value.__class__
     if kind is str or value is None:

@@ -1,9 +1,10 @@
-"""`watch-ordered` and `watch-complete`: what watchers are told, and in which order.
+"""Checkers for `watch-ordered` and `watch-complete`, which examine the events that watchers
+receive.
 
-A watcher is a process; what its ok `watch` (or `observe`, `events`) operations returned, one after
-the other, is what it was told. An event is a value, or a record with `value` and perhaps `key` and
-`revision`; of a deleted key the value is nothing. Values tell which write an event speaks of, so
-events of values that were written several times are only held to their revisions.
+A watcher is a process. Its events are the concatenated results of its ok `watch`, `observe` or
+`events` operations. An event is a value, or a record with `value` and optionally `key` and
+`revision`. The value of a deleted key is None. An event is matched to its write by value, so for a
+value that was written several times only the revisions are checked.
 """
 
 from __future__ import annotations
@@ -26,7 +27,7 @@ from planc_runtime.history import History, Operation, Outcome, Verdict
 _WATCHES = frozenset({"watch", "observe", "events", "next_event"})
 _WRITES = frozenset({"write", "put", "set", "append", "add", "cas", "delete"})
 _LOOKS = 3
-"""How often a watcher may look without being told of what is there, and be thought to lag."""
+"""The number of polls that may miss a completed write before the verdict is inconclusive."""
 _Written = Mapping[tuple[Hashable, Hashable], list[Operation]]
 
 
@@ -36,24 +37,25 @@ class Event:
     value: Hashable
     revision: float | None
     told: Operation
-    """The operation that returned it."""
+    """The operation that returned the event."""
 
 
 Trouble = tuple[str, Sequence[Operation]]
 
 
 def watch_ordered(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
-    """Judge that watchers are told of what was written, once each, in the order it was written in.
+    """Check that watchers receive only written values, once each and in write order.
 
-    All of them agree on the order of a key's events, and revisions grow.
+    All watchers must agree on the order of a key's events, and revisions must not decrease.
     """
     return _judge("watch-ordered", history, complete=False)
 
 
 def watch_complete(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
-    """Judge besides that no watcher missed what was written between two things it was told of.
+    """Check `watch-ordered`, and that no watcher missed a write between two events that it
+    received.
 
-    Inconclusive where one looked again and again and was never told of what came last.
+    The verdict is inconclusive if a watcher polled repeatedly and never received the latest write.
     """
     return _judge("watch-complete", history, complete=True)
 
@@ -82,13 +84,13 @@ def _judge(wanted: str, history: History, *, complete: bool) -> Verdict:
             told = [o.index for o in proof if o.f in _WATCHES]
             return violated(wanted, reason, proof, culprits={told[-1]}, mark="wrong")
     if not count:
-        return inconclusive(wanted, "no watcher was told anything")
+        return inconclusive(wanted, "no watcher received an event")
     if longest < 2:
-        return inconclusive(wanted, "no watcher was told two things, so nothing was in any order")
+        return inconclusive(wanted, "no watcher received two events, so no order could be checked")
     if complete and (behind := _left_behind(history, alone)):
         return inconclusive(wanted, behind)
-    told_to = f"{plural(count, 'event')} told to {plural(len(watchers), 'watcher')}"
-    return passed(wanted, f"{told_to} are as they were written", events=count)
+    told_to = f"{plural(count, 'event')} received by {plural(len(watchers), 'watcher')}"
+    return passed(wanted, f"{told_to} match the writes", events=count)
 
 
 def _told(history: History) -> list[list[Event]]:
@@ -96,7 +98,7 @@ def _told(history: History) -> list[list[Event]]:
 
 
 def _looks(history: History) -> Mapping[int, list[Operation]]:
-    """Return by watcher the looks that were answered, in their order."""
+    """Return the successful polls of each watcher, in order."""
     found: dict[int, list[Operation]] = defaultdict(list)
     watches = [o for o in history if o.f in _WATCHES and o.outcome is Outcome.OK]
     for operation in sorted(watches, key=invocation):
@@ -126,13 +128,15 @@ def _by_key(events: Sequence[Event]) -> dict[Hashable, list[Event]]:
 
 
 def _revisions_back(events: Sequence[Event]) -> Trouble | None:
-    """One revision may change several keys, so only going back is wrong."""
+    """Find a decreasing revision. Equal ones are valid, because one revision may change several
+    keys.
+    """
     newest: Event | None = None
     for event in events:
         if event.revision is None:
             continue
         if newest is not None and newest.revision is not None and event.revision < newest.revision:
-            reason = f"revision {event.revision:g} was told after {newest.revision:g}"
+            reason = f"revision {event.revision:g} was delivered after {newest.revision:g}"
             return reason, [newest.told, event.told]
         newest = event
     return None
@@ -151,12 +155,12 @@ def _untrue(events: Sequence[Event], written: _Written) -> Trouble | None:
         writes = written.get((event.key, event.value), ())
         possible = [write for write in writes if write.outcome is not Outcome.FAIL]
         if not possible:
-            return f"{named} was told, which nobody wrote", [*writes, event.told]
+            return f"{named} was delivered, but no client wrote it", [*writes, event.told]
         if all(precedes(event.told, write) for write in possible):
-            return f"{named} was told before it was written", [event.told, *possible]
+            return f"{named} was delivered before it was written", [event.told, *possible]
         twin = seen.setdefault(event.value, event)
         if len(writes) == 1 and twin is not event:
-            return f"{named} was told twice", [possible[0], twin.told, event.told]
+            return f"{named} was delivered twice", [possible[0], twin.told, event.told]
     return None
 
 
@@ -168,8 +172,8 @@ def _out_of_order(events: Sequence[Event], written: _Written) -> Trouble | None:
             continue
         if latest is not None and precedes(write, latest[0]):
             earlier, later = value_text(event.value), value_text(latest[1].value)
-            watcher = f"client {event.told.process}, which watches,"
-            reason = f"{watcher} was told {earlier} after {later}, which was written later"
+            watcher = f"the watcher on client {event.told.process}"
+            reason = f"{watcher} received {earlier} after {later}, which was written later"
             return reason, [write, latest[0], latest[1].told, event.told]
         if latest is None or invocation(write) > invocation(latest[0]):
             latest = (write, event)
@@ -184,7 +188,9 @@ def _disagree(one: Sequence[Event], other: Sequence[Event], written: _Written) -
             continue
         if before is not None and place[event.value] < place[before.value]:
             first, second = value_text(before.value), value_text(event.value)
-            reason = f"one watcher was told {first} before {second}, another one the other way"
+            reason = (
+                f"one watcher received {first} before {second}, and another in the opposite order"
+            )
             proof = [before.told, event.told]
             proof += [one[place[value]].told for value in (event.value, before.value)]
             return reason, proof
@@ -193,7 +199,7 @@ def _disagree(one: Sequence[Event], other: Sequence[Event], written: _Written) -
 
 
 def _written_once(written: _Written) -> dict[Hashable, list[tuple[Hashable, Operation]]]:
-    """Return by key the acknowledged writes whose value nobody else wrote."""
+    """Return the acknowledged writes of unique values, by key."""
     found: dict[Hashable, list[tuple[Hashable, Operation]]] = defaultdict(list)
     for (key, value), writes in written.items():
         if len(writes) == 1 and writes[0].outcome is Outcome.OK:
@@ -215,8 +221,8 @@ def _missed(
     values = {event.value for event in events}
     for value, write in alone:
         if value not in values and precedes(first[0], write) and precedes(write, last[0]):
-            watcher = f"client {first[1].told.process}, which watches"
-            reason = f"{value_text(key)} = {value_text(value)} was never told to {watcher}"
+            watcher = f"the watcher on client {first[1].told.process}"
+            reason = f"{value_text(key)} = {value_text(value)} was never delivered to {watcher}"
             return reason, [first[0], write, last[0], first[1].told, last[1].told]
     return None
 
@@ -224,9 +230,9 @@ def _missed(
 def _left_behind(
     history: History, alone: Mapping[Hashable, Sequence[tuple[Hashable, Operation]]]
 ) -> str:
-    """Return what a watcher was never told of though it looked for it; empty if there is nothing.
+    """Describe a write that a watcher never received despite polling, or return an empty string.
 
-    Events may take their time, so that this is no violation; nor is it a sign that all is well.
+    Events may be delayed, so this is not a violation, but it prevents a pass.
     """
     for process, looks in _looks(history).items():
         told = {(event.key, event.value) for look in looks for event in _events(look)}
@@ -242,7 +248,8 @@ def _left_behind(
                 if (key, value) not in told and invocation(write) > since and again >= _LOOKS:
                     what = f"{value_text(key)} = {value_text(value)}"
                     return (
-                        f"client {process}, which watches, was not told of {what}, though it"
-                        f" looked {again} times after that was written: it may lag, or have lost it"
+                        f"the watcher on client {process} did not receive {what}, although it "
+                        f"polled {again} times after that write: it may lag, or the event may be "
+                        "lost"
                     )
     return ""

@@ -1,8 +1,9 @@
-"""A history in which only what was observed within a window can be wrong.
+"""Restriction of a history to a window, so that only observations inside the window can be invalid.
 
-To cut a history would make a read of an earlier write one of a value that nobody wrote. So changes
-from outside stay, and only what is known of them goes: their answers, their sessions, and whether
-they happened. Each of these allows more, so what holds of a run holds of every window of it.
+Simply cutting a history would turn a read of an earlier write into a read of a value that was never
+written. Writes outside the window are therefore kept, but their results, sessions and outcomes are
+discarded. Each of these changes only permits more, so a property that holds for a run holds for
+every window of it.
 """
 
 from __future__ import annotations
@@ -22,13 +23,15 @@ from planc_vocabulary.windows import OF_SESSIONS
 OUTSIDE = "outside the window"
 _LOOKS = READS | {"contains", "read_all"}
 _WRITES = {("write", 2), ("cas", 3)}
-"""Of registers, with the number of their arguments."""
+"""Register writes, with their argument counts."""
 
 
 def windowed(
     history: History, timeline: Timeline, window: Window, prop: str, *, own_model: bool = False
 ) -> History:
-    """Return what is to be judged, nothing for an empty window; raises KeyError for a mark."""
+    """Return the history to check, which is empty for an empty window. Raises KeyError for an unset
+    mark.
+    """
     whole = history if own_model else judged_form(history)
     within = timeline.select(whole, window)
     if not len(within):
@@ -50,12 +53,13 @@ def windowed(
         if change.outcome is not Outcome.OK or change.completed is None:
             continue
         if not own_model and (version := _version(change)):
-            # What a cas found there is an observation, too.
+            # The expected value of a cas is an observation too.
             change.f, change.args = "write", (change.key, change.args[-1])
             if prop in OF_SESSIONS:
-                continue  # In a session of its own it obliges nobody.
+                continue  # In a session of its own, the write constrains no read.
             if version in seen:
-                # It did happen, and had until the window began: it cannot overtake what came then.
+                # The write took effect before the window began, so it cannot follow writes inside
+                # it.
                 change.completed = max(
                     [change.completed, *(s for s in starts if s <= seen[version])]
                 )
@@ -73,7 +77,7 @@ def _version(operation: Operation) -> tuple[Hashable, Hashable] | None:
 
 
 def _first_seen(whole: History, within: History) -> dict[tuple[Hashable, Hashable], float]:
-    """Return when a window first showed each value that was written only once."""
+    """Return when each uniquely written value was first observed inside the window."""
     written = Counter(_version(o) for o in whole if o.outcome is not Outcome.FAIL)
     seen: dict[tuple[Hashable, Hashable], float] = {}
     for o in within:

@@ -1,4 +1,4 @@
-"""Operations in words, for evidence that is read without a manual."""
+"""Human-readable descriptions of operations and values, for evidence and messages."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _LONGEST_VALUE = 60
 _LONGEST_LIST = 4
 _NAMED = 5
 _ASKING = frozenset({"read", "final_read", "read_all", "contains", "dequeue", "pop", "watch"})
-"""Verbs to which nothing is an answer as well."""
+"""Verbs for which None is a meaningful result."""
 
 
 def seconds(moment: float) -> str:
@@ -22,7 +22,7 @@ def seconds(moment: float) -> str:
 
 
 def duration(length: float) -> str:
-    """Return a length of time as people say it: "120 ms", "1.25 s", "35 µs"."""
+    """Format a duration, such as "120 ms", "1.25 s" or "35 µs"."""
     if length >= 1:
         return f"{length:.3g} s" if length < 100 else f"{length:.0f} s"
     if length >= 0.001:
@@ -31,21 +31,23 @@ def duration(length: float) -> str:
 
 
 def value_text(value: Any) -> str:
-    """Return a value on one line, cut where it is long."""
+    """Format a value on one line, truncating it if it is long."""
     text = "nothing" if value is None else written(value)
     text = text.replace("\n", "\\n") or "''"
     return text if len(text) <= _LONGEST_VALUE else text[: _LONGEST_VALUE - 1] + "…"
 
 
 def some(elements: Iterable[Any]) -> str:
-    """Return the first few of some elements, and how many more there are."""
+    """List the first few elements and count the rest."""
     names = sorted(map(value_text, elements), key=lambda name: (len(name), name))
     more = f" and {len(names) - _NAMED:,} more" if len(names) > _NAMED else ""
     return ", ".join(names[:_NAMED]) + more
 
 
 def written(value: Any) -> str:
-    """Return a text as it is and anything else as Python writes it, sets in one order always."""
+    """Return a string unchanged and any other value as its repr, with sets in a deterministic
+    order.
+    """
     return printable(value if isinstance(value, str) else _inside(value))
 
 
@@ -67,9 +69,9 @@ def _inside(value: Any) -> str:
 
 
 def action(operation: Operation) -> str:
-    """Return what it did: `wrote x = 7`, `read x = 7`, `cas x 7 -> 9`.
+    """Describe an operation's action, such as `wrote x = 7`, `read x = 7` or `cas x 7 -> 9`.
 
-    One whose name does not say that it is a write is told by its own name: `book(x, 7)`.
+    An operation with a client-specific name keeps that name: `book(x, 7)`.
     """
     own = operation.own or operation
     meant = judged_operation(own)
@@ -92,7 +94,7 @@ def action(operation: Operation) -> str:
 
 
 def _steps(operation: Operation) -> list[str]:
-    """Return what a transaction did, step by step; nothing where it has another form."""
+    """Describe each step of a transaction, or return an empty list if it is malformed."""
     found = operation.value if operation.outcome is Outcome.OK else None
     steps = found if isinstance(found, list) else next(iter(operation.args), None)
     if not isinstance(steps, list) or not all(_is_step(step) for step in steps):
@@ -118,7 +120,7 @@ def _step(f: Any, key: Any, value: Any, *, known: bool) -> str:
 
 
 def _newest(value: Any) -> str:
-    """Return a value; of a long list its end, which is what tells two versions apart."""
+    """Format a value. For a long list show only the end, which distinguishes its versions."""
     if not isinstance(value, list) or len(value) <= _LONGEST_LIST:
         return value_text(value)
     end = ", ".join(value_text(each) for each in value[-_LONGEST_LIST + 1 :])
@@ -126,7 +128,9 @@ def _newest(value: Any) -> str:
 
 
 def describe(operation: Operation) -> str:
-    """Return one line: who, what, when, on which node, and how it ended if not ok."""
+    """Describe an operation in one line: its client, action, times and node, and its outcome if not
+    ok.
+    """
     what = f"client {operation.process} {action(operation)}"
     if not operation.workload and operation.f == "final_read":
         what = _final_read(operation)
@@ -134,7 +138,7 @@ def describe(operation: Operation) -> str:
 
 
 def describe_lack(read: Operation, lacking: Iterable[Any], size: int) -> str:
-    """Return a read of a collection by what it lacks, where all that it found is too long."""
+    """Describe a read of a collection by its missing elements if the whole result is too long."""
     if len(written(read.value)) <= _LONGEST_VALUE:
         return describe(read)
     who = "the final read" if read.f == "final_read" else f"client {read.process}"
@@ -150,12 +154,12 @@ def _with_circumstances(what: str, operation: Operation) -> str:
         status = f" ({operation.own.error})" if operation.own and operation.own.error else ""
         return f"{what}{status} {when}{where}"
     ending = {
-        Outcome.UNKNOWN: "its outcome was never known",
-        Outcome.FAIL: "it certainly did not happen",
+        Outcome.UNKNOWN: "its outcome is unknown",
+        Outcome.FAIL: "it definitely failed",
         Outcome.OK: "ok",
     }[operation.outcome]
     reason = f" ({operation.error})" if operation.error else ""
-    return f"{what}, begun at {began} s{where}: {ending}{reason}"
+    return f"{what}, invoked at {began} s{where}: {ending}{reason}"
 
 
 def _final_read(operation: Operation) -> str:
@@ -167,7 +171,7 @@ def _final_read(operation: Operation) -> str:
 
 
 def describe_all(operations: Iterable[Operation]) -> list[str]:
-    """Return a line each, without repetition, in the order of invocation."""
+    """Describe each distinct operation in one line, in order of invocation."""
     unique = {operation.index: operation for operation in operations}
     ordered = sorted(unique.values(), key=lambda o: (o.invoked, o.index))
     return [describe(operation) for operation in ordered]

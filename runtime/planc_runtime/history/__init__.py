@@ -1,7 +1,7 @@
-"""What happened: operations, faults and marks on one clock, and the windows cut out of them.
+"""The history model: operations, faults and marks on one clock, and windows over them.
 
-A history is the only thing a checker may look at. It is recorded while the scenario runs, written
-as one line per operation, and can be judged again later from that file alone.
+A history is a checker's only input. It is recorded during the scenario, stored as one line per
+operation, and can be checked again later from that file alone.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The meaning of HTTP 404 and 410 where the client does not declare what "absent" looks like.
+"""Interpretation of HTTP 404 and 410 for a client that does not declare what "absent" looks like.
 
 A read that gets such a response found nothing. A delete or cas was refused because its key does
 not exist, so it was served. A write needs no existing key, so it was not served.
@@ -29,7 +29,7 @@ _STORING_METHODS = ("POST", "PUT", "PATCH")
 
 
 def can_be_absent(verb: str, method: object) -> bool:
-    """Say whether "absent" is a valid response; the HTTP method decides for an unknown verb."""
+    """Return whether "absent" is a valid response; the HTTP method decides for an unknown verb."""
     if verb in VERBS:
         return verb not in CREATING_VERBS
     return not (isinstance(method, str) and method.upper() in _STORING_METHODS)
@@ -52,7 +52,7 @@ def with_absences(operations: list[Operation], *, as_data: bool = False) -> list
 
 
 def is_assumed_absent(operation: Operation) -> bool:
-    """Say whether `with_absences` has turned the 404 or 410 of this read into the value none."""
+    """Return whether `with_absences` has turned the 404 or 410 of this read into the value none."""
     own = operation.own
     return operation.outcome is Outcome.OK and own is not None and _is_not_found(own)
 

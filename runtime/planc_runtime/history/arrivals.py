@@ -1,7 +1,7 @@
-"""When the lines of the nodes' logs were there: read back from what the engine noted.
+"""Timestamps of node log lines, reconstructed from the log sizes that the engine recorded.
 
-The engine notes how long each log was at each of its looks (`arrivals.jsonl`); a line's time is the
-first look at which it was whole. Logs from elsewhere have no such notes.
+The engine records each log's size at every poll in `arrivals.jsonl`. A line's time is the first
+poll at which it was complete. Logs from other sources have no such records.
 """
 
 from __future__ import annotations
@@ -14,19 +14,19 @@ from pathlib import Path
 
 @dataclass(slots=True)
 class Noted:
-    """The lengths of one log, with the moment at which each was seen."""
+    """The sizes of one log, with the time at which each was observed."""
 
     sizes: list[int] = field(default_factory=list)
     times: list[float] = field(default_factory=list)
 
     def when(self, offset: int) -> float | None:
-        """Return when the log was seen to reach an offset; None when it was not."""
+        """Return when the log was first seen to reach an offset, or None if it never was."""
         place = bisect.bisect_left(self.sizes, offset)
         return self.times[place] if place < len(self.times) else None
 
 
 def read_arrivals(path: Path) -> dict[str, Noted]:
-    """Return the notes of a scenario by the names of the logs' files; lines that are none pass."""
+    """Return the recorded sizes by log file name, skipping malformed lines."""
     found: dict[str, Noted] = {}
     try:
         lines = path.read_text("utf-8", "replace").splitlines()
@@ -39,7 +39,7 @@ def read_arrivals(path: Path) -> dict[str, Noted]:
         except (ValueError, TypeError, KeyError):
             continue
         noted = found.setdefault(name, Noted())
-        # A log that was cut (`copytruncate`) begins anew: earlier notes are not of these lines.
+        # The log was truncated (`copytruncate`), so the earlier sizes describe other lines.
         if noted.sizes and size < noted.sizes[-1]:
             noted.sizes.clear()
             noted.times.clear()

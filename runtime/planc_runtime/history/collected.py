@@ -1,7 +1,8 @@
-"""What reads tell of what is added to: a set, a list, or a number.
+"""Inference of whether `add` and `append` act on a set, a list or a counter, from the results of
+reads.
 
-A protocol of lines knows text alone, and returns a set as `1 2 3`; a service may call it `add` when
-it counts. Taken for an empty set, either would accuse a healthy system of losing everything.
+A line protocol returns a set as the string `1 2 3`, and a service may call its increment `add`.
+Treating either result as an empty set would falsely report that a healthy system lost everything.
 """
 
 from __future__ import annotations
@@ -17,17 +18,17 @@ from planc_runtime.interfaces.text_conversion import scalar_text
 
 ADDS = frozenset({"add", "append"})
 _BETWEEN = re.compile(r"[\s,;\[\]{}()\"']+")
-"""What stands between elements, however a service writes a collection."""
+"""The separators between elements in the common formats of a collection."""
 
 _COUNTED = "counter"
-"""The name of the only counter there is: an amount comes second."""
+"""The key of an unnamed counter, which is needed because the amount is the second argument."""
 
 
 def collected(operations: list[Operation]) -> list[Operation]:
-    """Return the same operations, where what is read of a collection is a list.
+    """Return the operations with the results of collection reads converted to lists.
 
-    Where it is a number instead, `add` counts. A text that is appended to stays one text, unless it
-    is a list of what was appended.
+    If the reads return numbers, `add` becomes an increment. A string that is appended to stays a
+    string, unless it is a list of the appended elements.
     """
     elements: dict[str, set[str]] = defaultdict(set)
     for operation in operations:
@@ -50,12 +51,12 @@ def _is_answered(operation: Operation) -> bool:
 
 
 def _name(operation: Operation, payloads: int) -> str:
-    """Return what is added to, or read; empty where there is only one."""
+    """Return the key of the collection, or an empty string if it is unnamed."""
     return _text(operation.args[0]) if len(operation.args) > payloads else ""
 
 
 def _are_lists(reads: Sequence[Operation], elements: Mapping[str, set[str]]) -> bool:
-    """Say whether texts are lists of what was appended: several in one, and most of them known."""
+    """Return whether the strings are lists: one has several parts, and most parts were appended."""
     known = [(parts(o.value), elements[_name(o, 0)]) for o in reads if isinstance(o.value, str)]
     count = sum(len(each) for each, _ in known)
     several = any(len(each) > 1 for each, _ in known)

@@ -1,8 +1,8 @@
-"""Operations as a load records them: a column for each of their parts.
+"""Columnar buffer in which a load records its operations.
 
-A million of them are some arrays instead of a million objects, which would fill the memory and keep
-the collector of garbage busy while the load is to be punctual. What is begun and what has ended is
-noted apart, each as it comes, and goes into the arrays by the hundred.
+A million operations take a few arrays instead of a million objects, which would fill memory and
+cause garbage collection pauses in the load generator. Invocations and completions are buffered
+separately and moved into the arrays in batches.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from planc_vocabulary import Meaning
 
 
 class Said(NamedTuple):
-    """What many operations have in common before they begin."""
+    """The fields of an invocation that many operations share."""
 
     f: str
     workload: str = ""
@@ -25,7 +25,7 @@ class Said(NamedTuple):
 
 
 class Ending(NamedTuple):
-    """What many operations have in common when they have ended."""
+    """The fields of a completion that many operations share."""
 
     outcome: Outcome = Outcome.UNKNOWN
     error: str | None = None
@@ -36,17 +36,19 @@ Late = Callable[[int, float, Ending, Any], None]
 
 _OPEN = Ending()
 _BLOCK = 256
-"""Operations that are noted before they go into columns."""
+"""The number of operations per batch."""
 
 
 class Columns:
-    """Operations that nobody has looked at yet; those before `first` are objects already."""
+    """Operations that are not yet materialized. Those before index `first` are already objects."""
 
     def __init__(self, late: Late) -> None:
-        """`late` closes an operation that somebody has looked at while it was under way."""
+        """Create a buffer. `late` completes an operation that was materialized while it was in
+        flight.
+        """
         self.first = 0
         self.events = 0
-        """Invocations and completions until now; each has its ordinal among them."""
+        """The number of invocations and completions so far, which is the next event ordinal."""
         self._late = late
         self._copies = Copies()
         self._rows = 0
@@ -56,14 +58,14 @@ class Columns:
         return self._rows
 
     def __getstate__(self) -> dict[str, Any]:
-        """Travel to another process as columns, and without the history that they belong to."""
+        """Pickle the columns without the callback, which refers to the history."""
         self._put_away()
         return {**vars(self), "_late": None}
 
     def begin(
         self, said: Said, process: int, args: tuple[Any, ...], intended: float, invoked: float
     ) -> int:
-        """Enter an operation before its request leaves; returns its index."""
+        """Record an invocation before its request is sent, and return its index."""
         event, row = self.events, self._rows
         self.events, self._rows = event + 1, row + 1
         self._begun.append((said, process, args, intended, invoked, event))
@@ -72,7 +74,7 @@ class Columns:
         return self.first + row
 
     def end(self, index: int, completed: float, ending: Ending, value: Any) -> None:
-        """Close an operation when its outcome is known."""
+        """Record the completion of an operation."""
         if type(value) is str and len(value) >= LARGE:
             value = self._copies.shared(value)
         if (row := index - self.first) < 0:
@@ -92,7 +94,7 @@ class Columns:
         process: int,
         args: tuple[Any, ...],
     ) -> int:
-        """Do `end` with one operation, and then `begin` the next, at the same moment."""
+        """Complete one operation and invoke the next at the same time."""
         if (over := index - self.first) < 0:
             self._late(index, now, ending, value)
             return self.begin(said, process, args, now, now)
@@ -105,7 +107,7 @@ class Columns:
         return self.first + row
 
     def take(self) -> Iterator[Operation]:
-        """Return the operations as objects, and keep nothing of them."""
+        """Yield the operations as objects and empty the buffer."""
         self._put_away()
         begun = zip(*self._of_begun, strict=True)
         rows, completed, endings, values, ended = self._of_over
@@ -138,7 +140,7 @@ class Columns:
             )
 
     def _put_away(self) -> None:
-        """Put what has been noted into columns."""
+        """Move the buffered events into the columns."""
         for noted, columns in ((self._begun, self._of_begun), (self._over, self._of_over)):
             for column, parts in zip(columns, zip(*noted, strict=True), strict=False):
                 column.extend(parts)

@@ -1,4 +1,4 @@
-"""The recorder of a run and, when the run is over, the container that checkers read."""
+"""The History class, which records operations during a run and provides them to checkers."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ from planc_runtime.history.operation import Operation
 
 
 class History:
-    """Operations in the order of their invocation.
+    """Operations in order of invocation.
 
-    An operation is entered with `begin` before its request leaves and closed with `end` after its
-    outcome is known; one that is never closed keeps the outcome it was created with, unknown. A
-    load records in `columns`: what it did becomes objects when somebody looks.
+    `begin` records an operation before its request is sent, and `end` completes it when its outcome
+    is known. An operation that is never completed has an unknown outcome. A load records into
+    `columns` instead, and those operations are materialized on first access.
     """
 
     __slots__ = ("_operations", "columns")
@@ -38,7 +38,7 @@ class History:
         return self._operations
 
     def begin(self, operation: Operation) -> Operation:
-        """Enter an operation; its index and its place among the events are set here."""
+        """Record an invocation, assigning its index and its event ordinal."""
         operations = self.operations
         operation.index = len(operations)
         operation.began = self._next_event()
@@ -47,17 +47,19 @@ class History:
         return operation
 
     def end(self, operation: Operation) -> Operation:
-        """Close an operation whose outcome, value and time of completion have been filled in."""
+        """Record the completion of an operation whose outcome, value and completion time are
+        set.
+        """
         if operation.ended >= 0:
-            raise ValueError(f"operation {operation.index} has ended before")
+            raise ValueError(f"operation {operation.index} has already completed")
         operation.ended = self._next_event()
         return operation
 
     def merge(self, others: Sequence[Columns]) -> None:
-        """Take in what other processes recorded by the same clock; no load may be under way.
+        """Merge operations that other processes recorded on the same clock. No load may be running.
 
-        Ordinals follow the times, which are taken before a request leaves and after its answer has
-        come: no operation is put before another that it may have overlapped.
+        Ordinals follow the timestamps, which are taken before a request is sent and after its
+        response arrives. So no operation is ordered before another that it may have overlapped.
         """
         if not others:
             return
@@ -71,7 +73,7 @@ class History:
             self.renumber()
 
     def renumber(self) -> None:
-        """Let the ordinals of events follow their times; of equal times they keep their order."""
+        """Reassign the event ordinals in time order. Events at equal times keep their order."""
         every = self.operations
         events = [(o.invoked, o.began, at, False) for at, o in enumerate(every) if o.began >= 0]
         events += [(inf if o.completed is None else o.completed, o.ended, at, True)
@@ -115,9 +117,9 @@ class History:
         return History([operation for operation in self.operations if wanted(operation)])
 
     def of_workload(self, *names: str) -> History:
-        """Return what a workload did, or several, with the engine's own reads that judge it.
+        """Return the operations of some workloads, with the engine's final reads of their keys.
 
-        Those carry no workload's name: they belong to every workload whose keys they read.
+        Final reads have no workload name. They belong to every workload that used the key.
         """
         keys = {repr(o.key) for o in self.operations if o.workload in names}
         return self.where(
@@ -125,7 +127,7 @@ class History:
         )
 
     def of_operation(self, f: str) -> History:
-        """Return the operations of one name: all reads, all writes."""
+        """Return the operations with a given name."""
         return self.where(lambda operation: operation.f == f)
 
     def write_jsonl(self, path: Path) -> None:
@@ -135,7 +137,9 @@ class History:
 
     @classmethod
     def read_jsonl(cls, path: Path) -> History:
-        """Read what `write_jsonl` wrote; raises ValueError with the number of a broken line."""
+        """Read a file written by `write_jsonl`. Raises ValueError with the number of a malformed
+        line.
+        """
         with path.open(encoding="utf-8") as file:
             return cls.from_lines(file)
 
@@ -152,7 +156,9 @@ class History:
 
 @contextmanager
 def _no_garbage() -> Iterator[None]:
-    """Make many objects that all stay: to look for garbage among them takes longer than that."""
+    """Disable garbage collection while allocating many long-lived objects, which it would slow
+    down.
+    """
     collects = gc.isenabled()
     gc.disable()
     try:

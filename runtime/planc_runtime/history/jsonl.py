@@ -1,7 +1,7 @@
-"""One operation as one line of JSON: stable bytes, plain keys, readable by any tool.
+"""JSON Lines encoding of operations.
 
-Keys come in a fixed order and empty ones are kept, so that two runs of one seed can be compared
-byte for byte and a column can be cut out with `jq`.
+Keys have a fixed order and empty ones are kept, so two runs of one seed can be compared byte for
+byte and `jq` can extract a column.
 """
 
 from __future__ import annotations
@@ -17,12 +17,15 @@ from planc_vocabulary import read_meaning
 from planc_vocabulary.formats import HISTORY, PADDED
 
 HALVES = "backslashreplace"
-"""How a file of JSON takes halves of characters, which UTF-8 has no bytes for: Python's escape is
-JSON's own."""
+"""The codec error handler for lone surrogates, which UTF-8 cannot encode. Python's escape for them
+is also valid JSON.
+"""
 
 
 def encode(operation: Operation) -> str:
-    """Return the line for an operation, without its end of line; the first says the version."""
+    """Encode an operation without a trailing newline. The first operation carries the format
+    version.
+    """
     row: dict[str, Any] = {} if operation.index else {"version": HISTORY}
     row |= {
         "index": operation.index,
@@ -85,7 +88,9 @@ def of_row(row: Mapping[str, Any]) -> Operation:
 
 
 def _plain(value: object) -> object:
-    """Stand-in for what JSON has no form for; never an address or a hash order."""
+    """Convert a value that JSON cannot represent, deterministically and without memory
+    addresses.
+    """
     if isinstance(value, bytes):
         return bytes_text(value)
     if isinstance(value, (set, frozenset)):

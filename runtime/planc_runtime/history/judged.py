@@ -1,7 +1,8 @@
-"""The one form in which judges get a history, whatever a client calls its operations.
+"""Normalization of a history into the operation names and argument order that checkers expect.
 
-The judges' word in `f`, and the arguments in their order: (key, value), (key, old, new). What was
-recorded stays as it is, and is what evidence speaks of.
+A normalized operation has the standard verb in `f` and its arguments in standard order, such as
+(key, value) or (key, old, new). The recorded operation stays available in `own`, and evidence shows
+that one.
 """
 
 from __future__ import annotations
@@ -14,9 +15,9 @@ from planc_vocabulary import verb_called
 
 
 def judged_form(history: History) -> History:
-    """Return a history in the form of the judges; the same one if it is in it already."""
+    """Return a normalized history, or the same object if it is already normalized."""
     operations = with_absences(history.operations, as_data=True)
-    # Two short loops over a million operations instead of a million calls.
+    # Two comprehensions are much faster than a function call per operation.
     names = {operation.f for operation in operations}
     told = [operation for operation in operations if operation.means is not None]
     if told or any(verb_called(name) != name for name in names):
@@ -28,7 +29,7 @@ def judged_form(history: History) -> History:
 
 
 def judged_operation(operation: Operation) -> Operation:
-    """Return an operation in the form of the judges."""
+    """Return an operation in normalized form."""
     means = operation.means
     if means is None:
         verb = verb_called(operation.f)

@@ -1,4 +1,4 @@
-"""One operation of a client: what was asked, what came back, and when."""
+"""The Operation record: a client's request, its result and its timestamps."""
 
 from __future__ import annotations
 
@@ -10,47 +10,58 @@ from planc_runtime.interfaces.operation_outcome import Outcome as Outcome
 from planc_vocabulary import Meaning
 
 REFUSALS = frozenset({None, "the plan calls it failed", "absent", "409", "412"})
-"""Errors of failed operations by which a service in good health says no: what the plan's own
-`fails when` or `absent` matched, a conflict, a precondition that did not hold."""
+"""The errors by which a healthy service rejects a request: a match of the plan's `fails when` or
+`absent`, a conflict, or a failed precondition.
+"""
 REDIRECTS = frozenset({"300", "301", "302", "303"})
-"""Errors of changes by which it answers as forms expect it: many send them when the work is done,
-which nobody can know from outside."""
+"""Redirect statuses. Many services answer a successful form submission with one, but a client
+cannot verify that the write took effect.
+"""
 READS = frozenset({"read", "final_read"})
-"""What judges call an operation that returns all of what it looks at."""
+"""The normalized names of operations that return an object's whole value."""
 
 
 @dataclass(slots=True)
 class Operation:
     index: int
-    """Dense, in order of invocation, over all workloads of the scenario."""
+    """The position in order of invocation, without gaps, over all workloads of the scenario."""
     process: int
-    """A logical client; it never has two operations open, and ends with its first unknown one."""
+    """The logical client. It has at most one operation in flight, and ends with its first unknown
+    outcome.
+    """
     f: str
-    """The client's name for it; in the form of the judges, their word: "read", "write", "cas"."""
+    """The client's name for the operation or, once normalized, a standard verb such as "read" or
+    "cas".
+    """
     args: tuple[Any, ...]
-    """As the client declares them: (key,), (key, value), (key, old, new)."""
+    """The arguments as the client declares them, such as (key,), (key, value) or (key, old,
+    new).
+    """
     intended: float
-    """When it should have been sent (open loop), seconds since the scenario began."""
+    """The scheduled start in an open-loop workload, in seconds since the scenario began."""
     invoked: float
     completed: float | None = None
-    """None while open, and for ever where no answer came."""
+    """None while the operation is in flight, and permanently if no response arrived."""
     outcome: Outcome = Outcome.UNKNOWN
     value: Any = None
-    """What an ok operation returned."""
+    """The result of an ok operation."""
     error: str | None = None
     workload: str = ""
     node: str | None = None
-    """The node it was sent to."""
+    """The node that the request was sent to."""
     extra: dict[str, Any] = field(default_factory=dict)
     began: int = -1
-    """Ordinal of the invocation among all events of the history; -1 where nobody recorded it."""
+    """The ordinal of the invocation among all events of the history, or -1 if it was not
+    recorded.
+    """
     ended: int = -1
-    """Ordinal of the completion. Virtual time stands still between two events of one instant, so
-    that only these tell which of them came first."""
+    """The ordinal of the completion. Several events can have the same virtual time, and only their
+    ordinals order them.
+    """
     means: Meaning | None = None
-    """What `f` and `args` mean, where it is not what the judges take them for as they stand."""
+    """The declared meaning of `f` and `args`, if it differs from the default for that name."""
     own: Operation | None = field(default=None, repr=False, compare=False)
-    """In the form of the judges: the operation as it was recorded, in the client's own words."""
+    """For a normalized operation, the operation as it was recorded."""
 
     @property
     def key(self) -> Any:
@@ -61,26 +72,26 @@ class Operation:
 
     @property
     def called(self) -> str:
-        """The client's own name for it, which `of NAME` in a plan refers to."""
+        """The client's name for the operation, which `of NAME` in a plan refers to."""
         return self.f if self.own is None else self.own.f
 
     @property
     def latency(self) -> float | None:
-        """Seconds from the intended start: no coordinated omission."""
+        """The seconds from the intended start to completion, which avoids coordinated omission."""
         return None if self.completed is None else self.completed - self.intended
 
     @property
     def succeeded(self) -> bool:
-        """Say whether the response reported success: it ended ok, or got 202 or 304."""
+        """Whether the response reported success: the outcome is ok, or the status is 202 or 304."""
         unconfirmed = self.outcome is Outcome.UNKNOWN and self.error in UNCONFIRMED
         return unconfirmed or self.outcome is Outcome.OK
 
     @property
     def served(self) -> bool:
-        """Say whether the system did its work: it said ok, or refused for a reason of its own.
+        """Whether the system processed the request: it succeeded or was deliberately rejected.
 
-        A cas that found another value was refused, and so served; a connection that was refused,
-        or a 503, was not. Apply `with_absences` first: it decides which 404 was served.
+        A mismatched cas was served. A refused connection or a 503 was not. Apply `with_absences`
+        first, because it decides which 404 responses were served.
         """
         match self.outcome:
             case Outcome.FAIL:

@@ -1,7 +1,8 @@
-"""Large values of a load are a number and padding; a history says how much instead of spelling it.
+"""Run-length encoding of the padding in large values, to keep history files small.
 
-Else a quarter of a minute at 60 MB/s leaves a gigabyte. Nothing is lost: of a value that came back
-damaged, only what follows the damage is counted.
+A load's large values are a number followed by padding. Without this encoding, 15 seconds at 60 MB/s
+would produce a gigabyte. It is lossless: in a corrupted value, only the padding after the
+corruption is encoded.
 """
 
 from __future__ import annotations
@@ -12,15 +13,19 @@ from typing import Any
 
 FILL = "x"
 LARGE = 4096
-"""Characters from which on a value is worth the look."""
+"""The length from which a value is examined for padding."""
 LARGEST = 1 << 28
-"""What is longer is spelled out, so that a short line can't ask its reader for any memory."""
+"""Longer values are stored in full, so that a short line cannot make a reader allocate unbounded
+memory.
+"""
 _KEPT = 256
-"""More than a report shows of a value."""
+"""The length of the prefix that is always stored, which is more than a report shows."""
 
 
 def shortened(values: Sequence[Any]) -> dict[str, Any]:
-    """Return the fields of a line for its arguments and, last, its value; none without padding."""
+    """Return the encoded fields for the arguments and the result, or none if nothing has
+    padding.
+    """
     counts = [_padding(each) for each in values]
     if not any(counts):
         return {}
@@ -38,13 +43,15 @@ def _padding(value: Any) -> int:
 
 
 def restored(row: Mapping[str, Any]) -> Mapping[str, Any]:
-    """Return a line with whole values; raises ValueError."""
+    """Return a row with its padding expanded. Raises ValueError."""
     values, counts = [*row["args"], row["value"]], row["padding"]
     if not isinstance(counts, list) or len(counts) != len(values):
-        raise ValueError("its `padding` is no list of a number for each argument and the value")
+        raise ValueError(
+            "its `padding` is not a list with one number for each argument and for the value"
+        )
     pairs = list(zip(values, counts, strict=True))
     if any(type(n) is not int or n < 0 or (n and not isinstance(each, str)) for each, n in pairs):
-        raise ValueError("its `padding` does not count characters of texts")
+        raise ValueError("its `padding` is not a count of characters in a string")
     if max(counts) > LARGEST:
         raise ValueError(f"its `padding` is more than {LARGEST >> 20} MiB")
     *args, value = (_padded(each, n) if n else each for each, n in pairs)
@@ -53,17 +60,17 @@ def restored(row: Mapping[str, Any]) -> Mapping[str, Any]:
 
 @lru_cache(maxsize=64)
 def _padded(text: str, count: int) -> str:
-    """Return one text for the many reads of one write."""
+    """Return the padded string. The cache lets all reads of one write share it."""
     return text + FILL * count
 
 
 class Copies:
-    """Large answers, each once however often it is read."""
+    """An intern table for large results, so that each is stored once however often it is read."""
 
     def __init__(self) -> None:
         self._first: dict[tuple[int, str], str] = {}
 
     def shared(self, value: str) -> str:
-        # Not by its hash, which would keep the load waiting.
+        # Hashing the whole value would stall the load generator.
         first = self._first.setdefault((len(value), value[:_KEPT]), value)
         return first if first == value else value

@@ -1,8 +1,8 @@
-"""Histories that anybody may have written, cut or damaged: read whole, or refused in words.
+"""Validating loader for history files that a user supplies.
 
-What the engine has recorded is right by its making, and is read without a second look. What a user
-hands over may come from another tool, an older run or half a download; a judge that met a text
-where it expects a number would end in a traceback, or worse, in a verdict.
+The engine's own recordings are trusted and read without validation. A user's file may come from
+another tool, an older release or an incomplete download. A string in place of a number would make a
+checker crash or, worse, return a wrong verdict.
 """
 
 from __future__ import annotations
@@ -24,13 +24,13 @@ from planc_vocabulary.formats import HISTORY, PADDED, require_known
 _FIELDS = ("index", "process", "f", "args", "intended", "invoked", "completed", "outcome", "value",
            "error", "workload", "node")  # fmt: skip
 _HEAD = 1 << 16
-"""Characters by which a file is told."""
-_NO_TEXT = "it is no text: packed, perhaps, or of another program"
+"""The number of initial characters from which the format is detected."""
+_NO_TEXT = "it is not a text file; it may be compressed or in another program's format"
 _OUTCOMES = ", ".join(outcome.value for outcome in Outcome)
 
 
 def is_of_another_tool(path: Path) -> bool:
-    """Say whether a file is a history that planc did not write; raises OSError, ValueError."""
+    """Return whether a history file comes from another tool. Raises OSError or ValueError."""
     with _opened(path) as file:
         return _is_foreign(file)
 
@@ -38,11 +38,10 @@ def is_of_another_tool(path: Path) -> bool:
 def read_histories(
     path: Path, *, keyed: bool | None = None, importing: Import | None = None
 ) -> dict[str, History]:
-    """Return a file's histories by scenario; one that was not joined has the empty name.
+    """Return a file's histories by scenario. A single scenario's file has the empty name.
 
-    A history of another tool is read as its own would; `keyed` says of such a one that its values
-    are pairs of a key and a value. Raises ValueError with the number of the first line that is no
-    operation, OSError.
+    Files of other tools are imported, and `keyed` states whether their values are pairs of a key
+    and a value. Raises OSError, or ValueError with the number of the first invalid line.
     """
     with _opened(path) as file:
         if _is_foreign(file):
@@ -52,7 +51,7 @@ def read_histories(
 
 
 def _opened(path: Path) -> TextIO:
-    """Open a text as editors save it, those of Windows too."""
+    """Open a text file in UTF-8 or UTF-16, with or without a byte order mark."""
     with path.open("rb") as file:
         marked = file.read(2) in (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
     return path.open(encoding="utf-16" if marked else "utf-8-sig")
@@ -75,11 +74,11 @@ def _own(lines: Iterable[str]) -> dict[str, History]:
             continue
         scenario, operation = _read(line, number)
         if (scenario, operation.index) in seen:
-            raise ValueError(f"line {number} has the index {operation.index} a second time")
+            raise ValueError(f"line {number} repeats the index {operation.index}")
         seen.add((scenario, operation.index))
         parts.setdefault(scenario, []).append(operation)
     if not parts:
-        raise ValueError("there is no operation in it")
+        raise ValueError("it contains no operations")
     return {name: History(operations) for name, operations in parts.items()}
 
 
@@ -96,7 +95,7 @@ def _read(line: str, number: int) -> tuple[str, Operation]:
     except (ValueError, RecursionError) as error:
         raise ValueError(f"line {number} is not JSON: {_said(error)}") from error
     if not isinstance(row, dict):
-        raise ValueError(f"line {number} is not an operation: it is no object")
+        raise ValueError(f"line {number} is not an operation: it is not a JSON object")
     require_known("the history", row, PADDED if "padding" in row else HISTORY)
     if wrong := _wrong(row):
         raise ValueError(f"line {number} is not an operation: {wrong}")
@@ -109,24 +108,24 @@ def _read(line: str, number: int) -> tuple[str, Operation]:
 def _said(error: Exception) -> str:
     if isinstance(error, json.JSONDecodeError):
         return f"{error.msg} (character {error.colno})"
-    return "it is nested too deep" if isinstance(error, RecursionError) else str(error)
+    return "it is nested too deeply" if isinstance(error, RecursionError) else str(error)
 
 
 def _wrong(row: Mapping[str, Any]) -> str:
-    """Return what keeps a row from being an operation; empty if nothing does."""
+    """Return why a row is not a valid operation, or an empty string."""
     missing = [name for name in _FIELDS if name not in row]
     if missing:
         return f"it has no {', '.join(f'`{name}`' for name in missing)}"
     for name in ("index", "process"):
         if type(row[name]) is not int:
-            return f"its `{name}` is no whole number"
+            return f"its `{name}` is not an integer"
     for name in ("intended", "invoked", "completed"):
         if not _is_moment(row[name]) and (name != "completed" or row[name] is not None):
-            return f"its `{name}` is no moment in seconds"
+            return f"its `{name}` is not a time in seconds"
     if not isinstance(row["f"], str) or not isinstance(row["args"], list):
-        return "its `f` is no name, or its `args` no list"
+        return "its `f` is not a string, or its `args` is not a list"
     if row["outcome"] not in {outcome.value for outcome in Outcome}:
-        return f"its `outcome` is none of {_OUTCOMES}"
+        return f"its `outcome` is not one of {_OUTCOMES}"
     if row["completed"] is not None and row["completed"] < row["invoked"]:
         return "it is `completed` before it was `invoked`"
     return _wrong_words(row)
@@ -135,14 +134,14 @@ def _wrong(row: Mapping[str, Any]) -> str:
 def _wrong_words(row: Mapping[str, Any]) -> str:
     for name in ("error", "node"):
         if row[name] is not None and not isinstance(row[name], str):
-            return f"its `{name}` is no text"
+            return f"its `{name}` is not a string"
     if not isinstance(row["workload"], str):
-        return "its `workload` is no name"
+        return "its `workload` is not a string"
     for name in ("began", "ended"):
         if type(row.get(name, -1)) is not int:
-            return f"its `{name}` is no whole number"
+            return f"its `{name}` is not an integer"
     if not isinstance(row.get("extra", {}), dict):
-        return "its `extra` is no object"
+        return "its `extra` is not an object"
     return _wrong_meaning(row)
 
 
@@ -150,13 +149,13 @@ def _wrong_meaning(row: Mapping[str, Any]) -> str:
     if row.get("means") is None:
         return ""
     if not isinstance(row["means"], str):
-        return "its `means` is no text"
+        return "its `means` is not a string"
     try:
         meant = read_meaning(row["means"])
     except ValueError as error:
-        return f"its `means` says nothing: {error}"
+        return f"its `means` is invalid: {error}"
     if len(meant.roles) != len(row["args"]):
-        return f"its `means` is of {len(meant.roles)} arguments, and it has {len(row['args'])}"
+        return f"its `means` declares {len(meant.roles)} arguments, but it has {len(row['args'])}"
     return ""
 
 

@@ -1,4 +1,4 @@
-"""What a judged expectation amounts to. Inconclusive is a verdict of its own and never green."""
+"""The verdict on one expectation: passed, failed or inconclusive. Inconclusive is never a pass."""
 
 from __future__ import annotations
 
@@ -15,38 +15,40 @@ class Result(StrEnum):
 
 
 class Concern(StrEnum):
-    """What kind of promise an expectation holds a system to (Alpern and Schneider, 1985)."""
+    """The class of property that an expectation states (Alpern and Schneider, 1985)."""
 
     SAFETY = "safety"
-    """Something that must not be, at any time: a stale read, a lost write, two leaders."""
+    """Something bad never happens, such as a stale read, a lost write or two leaders."""
     LIVENESS = "liveness"
-    """Something that must come about: one leader again, replicas that are equal."""
+    """Something good eventually happens, such as a new leader or equal replicas."""
     SERVICE = "service"
-    """How well it serves: latency, availability, recovery, memory."""
+    """A service level, such as latency, availability, recovery time or memory use."""
     STEP = "step"
-    """A statement that could not be carried out: a call that failed, a request without answer."""
+    """A statement that could not be executed, such as a failed call or a request without a
+    response.
+    """
 
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
     result: Result
     measured: str
-    """What was seen, with its unit: 'p99 latency was 143 ms over 2,913 operations'."""
+    """The observation with its unit, such as 'p99 latency was 143 ms over 2,913 operations'."""
     wanted: str = ""
-    """What the plan asked for: '< 100ms'."""
+    """The plan's requirement, such as '< 100ms'."""
     evidence: Sequence[str] = ()
-    """The smallest evidence, a line each; empty when passed."""
+    """The lines of the minimal evidence. It is empty for a pass."""
     data: dict[str, Any] = field(default_factory=dict)
-    """The same for machines: numbers, operation indices."""
+    """Machine-readable details, such as numbers and operation indices."""
 
 
 @dataclass(frozen=True, slots=True)
 class FaultWindow:
-    """When a fault was in force, on the controller's clock, in seconds."""
+    """The interval in which a fault was active, in seconds on the controller's clock."""
 
     name: str
     start: float
     end: float | None
-    """None while it has not been healed."""
+    """None until the fault is healed."""
     targets: tuple[str, ...] = ()
     line: str = ""

@@ -1,21 +1,21 @@
-"""Parts of a run: during faults, outside faults, before, after heal, between two marks.
+"""Time windows of a run: during, outside and before faults, after heal, and between two marks.
 
-All of them are sets of intervals on the controller's clock, made from the fault windows and the
-marks of the scenario. An operation lasts from its *intended* start to its completion:
+Each window is a set of intervals on the controller's clock, derived from the scenario's faults and
+marks. An operation lasts from its *intended* start to its completion:
 
-- it is *during faults* if that span touches a fault window;
-- it is *outside faults* if it touches no fault window, each taken to last `settle` seconds longer
-  than the fault itself, because a cluster that has just been mended is still mending;
-- it is *before faults* if it completed before the first fault began;
-- it is *after heal* if it was due at or after the end of the last fault; where there was none,
-  nothing was healed, and the window covers nothing;
-- it is *between* two marks if it was due at or after the first and before the second.
+- It is *during faults* if that span touches an active fault.
+- It is *outside faults* if it touches no fault. Each fault is extended by `settle` seconds,
+  because a cluster needs time to recover after a heal.
+- It is *before faults* if it completed before the first fault began.
+- It is *after heal* if it was due at or after the end of the last fault. In a run without faults
+  this window is empty.
+- It is *between* two marks if it was due at or after the first and before the second.
 
-An operation that only crosses the edge of a window belongs to it, but is no evidence for it: a
+An operation that only crosses the edge of a window belongs to it, but is not evidence for it. A
 windowed expectation passes only if some request was both sent and served inside the window.
 
-Between "during" and "outside" lies a gap on purpose: what happened while a cluster settled is held
-neither against its behaviour under faults nor against its normal behaviour.
+The gap between "during" and "outside" is deliberate. The settling period counts neither as
+behaviour under faults nor as normal behaviour.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ from planc_runtime.history.verdict import FaultWindow
 
 NO_RESPONSE = "no request was both sent and served {}; lengthen that window, or raise the rate"
 SETTLE = 1.0
-"""Seconds after a fault's end that do not yet count as undisturbed."""
+"""The settling period after a fault, in seconds, which does not count as outside faults."""
 
 
 class WindowKind(StrEnum):
@@ -46,11 +46,11 @@ class WindowKind(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Window:
-    """Which part of the run an expectation speaks of."""
+    """The part of the run that an expectation applies to."""
 
     kind: WindowKind = WindowKind.ALL
     first: str = ""
-    """Name of the mark where a window of kind `between` begins, and `last` where it ends."""
+    """The mark at which a `between` window starts. `last` is the mark at which it ends."""
     last: str = ""
 
     def __str__(self) -> str:
@@ -67,7 +67,7 @@ class Intervals:
 
     @classmethod
     def union(cls, spans: Iterable[tuple[float, float]]) -> Intervals:
-        """Return the union of spans in any order, touching ones joined."""
+        """Return the union of spans in any order, merging those that touch."""
         merged: list[tuple[float, float]] = []
         for start, end in sorted(spans):
             if merged and start <= merged[-1][1]:
@@ -77,23 +77,23 @@ class Intervals:
         return cls(tuple(merged))
 
     def within(self, start: float, end: float) -> Intervals:
-        """Return the part that lies in [start, end]."""
+        """Return the intersection with [start, end]."""
         cut = ((max(a, start), min(b, end)) for a, b in self.spans)
         return Intervals(tuple((a, b) for a, b in cut if a <= b))
 
     def outside(self, start: float, end: float) -> Intervals:
-        """Return what is left of [start, end], without pieces of no length."""
+        """Return the complement within [start, end], without zero-length pieces."""
         edges = [start, *(edge for span in self.within(start, end).spans for edge in span), end]
         pieces = zip(edges[::2], edges[1::2], strict=True)
         return Intervals(tuple((a, b) for a, b in pieces if a < b))
 
     def shared(self, other: Intervals) -> Intervals:
-        """Return what is in both."""
+        """Return the intersection with another set of intervals."""
         parts = [span for a, b in other.spans for span in self.within(a, b).spans]
         return Intervals.union(parts)
 
     def touches(self, start: float, end: float) -> bool:
-        """Say whether [start, end] and any interval have a point in common."""
+        """Return whether [start, end] and any interval have a point in common."""
         position = bisect_left(self.spans, start, key=lambda span: span[1])
         return position < len(self.spans) and self.spans[position][0] <= end
 
@@ -102,7 +102,7 @@ class Intervals:
         return position > 0 and moment <= self.spans[position - 1][1]
 
     def covers(self, operation: Operation) -> bool:
-        """Say whether an operation was both sent and completed inside one interval."""
+        """Return whether an operation was both sent and completed inside one interval."""
         position = bisect_right(self.spans, operation.invoked, key=lambda span: span[0])
         done = inf if operation.completed is None else operation.completed
         return position > 0 and done <= self.spans[position - 1][1]
@@ -114,7 +114,7 @@ class Intervals:
 
 @dataclass(frozen=True, slots=True)
 class Load:
-    """What a workload addressed, and when it last ran."""
+    """The client and cluster of a workload, and the time at which it last ended."""
 
     client: str = ""
     cluster: str = ""
@@ -123,7 +123,7 @@ class Load:
 
 @dataclass(frozen=True, slots=True)
 class Timeline:
-    """When load ran, which faults were in force, which marks were set."""
+    """The times of a run's load, faults and marks."""
 
     start: float
     end: float
@@ -131,14 +131,14 @@ class Timeline:
     marks: Mapping[str, float] = field(default_factory=dict)
     settle: float = SETTLE
     loads: Intervals | None = None
-    """When the load that is measured ran, where it paused between `start` and `end`."""
+    """The intervals in which the measured load ran, if it paused between `start` and `end`."""
     workloads: Mapping[str, Load] = field(default_factory=dict)
     """The measured workloads by name, where they are known."""
 
     def intervals(self, window: Window) -> Intervals:
-        """Return the spans of time that a window covers; empty where it covers none.
+        """Return the time spans that a window covers, which may be none.
 
-        Raises KeyError when a mark that it names was never set.
+        Raises KeyError if the window names a mark that was never set.
         """
         spans = self._intervals(window)
         return spans if self.loads is None else spans.shared(self.loads)
@@ -159,7 +159,7 @@ class Timeline:
                 return self._span(self.marks[window.first], self.marks[window.last])
 
     def select(self, history: History, window: Window) -> History:
-        """Return the operations that belong to a window, by the rules above."""
+        """Return the operations that belong to a window, as defined in the module docstring."""
         spans = self.intervals(window)
         match window.kind:
             case WindowKind.ALL:
@@ -181,24 +181,24 @@ class Timeline:
                 return history.where(lambda o: first <= o.intended < last)
 
     def lacks_responses(self, operations: Iterable[Operation], window: Window) -> bool:
-        """Say whether no request was both sent and served inside a window that the plan names."""
+        """Return whether no request was both sent and served inside a window that the plan names."""
         spans = self.intervals(window)
         named = window.kind is not WindowKind.ALL
         return named and not any(o.served and spans.covers(o) for o in operations)
 
     @property
     def load_spans(self) -> Sequence[tuple[float, float]]:
-        """When the measured load ran."""
+        """The spans in which the measured load ran."""
         return ((self.start, self.end),) if self.loads is None else self.loads.spans
 
     @property
     def disturbed(self) -> Intervals:
-        """When a fault was active, or the system was settling after one."""
+        """The intervals in which a fault was active or the system was settling after one."""
         return self._troubled(self.settle)
 
     @property
     def healed(self) -> float:
-        """When the last fault ended; infinite while one is in force, and where there was none."""
+        """The end of the last fault. It is infinite if a fault is active or there was none."""
         ends = [inf if fault.end is None else fault.end for fault in self.faults]
         return max(ends, default=inf)
 
@@ -211,5 +211,5 @@ class Timeline:
         return Intervals(((start, end),)).within(self.start, self.end)
 
     def _last_moment(self, operation: Operation) -> float:
-        """An operation without an answer was on its way for as long as anybody waited."""
+        """Return an operation's completion time, or the end of the run if it got no response."""
         return self.end if operation.completed is None else operation.completed

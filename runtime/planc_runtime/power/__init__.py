@@ -1,9 +1,8 @@
-"""What a green would have noticed: violations are invented in copies of a history, and judged.
+"""Power analysis: a test of whether a checker that passed could have detected a violation.
 
-A verdict of "passed" is worth as much as the wrongs that would have turned it. So after a check of
-the history has passed, wrongs of the kinds that real systems do are written into copies of what was
-recorded, and the same check is asked again. Where none can be invented, or none is noticed, nothing
-was proven, and the verdict is inconclusive.
+After a history check passes, realistic anomalies are injected into copies of the history and the
+same checker runs again. If no anomaly can be injected, or none is detected, the pass is meaningless
+and the verdict becomes inconclusive.
 """
 
 from __future__ import annotations

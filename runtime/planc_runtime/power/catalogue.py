@@ -1,4 +1,6 @@
-"""Which violations are invented for which property, and what to say where there is no place."""
+"""Registry of the anomalies to inject for each property, and the message if none can be
+injected.
+"""
 
 from __future__ import annotations
 
@@ -48,11 +50,11 @@ from planc_runtime.power.inventions.watches import disordered_events, missing_ev
 class Method:
     inventors: tuple[Inventor, ...]
     nowhere: str
-    """Why no violation could be invented, and what would change that."""
+    """The reason why no anomaly could be injected, and the remedy."""
     otherwise: tuple[Inventor, ...] = ()
-    """What is tried where nothing else was noticed: it takes longer."""
+    """Slower generators, which are tried only if no other anomaly was detected."""
     early: bool = True
-    """Whether the beginning of a history shows it; final reads stand at the end."""
+    """Whether a prefix of the history suffices. It does not if the check depends on final reads."""
 
 
 _OBJECTS = (
@@ -61,35 +63,30 @@ _OBJECTS = (
 )  # fmt: skip
 _EXCHANGED = Method(
     (exchanged_answers, accepted_refusals),
-    "its model allows every answer that was given to another operation. It takes operations whose "
-    "answers depend on what was done before",
+    "its model accepts every response that another operation received. Use operations whose "
+    "responses depend on earlier operations",
 )
-_SESSIONS = (
-    "no client read a key again that it had used before. It takes more operations per key and "
-    "client"
-)
+_SESSIONS = "no client read a key that it had used before. Run more operations per key and client"
 _SNAPSHOTS = Method(
     (stale_snapshots,),
-    "no read of a transaction could have been older without being right. It takes transactions "
-    "that read what they write, or several keys at once, and more of them per key",
+    "every older result of a read would also have been valid. Use transactions that read the "
+    "keys they write, or several keys at once, and run more of them per key",
 )
-_DELIVERED = "no message came out after it was acknowledged. It takes more messages, or more time"
+_DELIVERED = "no message was delivered after it was acknowledged. Send more messages, or run longer"
 _METHODS: Mapping[str, Method] = {
     "linearizable": Method(
         _OBJECTS,
-        "nothing was read after it was written. It takes more operations per key, or a read after "
-        "the write",
+        "nothing was read after it was written. Run more operations per key, or read after the "
+        "write",
         (exchanged_on_one_object,),
     ),
     "sequential": Method(
         (reads_that_go_back, *_OBJECTS[1:]), _SESSIONS, (exchanged_on_one_object,)
     ),
-    "read-uncommitted": Method(
-        (reads_from_nowhere,), "no transaction read anything. It takes reads"
-    ),
+    "read-uncommitted": Method((reads_from_nowhere,), "no transaction read anything. Add reads"),
     "read-committed": Method(
         (dirty_reads,),
-        "no transaction read what another one had written. It takes more transactions per key",
+        "no transaction read what another one had written. Run more transactions per key",
     ),
     **dict.fromkeys(
         (
@@ -112,55 +109,57 @@ _METHODS: Mapping[str, Method] = {
     "queue-total": Method((lost_messages, repeated_messages), _DELIVERED, early=False),
     "ordered-per-sender": Method(
         (overtaking_messages,),
-        "no consumer got two messages of one sender. It takes more messages per sender",
+        "no consumer received two messages from one sender. Send more messages per sender",
         early=False,
     ),
-    "unique-ids": Method((repeated_ids,), "no two ids were given out. It takes more operations"),
+    "unique-ids": Method((repeated_ids,), "fewer than two ids were issued. Run more operations"),
     "set-total": Method(
         (missing_in_last_reads,),
-        "no element had to be there in the end. It takes some that nobody removes",
+        "no element had to be present at the end. Add elements that are never removed",
         early=False,
     ),
     "counter-total": Method(
-        (wrong_counts,), "no read came after anything was counted. It takes a read after that"
+        (wrong_counts,),
+        "no read followed an acknowledged change. Read the counter after changing it",
     ),
     "bank-total": Method(
         (half_transfers,),
-        "no two reads of all accounts found them different. It takes transfers between reads",
+        "no two reads of all accounts returned different balances. Run transfers between the reads",
     ),
     "mutually-exclusive": Method(
         (two_owners,),
-        "nobody asked for a lock while somebody else had it. It takes more clients per lock, or "
-        "locks that are held for longer",
+        "no client requested a lock while another held it. Use more clients per lock, or hold "
+        "locks for longer",
     ),
     "fenced": Method(
         (repeated_tokens, late_writes),
-        "no two operations had tokens to compare. It takes more grants per lock",
+        "no two operations had tokens to compare. Acquire each lock more often",
     ),
     "watch-ordered": Method(
         (disordered_events,),
-        "no watcher was told of two changes of a key. It takes more writes per key",
+        "no watcher received two changes of a key. Run more writes per key",
     ),
     "watch-complete": Method(
         (disordered_events, missing_events),
-        "no watcher was told of two changes of a key. It takes more writes per key",
+        "no watcher received two changes of a key. Run more writes per key",
     ),
     "replicas-equal": Method(
         (replicas_behind,),
-        "no key that held anything was read on two nodes. It takes writes that are acknowledged",
+        "no key that held a value was read on two nodes. Make sure that some writes are "
+        "acknowledged",
         early=False,
     ),
     "no-acknowledged-write-lost": Method(
         (lost_at_the_end, missing_at_the_end, lost_counts),
-        "no write was certainly the last of its key. It takes more operations per key, or calm at "
-        "the end of the load",
+        "no write was definitely the last of its key. Run more operations per key, or end the "
+        "load without faults",
         early=False,
     ),
 }
 
 
 def method_of(name: str, history: History, options: Mapping[str, Any]) -> Method | None:
-    """Return how violations of a property are invented; None for one that is not planc's own."""
+    """Return the injection method for a property, or None if the property is not built in."""
     model = options.get("model")
     if name in ("linearizable", "sequential") and (callable(model) or _stacked(history, model)):
         return _EXCHANGED
@@ -168,6 +167,8 @@ def method_of(name: str, history: History, options: Mapping[str, Any]) -> Method
 
 
 def _stacked(history: History, model: Any) -> bool:
-    """Say whether it is judged as a stack, of which no rule here knows what would be wrong."""
+    """Return whether the history is checked as a stack, for which there is no specific
+    generator.
+    """
     first = history.operations[0].f if history.operations else ""
     return (model or ("stack" if first in ("push", "pop") else "")) == "stack"

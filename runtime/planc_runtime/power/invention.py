@@ -1,4 +1,4 @@
-"""A violation that never happened, in a copy of the operations that it concerns."""
+"""An injected anomaly: a modified copy of the operations that it affects."""
 
 from __future__ import annotations
 
@@ -14,26 +14,29 @@ from planc_runtime.history import Operation
 @dataclass(frozen=True, slots=True)
 class Invention:
     kind: str
-    """What it is one of, in the plural: "stale reads"."""
+    """The kind of anomaly in the plural, such as "stale reads". It is a stored key."""
     operations: Sequence[Operation]
-    """What is judged: enough of the object concerned that a lawful history stays lawful."""
+    """The operations to check: enough of the object's history that a valid one would stay valid."""
     certain: bool = True
-    """Whether it breaks the property by its making. If not, it may be lawful, and counts only where
-    it is noticed."""
+    """Whether it violates the property by construction. If not, it counts only when it is
+    detected.
+    """
     options: Mapping[str, Any] = field(default_factory=dict)
-    """What the check must be told besides, where the operations alone do not say it."""
+    """Additional checker options, for facts that the operations alone do not imply."""
 
 
 @dataclass(frozen=True, slots=True)
 class Recorded:
-    """What there is to invent from."""
+    """The recorded operations, checker options and random source that the generators use."""
 
     operations: Sequence[Operation]
     options: Mapping[str, Any]
     rng: Random
 
     def was_exposed(self, write: Operation) -> bool:
-        """Say whether a fault came after a write began, or the run has no faults to blame."""
+        """Return whether a fault could have lost a write. It is always true in a run without
+        faults.
+        """
         faults = self.options.get("faults")
         return not faults or any(f.end is None or write.invoked <= _until(f) for f in faults)
 
@@ -43,4 +46,4 @@ def _until(fault: Fault) -> float:
 
 
 Inventor = Callable[[Recorded], Iterator[Invention]]
-"""Yields violations at random places, no place twice, until there is none left."""
+"""A generator that yields anomalies at random positions, each position once, until none remains."""

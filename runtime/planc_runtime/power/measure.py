@@ -1,4 +1,4 @@
-"""Ask a check that has passed again and again, each time with a violation that was invented."""
+"""Measurement of a passed check's power by running the checker on injected anomalies."""
 
 from __future__ import annotations
 
@@ -22,20 +22,21 @@ from planc_runtime.power.stretches import until
 from planc_runtime.results.power import KEY, Noticed, Power
 
 MOST = 50
-"""Violations that are counted."""
+"""The maximum number of anomalies that are counted."""
 _STATES = 20_000
-"""That one of them may take to be judged."""
+"""The search budget for each anomaly."""
 _LEAST_WORK = 40_000
 _SHARE_OF_WORK = 0.1
-"""Work is counted in operations that are judged, never in time, so that on the simulator a verdict
-is a function of the seed. Long histories are allowed more of it, in proportion."""
+"""Work is counted in checked operations and never in time, so that a verdict on the simulator
+depends only on the seed. The allowance grows in proportion to the history.
+"""
 _BEGINNING = 4_000
-"""Operations that are enough to look for places in, where there are any."""
+"""The length of the prefix of a long history in which anomalies are injected first."""
 _WITHOUT_EVIDENCE = {"linearizable": not_linearizable, "sequential": not_sequential}
 _EACH = 100
-"""What judging costs however little is judged, in operations."""
+"""The fixed cost of one check, in operations."""
 _STATE = 5
-"""What a state costs that is searched, in the same."""
+"""The cost of one search state, in operations."""
 
 
 def with_power(
@@ -47,27 +48,27 @@ def with_power(
     rng: Random,
     budget: Budget | None = None,
 ) -> Verdict:
-    """Return a verdict of "passed" with its power, or inconclusive where it has none.
+    """Add the power to a passed verdict, or make it inconclusive if no anomaly is detected.
 
-    Any other verdict comes back as it is: it needs no proof that something could be seen. One by
-    which the check itself says that nothing could be wrong is told the reason.
+    A verdict that the checker has already marked as vacuous gets the reason and the remedy. Any
+    other verdict is returned unchanged.
     """
     method = method_of(name, history, options)
     if method is not None and (judged := verdict.data.get(UNTESTED)):
         reason = reason_of(history, method.nowhere)
         said = judged if isinstance(judged, str) else verdict.measured
-        return replace(verdict, measured=f"{said}, which proves nothing: {reason}")
+        return replace(verdict, measured=f"{said}, which is inconclusive: {reason}")
     if verdict.result is not Result.PASSED or method is None:
         return verdict
     power = measure(name, method, history, options, rng, budget or Budget())
     if options.get("faults") and not power.invented:
-        # No final read spans a fault. Whether another read does is for `spans` to decide.
+        # No final read spans a fault. `durability_evidence` decides whether another read does.
         return verdict
     data = {**verdict.data, KEY: power.data()}
     if power.noticed:
         return replace(verdict, measured=f"{verdict.measured}; {power}", data=data)
     reason = str(power) if power.invented else reason_of(history, method.nowhere)
-    measured = f"{verdict.measured}, which proves nothing: {reason}"
+    measured = f"{verdict.measured}, which is inconclusive: {reason}"
     return Verdict(Result.INCONCLUSIVE, measured, wanted=verdict.wanted, data=data)
 
 
@@ -79,8 +80,8 @@ def measure(
     rng: Random,
     budget: Budget,
 ) -> Power:
-    """Count how many invented violations a check notices, in a long history near its beginning."""
-    # A model of the user's own knows the client's words, and no others.
+    """Count the injected anomalies that a checker detects, trying a long history's prefix first."""
+    # A custom model expects the client's own operation names.
     form = (lambda part: part) if callable(options.get("model")) else judged_form
     parts = [history]
     if method.early and len(history) > 2 * _BEGINNING:
@@ -103,14 +104,15 @@ def _measure(
     noticed: Counter[str] = Counter()
     invented: Counter[str] = Counter()
     collects = gc.isenabled()
-    gc.disable()  # What is made here is short-lived, and a large history long to look through.
+    # The copies are short-lived, and each collection would traverse the whole history.
+    gc.disable()
     try:
         for invention in inventions(inventors, recorded):
             states = budget.part(_STATES)
             seen = notices(name, invention, recorded.options, states)
             work -= _EACH + len(invention.operations) + _STATE * states.spent
             noticed[invention.kind] += seen
-            # One that may be lawful counts only where it is shown to be none.
+            # An anomaly that may be valid counts only if the checker shows it to be invalid.
             invented[invention.kind] += seen or invention.certain
             if invented.total() >= MOST or work <= 0:
                 break
@@ -121,7 +123,7 @@ def _measure(
 
 
 def inventions(inventors: Iterable[Inventor], recorded: Recorded) -> Iterator[Invention]:
-    """Yield an invention of each kind, and another one, until none has any left."""
+    """Yield anomalies from the generators in round-robin order until all are exhausted."""
     left = [invent(recorded) for invent in inventors]
     while left:
         for kind in list(left):
@@ -133,7 +135,7 @@ def inventions(inventors: Iterable[Inventor], recorded: Recorded) -> Iterator[In
 
 
 def notices(name: str, invention: Invention, options: Mapping[str, Any], budget: Budget) -> bool:
-    """Say whether a check finds fault with an invention: one that is open notices nothing."""
+    """Return whether a checker fails on an anomaly. An inconclusive verdict is not a detection."""
     latest = {operation.index: operation for operation in invention.operations}
     history = History([latest[index] for index in sorted(latest)])
     told = {**options, **invention.options}

@@ -1,8 +1,4 @@
-"""What was done to each object by itself, without looking through all of a long history.
-
-Of many objects a few at random are enough, and of what was done to one of them a stretch: places
-for a violation are looked for in it until there are enough.
-"""
+"""Random sampling of objects and operations, which avoids processing all of a long history."""
 
 from __future__ import annotations
 
@@ -15,29 +11,29 @@ from typing import TypeVar
 from planc_runtime.history import Operation
 
 SMALL = 5_000
-"""Operations that are looked at one by one."""
+"""The history size up to which all objects are grouped at once."""
 _FEW = 4
-"""Objects that are taken of a longer history at first, and among which places are spread."""
+"""The number of objects over which anomalies are spread at a time."""
 
 _PAYLOADS = {"cas": 2} | dict.fromkeys(
     ("write", "add", "remove", "contains", "append", "enqueue", "push"), 1
 )
-"""How many arguments say what is done, of operations that can't do without."""
+"""The number of value arguments of each operation that requires some."""
 
 T = TypeVar("T")
 
 
 def name_of(operation: Operation) -> str:
-    """Return what an operation acts on; empty where there is only one such thing.
+    """Return the key of an operation's object, or an empty string if it is unnamed.
 
-    The name comes before all other arguments: `write(x, 7)`, or `write(7)` to the only register.
+    The key is the first argument: `write(x, 7)` has one, and `write(7)` does not.
     """
     named = len(operation.args) > _PAYLOADS.get(operation.f, 0)
     return repr(operation.args[0]) if named else ""
 
 
 def objects(operations: Sequence[Operation], rng: Random) -> Iterator[list[Operation]]:
-    """Yield what was done to each object, in random order; of a long history to a few at first."""
+    """Yield each object's operations in random order. A long history starts with a small sample."""
     if len(operations) <= SMALL:
         yield from shuffled(list(by(operations, name_of).values()), rng)
         return
@@ -52,7 +48,7 @@ def objects(operations: Sequence[Operation], rng: Random) -> Iterator[list[Opera
 def by(
     operations: Iterable[Operation], name: Callable[[Operation], Hashable]
 ) -> dict[Hashable, list[Operation]]:
-    """Return operations by a name, in the order in which each was first used."""
+    """Group operations by a key function, in order of first appearance."""
     found: dict[Hashable, list[Operation]] = defaultdict(list)
     for operation in operations:
         found[name(operation)].append(operation)
@@ -64,7 +60,7 @@ def shuffled(things: Sequence[T], rng: Random) -> list[T]:
 
 
 def in_turn(sources: Iterable[Iterator[T]], at_once: int = _FEW) -> Iterator[T]:
-    """Yield one of each source, then another one, with a few sources open at a time."""
+    """Interleave sources in round-robin order, with only a few open at a time."""
     waiting = iter(sources)
     opened = list(islice(waiting, at_once))
     while opened:

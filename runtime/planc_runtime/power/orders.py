@@ -1,4 +1,4 @@
-"""Whether a history can be ordered at all: the verdict without the evidence, which is dear."""
+"""Linearizability and sequential consistency checks that skip the costly counterexample."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from planc_runtime.history import History
 
 
 def not_linearizable(history: History, options: Mapping[str, Any], budget: Budget) -> bool:
-    """Say whether a history is known to have no order that real time and its model allow."""
+    """Return whether a history is provably not linearizable."""
     objects = sort_into_objects(history, options)
     if isinstance(objects, str):
         return False
@@ -31,7 +31,7 @@ def not_linearizable(history: History, options: Mapping[str, Any], budget: Budge
 
 
 def not_sequential(history: History, options: Mapping[str, Any], budget: Budget) -> bool:
-    """Say the same of an order that keeps only each client's own."""
+    """Return whether a history is provably not sequentially consistent."""
     objects = sort_into_objects(history, options)
     if isinstance(objects, str):
         return False

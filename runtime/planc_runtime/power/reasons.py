@@ -1,4 +1,4 @@
-"""Why nothing could be invented: in plain words, with what would change it."""
+"""The explanation, with a remedy, for a history into which no anomaly could be injected."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ from planc_runtime.history import History, Outcome
 
 
 def reason_of(history: History, nowhere: str) -> str:
-    """Return why a history has no place for a violation.
+    """Return why no anomaly fits into a history.
 
-    Where an operation was never once done, that is why, whatever the property.
+    An operation that never succeeded takes precedence over the property's default reason.
     """
     done = {operation.called for operation in history if operation.outcome is Outcome.OK}
     ended: dict[str, Counter[str]] = {}
@@ -24,4 +24,6 @@ def reason_of(history: History, nowhere: str) -> str:
     name, errors = max(ended.items(), key=lambda each: each[1].total())
     most, _ = errors.most_common(1)[0]
     attempts = plural(errors.total(), "attempt")
-    return f"no `{name}` ever succeeded, in {attempts} ({most}). It takes a system that does it"
+    return (
+        f"no `{name}` ever succeeded, in {attempts} ({most}). Make sure that the system accepts it"
+    )

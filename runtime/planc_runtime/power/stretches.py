@@ -1,4 +1,4 @@
-"""Parts of a history that are histories themselves: what had happened up to a moment."""
+"""Prefixes of a history that are valid histories themselves."""
 
 from __future__ import annotations
 
@@ -10,9 +10,9 @@ from planc_runtime.history import Operation, Outcome
 
 
 def until(operations: Iterable[Operation], moment: Moment) -> list[Operation]:
-    """Return what began up to a moment; what had no answer by then is of unknown outcome.
+    """Return the operations invoked up to a moment. Those still pending become indeterminate.
 
-    An answer that came later may rest on what is left out here.
+    A later response could depend on operations that the prefix omits.
     """
     return [
         operation if ended(operation) <= moment else _open(operation)
@@ -22,7 +22,7 @@ def until(operations: Iterable[Operation], moment: Moment) -> list[Operation]:
 
 
 def ended(operation: Operation) -> Moment:
-    """Return when an operation was answered, whatever the answer was."""
+    """Return the moment of an operation's response, whatever its outcome."""
     return NEVER if operation.completed is None else (operation.completed, operation.ended)
 
 

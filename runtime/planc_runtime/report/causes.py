@@ -1,7 +1,7 @@
-"""Why scenarios are not green, grouped: one bug fails many of them, and is read once.
+"""Grouping of scenarios that did not pass by their cause, so that one bug is reported once.
 
-Two have one cause when their reasons are one sentence but for numbers: which key, which node, how
-many operations.
+Two scenarios have the same cause if their reasons differ only in numbers, such as keys, nodes or
+operation counts.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ _NUMBER = re.compile(r"\d+(?:[.,]\d+)*")
 @dataclass(frozen=True)
 class Cause:
     scenarios: tuple[ScenarioReport, ...]
-    """In the order of the run; never empty."""
+    """The scenarios in run order. There is at least one."""
 
     @property
     def verdict(self) -> ScenarioVerdict:
@@ -29,21 +29,18 @@ class Cause:
 
     @property
     def severity(self) -> str:
-        """Return that of the most severe of them."""
+        """The highest severity among the scenarios."""
         known = {each.summary.severity for each in self.scenarios}
         return next((each for each in reversed(SEVERITIES) if each in known), SEVERITIES[0])
 
     @property
     def sentence(self) -> str:
-        """Return the reason of the first, which speaks for all."""
+        """The reason of the first scenario, which represents the group."""
         return in_short(self.scenarios[0].summary)
 
 
 def causes(scenarios: Iterable[ScenarioReport]) -> list[Cause]:
-    """Return what kept scenarios from being green: the gravest first, then what most share.
-
-    Of one verdict, what the most severe scenario failed for goes before.
-    """
+    """Group the scenarios that did not pass, sorted by verdict, then severity, then group size."""
     groups: dict[tuple[ScenarioVerdict, str], list[ScenarioReport]] = {}
     for each in scenarios:
         if not each.green:

@@ -1,4 +1,4 @@
-"""Templates, compiled once: their bytecode lies beside them, as that of modules does."""
+"""Bytecode cache for the Jinja templates, stored next to them like that of Python modules."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ FOLDER = Path(__file__).parent / "templates" / "__pycache__"
 
 
 class Compiled(BytecodeCache):
-    """Jinja looks itself whether a template has changed since, and whether it is another Jinja."""
+    """A file cache. Jinja invalidates an entry when the template or the Jinja version changes."""
 
     def load_bytecode(self, bucket: Bucket) -> None:
         with suppress(OSError), _path(bucket).open("rb") as file:
@@ -24,7 +24,7 @@ class Compiled(BytecodeCache):
             return
         path = _path(bucket)
         beside = path.with_suffix(f".{os.getpid()}")
-        # Where planc is installed for others to use, it is compiled each time.
+        # In a read-only installation, the templates are compiled on every run.
         with suppress(OSError):
             path.parent.mkdir(exist_ok=True)
             with beside.open("wb") as file:

@@ -1,9 +1,9 @@
-"""Where measures go from run to run: is what the last runs measured worse than what came before?
+"""Regression detection over the measures of successive runs.
 
-One run differs from the next by itself. So the last five runs are set against those before them, by
-the comparison that `not slower than baseline` makes of blocks; with few runs the answer is open.
-They are set against the first five as well: else what creeps is never seen, and what has become
-worse is the norm after some more runs.
+Runs differ by noise, so the last five are compared with the earlier ones by the same test that `not
+slower than baseline` applies to blocks. With few runs the result is inconclusive. The last five are
+also compared with the first five. Otherwise a gradual regression would never be detected, and a
+regressed value would become the norm after a few more runs.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from planc_runtime.report.trends import RECENT, Point, Series, Trend
 from planc_runtime.results.summary import Record
 
 NEEDED = RECENT + LEAST_BLOCKS
-"""Runs after which something can be told."""
+"""The minimum number of runs for a comparison."""
 _IN_A_ROW = 3
 
 
@@ -61,7 +61,7 @@ class Course(Comparison):
 
 
 def courses(run: RunReport, trends: Mapping[str, Trend]) -> Iterator[Course]:
-    """Yield the measures of this run of which it is known what is better."""
+    """Yield the trend of each measure in this run that has a known better direction."""
     for plan in run.current:
         for series in trends.get(plan.key, Trend()).series:
             if series.figure.better and series.points:
@@ -95,10 +95,10 @@ def _lately(before: Sequence[Point], now: Sequence[Point], better: str) -> float
 
 
 def _jump(points: Sequence[Point], better: str) -> float | None:
-    """Return the worst step among the newest runs, which are too few for the comparison of ranks.
+    """Return the worst step change among the newest runs, which are too few for the rank test.
 
-    A step must have lasted until this run. It is measured from the worst earlier value, moved
-    outward by the earlier spread, so that noise is no step and a steady series shows every step.
+    A step must persist until this run. It is measured from the worst earlier value, extended by the
+    earlier spread, so that noise is not a step and a steady series shows every step.
     """
     best, worst = (max, min) if better == "higher" else (min, max)
     steps = []
@@ -111,7 +111,7 @@ def _jump(points: Sequence[Point], better: str) -> float | None:
 
 
 def _comparable(points: Sequence[Point]) -> Sequence[Point]:
-    """Where one seed is the rule, leave out runs with others."""
+    """Exclude runs with other seeds if most recent runs used the same ones."""
     seeds = points[-1].seeds
     same = [point for point in points if point.seeds in (seeds, "")]
     is_rule = sum(point.seeds == seeds for point in points[-RECENT:]) > RECENT / 2
@@ -121,7 +121,7 @@ def _comparable(points: Sequence[Point]) -> Sequence[Point]:
 def _compared(before: Sequence[Point], now: Sequence[Point], unit: str) -> Comparison:
     old, new = ([point.value for point in side] for side in (before, now))
     ratio = compare(old, new)
-    # One side has one seed, and the other does not show by several what seeds can do.
+    # One side has a single seed, and the other has too few seeds to show their variation.
     seeds = [{point.seeds for point in side} for side in (before, now)]
     fewer, more = sorted(map(len, seeds))
     beyond = more >= LEAST_BLOCKS and (max(old) < min(new) or max(new) < min(old))

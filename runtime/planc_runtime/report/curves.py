@@ -1,4 +1,4 @@
-"""The curves of trends.html as geometry, and in words where each one goes."""
+"""Layout and captions of the charts in trends.html."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from planc_runtime.report.trends import RECENT, Series, Trend
 
 LEFT, RIGHT, TOP, BOTTOM = 66.0, 354.0, 8.0, 88.0
 NOTICED = 0.05
-"""A change that is certain and smaller than this gets no word."""
+"""The smallest significant change that is labelled as better or worse."""
 _ORDER = ("worse", "better", "")
 
 
@@ -32,25 +32,25 @@ class Curve:
     scenario: str
     dots: Sequence[Dot]
     levels: Sequence[tuple[float, str]]
-    """Heights with their values."""
+    """The y coordinates of the grid lines, with their labels."""
     before: float | None
-    """The height of the median of earlier runs."""
+    """The y coordinate of the median of the earlier runs."""
     span: tuple[str, str]
-    """When the first and the last run ended."""
+    """The end times of the first and the last run."""
     goes: str
-    """"worse", "better", or nothing."""
+    """"worse", "better", or an empty string."""
     sentences: Sequence[str]
 
 
 def curves(plan: str, trend: Trend) -> list[Curve]:
-    """Return what was measured at least twice, what has become worse first."""
+    """Return a chart for each measure with at least two runs, regressions first."""
     found = [_curve(plan, series) for series in trend.series if len(series.points) > 1]
     return sorted(found, key=lambda curve: _ORDER.index(curve.goes))
 
 
 def _curve(plan: str, series: Series) -> Curve:
     of, points = series.figure, series.points
-    # From zero: between its own least and greatest value all noise looks like a cliff.
+    # The axis starts at zero, because scaling to the data's own range would magnify noise.
     low = min(0.0, *series.values)
     high = max(0.0, *series.values) or (0.0 if low else 1.0)
 
@@ -99,8 +99,8 @@ def _goes(told: Course) -> str:
 
 def _sentences(told: Course) -> Iterator[str]:
     if told.interval is None:
-        yield f"{NEEDED} runs can be compared, {told.runs} are there"
-    for found, others in ((told, "those before"), (told.since_first, "the first five")):
+        yield f"a comparison needs {NEEDED} runs, and there are {told.runs}"
+    for found, others in ((told, "the earlier ones"), (told.since_first, "the first five")):
         if found is None or (ratio := _ratio(found)) is None:
             continue
         if ratio.low == ratio.high == 1:

@@ -1,4 +1,4 @@
-"""A dependency cycle as a graph: transactions on a circle, arrows that say why one came first."""
+"""Layout of a dependency cycle: transactions on an ellipse, joined by labelled arrows."""
 
 from __future__ import annotations
 
@@ -13,14 +13,13 @@ LETTERS, LINES = 34, 5
 LONGEST_KEY = 26
 EDGE = 22.0
 WIDEST = 440.0
-"""Half of what a page has room for, which six transactions fit into."""
-"""Of a transaction's words in its box; all stand in its title."""
+"""Half of the available page width, which fits six transactions."""
 MEANING = {
     "ww": "wrote first",
     "wr": "wrote what was read",
     "rw": "read before the overwrite",
     "session": "same client, earlier",
-    "realtime": "ended before it began",
+    "realtime": "completed before it began",
 }
 
 
@@ -45,7 +44,7 @@ class Arrow:
     y: float
     kind: str
     label: str
-    """Its kind and the key that it is about."""
+    """The kind of the edge and its key."""
     wide: float
     meaning: str
     text: str
@@ -62,7 +61,7 @@ class Graph:
 
 
 def draw(evidence: Mapping[str, Any]) -> Graph | None:
-    """Lay out a cycle; None when the evidence is none."""
+    """Lay out a counterexample that is a cycle. Return None for any other."""
     operations = list(evidence.get("operations", ()))
     edges = list(evidence.get("edges", ()))
     if evidence.get("kind") != "cycle" or not operations or not edges:
@@ -76,9 +75,9 @@ def draw(evidence: Mapping[str, Any]) -> Graph | None:
 
 
 def _laid(operations: Sequence[Any], edges: Sequence[Any], middle: float) -> Graph:
-    """Put the boxes on an ellipse around a height, and the arrows between them."""
+    """Place the boxes on an ellipse centred at the height `middle`, and add the arrows."""
     number = len(operations)
-    # Between two boxes is room for an arrow and the words on it.
+    # Leave room between two boxes for an arrow and its label.
     words = max(len(f"{edge.get('kind', '')} {edge.get('key', '')}") for edge in edges)
     apart = (WIDTH + min(words, LONGEST_KEY) * LETTER + 100) / 2
     across = max(apart, 84.0 * number if number > 6 else min(84.0 * number, WIDEST))
@@ -100,7 +99,7 @@ def _laid(operations: Sequence[Any], edges: Sequence[Any], middle: float) -> Gra
 
 
 def _lines(operation: Mapping[str, Any]) -> list[str]:
-    """Return what a transaction did as the lines of its box."""
+    """Wrap the steps of a transaction into the lines of its box."""
     steps = str(operation.get("text", "")).split("; ")
     lines = [line for step in steps for line in textwrap.wrap(step, LETTERS)] or [""]
     return lines if len(lines) <= LINES else [*lines[: LINES - 1], "…"]
@@ -126,7 +125,7 @@ def _box(operation: Mapping[str, Any], place: int, x: float, y: float, height: f
 
 
 def _arrow(edge: Mapping[str, Any], source: Box, target: Box, number: int) -> Arrow:
-    """Bend an arrow to its left, so that two between the same boxes lie apart."""
+    """Curve an arrow to its left, so that opposite arrows between two boxes do not overlap."""
     ax, ay = source.x + source.width / 2, source.y + source.height / 2
     bx, by = target.x + target.width / 2, target.y + target.height / 2
     length = math.hypot(bx - ax, by - ay) or 1.0
@@ -152,12 +151,12 @@ def _arrow(edge: Mapping[str, Any], source: Box, target: Box, number: int) -> Ar
 
 
 def named(text: str, target: str) -> str:
-    """Return why one came before another, with the other's name."""
+    """Insert the label of the target transaction into the explanation of an edge."""
     return text.replace("the next one", target).replace("the other one", target)
 
 
 def _border(box: Box, toward_x: float, toward_y: float) -> tuple[float, float]:
-    """Return where the way from a box's middle to a point leaves the box."""
+    """Return the point at which the line from a box's centre towards a point leaves the box."""
     x, y = box.x + box.width / 2, box.y + box.height / 2
     dx, dy = toward_x - x, toward_y - y
     gap = 5

@@ -1,8 +1,9 @@
-"""What a page's script draws, packed: lanes, faults, operations, logs; and each scenario's share.
+"""The data embedded for each scenario's timeline, and the division of a page's size among
+scenarios.
 
-A page has an upper size whatever was run: operations are thinned out, logs are cut in their
-middle, and where a plan has very many scenarios, as with `--repeat 200`, those that passed are
-drawn last, or not at all.
+A page has a bounded size. Operations are sampled, and the middle of a long log is omitted. If a
+plan has very many scenarios, as with `--repeat 200`, those that passed are the first to lose their
+timeline.
 """
 
 from __future__ import annotations
@@ -28,21 +29,22 @@ from planc_runtime.report.operations import (
 from planc_runtime.results.summary import ScenarioSummary
 
 PAGE = 200_000
-"""Operations that one page shows one by one, over all scenarios; a plan's scenarios share them."""
+"""The maximum number of individual operations on a page, shared by all its scenarios."""
 LOGS = 4 * 1024 * 1024
-"""Bytes of logs that one page holds before they are packed."""
+"""The maximum number of log bytes on a page, before compression."""
 FEWEST = 1_000
 HISTORY = "history.jsonl"
 DRAWN = 60
-"""Scenarios of one plan whose time lines are in the page: one of a thousand repeats would not open
-in a browser. Those that are not green come first; the others keep their tables and their files."""
+"""The maximum number of timelines on a page, because a browser could not open a thousand. Scenarios
+that did not pass have priority. The others keep their tables and their files.
+"""
 OPENED = 3
-"""Scenarios that are not green and stand open when the page does: the others wait for a click."""
+"""The number of scenarios that did not pass and are expanded when the page loads."""
 
 
 @dataclass(frozen=True)
 class Shares:
-    """What each scenario gets of the page."""
+    """Each scenario's share of the page."""
 
     operations: float
     logs: float
@@ -66,7 +68,7 @@ def shares_of(plan: PlanReport) -> Shares:
 
 
 def drawing(scenario: ScenarioReport, scene: Scene, shares: Shares) -> str:
-    """Return the packed data of one time line; everything in it is text or a number."""
+    """Return the packed data of one scenario's timeline."""
     columns = read_columns(scenario.folder / HISTORY)
     limit = max(FEWEST, int(shares.operations * min(len(columns), LIMIT)))
     logs = read_logs(scenario.folder, scenario.summary.nodes, shares.logs)
@@ -80,7 +82,7 @@ def drawing(scenario: ScenarioReport, scene: Scene, shares: Shares) -> str:
 def _data(
     summary: ScenarioSummary, scene: Scene, columns: Columns, limit: int, logs: Sequence[Log]
 ) -> dict[str, Any]:
-    """Return what the script draws; everything in it is text or a number."""
+    """Return the data that the timeline script draws, as JSON values."""
     evidence, culprits = _evidence(summary)
     return {
         "length": scene.length,
@@ -118,7 +120,9 @@ def _data(
 
 
 def _around(summary: ScenarioSummary, scene: Scene, columns: Columns) -> list[float]:
-    """Return the moments that matter: operations to blame, failures, faults; the gravest first."""
+    """Return the times of interest in order of priority: counterexample operations, faults,
+    failures.
+    """
     evidence, culprits = _evidence(summary)
     due = {index: at / MICRO for index, at in zip(columns.index, columns.due, strict=True)
            if index in evidence}  # fmt: skip
@@ -129,7 +133,7 @@ def _around(summary: ScenarioSummary, scene: Scene, columns: Columns) -> list[fl
 
 
 def _evidence(summary: ScenarioSummary) -> tuple[set[int], set[int]]:
-    """Return the indices of all operations that are evidence, and of those to blame."""
+    """Return the indices of all operations in counterexamples, and those of the culprits."""
     all_of, culprits = set(), set()
     for expectation in summary.expectations:
         data = expectation.data.get("evidence")
@@ -142,9 +146,9 @@ def _evidence(summary: ScenarioSummary) -> tuple[set[int], set[int]]:
 
 
 def _alternative(summary: ScenarioSummary, scene: Scene, operations: int) -> str:
-    """Say in words what the time line shows, for those who do not see it."""
+    """Return the text alternative of the timeline for screen readers."""
     nodes = ", ".join(lane.node for lane in scene.lanes) or "no nodes"
     return (
-        f"Time line of {summary.title!r}: {scene.length:.1f} s, {nodes},"
-        f" {len(summary.faults)} faults, {operations} operations."
+        f"Timeline of {summary.title!r}: {scene.length:.1f} s, {nodes}, {len(summary.faults)} "
+        f"faults, {operations} operations."
     )

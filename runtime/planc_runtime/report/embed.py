@@ -1,9 +1,9 @@
-"""What makes a page self-contained and safe: its style, its script, and its data, all inside it.
+"""Inlining of styles, scripts and data, which makes each page self-contained and safe.
 
-The data is JSON in base64, so that whatever a node or a plan said, no character of it can end the
-element it stands in or begin another. Much data is deflated, to a third of its size or less; little
-is not, because a browser inflates only while other things go on, and a printer does not wait for
-that. The page's policy allows the one script whose digest it names, and nothing else.
+Data is embedded as base64-encoded JSON, so no text from a node or a plan can close its element or
+open another. Large data is deflated to a third of its size or less. Small data is not, because
+browsers inflate asynchronously and printing does not wait for that. The page's Content Security
+Policy allows only the one script whose digest it names.
 """
 
 from __future__ import annotations
@@ -30,15 +30,15 @@ SCRIPTS = (
     "scenario.js",
     "main.js",
 )
-"""In the order in which they stand in the page; each knows only those before it."""
+"""The scripts in page order. Each may use only those before it."""
 PICTURES = {".png": "png", ".jpg": "jpeg", ".jpeg": "jpeg", ".webp": "webp", ".gif": "gif"}
-"""Kinds of files that stand in a page themselves."""
+"""The image formats that are embedded in a page."""
 STYLES = ("page.css", "report.css", "timeline.css", "print.css")
 
 
 @cache
 def script() -> str:
-    """Return the page's script: all parts in one scope of their own."""
+    """Return all scripts, concatenated in one private scope."""
     parts = "\n".join(_asset(name) for name in SCRIPTS)
     return f'(() => {{\n"use strict";\n{parts}\n}})();'
 
@@ -60,17 +60,17 @@ def policy() -> str:
 
 
 def embedded(picture: Path) -> str:
-    """Return a picture as the address of itself."""
+    """Return an image as a data URL."""
     kind = PICTURES[picture.suffix.lower()]
     return f"data:image/{kind};base64,{base64.b64encode(picture.read_bytes()).decode()}"
 
 
 LITTLE = 256 * 1024
-"""Bytes of JSON that are not worth deflating."""
+"""The JSON size in bytes up to which data is not deflated."""
 
 
 def packed(data: Any) -> str:
-    """Return data as one word of letters, digits, "+", "/" and "="."""
+    """Return data as a base64 string."""
     text = json.dumps(data, ensure_ascii=False, separators=(",", ":"), allow_nan=False)
     plain = text.encode("utf-8", "replace")
     return base64.b64encode(plain if len(plain) <= LITTLE else zlib.compress(plain, 6)).decode()

@@ -1,7 +1,7 @@
-"""Plan coverage: which faults have hit whom in which role and state, and which rows are covered.
+"""Fault coverage: which faults hit nodes in which roles, and which catalogue rows are covered.
 
-Code coverage says which lines ran; this says which situations did. A plan that crashes only
-followers has never seen its leader die, whatever its code coverage is.
+Code coverage shows which lines ran, and fault coverage shows which situations occurred. A plan that
+crashes only followers has never tested the loss of its leader, whatever its code coverage is.
 """
 
 from __future__ import annotations
@@ -16,9 +16,9 @@ from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
 NO_ROLE = "no known role"
 LINKS = "links"
-"""Stands for a role where a fault names no node."""
+"""The role that is shown for a fault without a target node."""
 GONE = ("down", "paused")
-"""States that come last in a table."""
+"""The states whose columns come last in the table."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,7 +27,7 @@ class Hit:
     family: str
     role: str
     loaded: bool
-    """Whether clients were at work at that time."""
+    """Whether a workload was running at that time."""
     scenario: str
 
 
@@ -44,7 +44,7 @@ class Cell:
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """A row of the catalogue, with the scenarios that say that they cover it."""
+    """A row of the catalogue, with the scenarios that claim to cover it."""
 
     id: str
     verdict: ScenarioVerdict
@@ -55,7 +55,7 @@ class Row:
 class Exposure:
     roles: list[str]
     kinds: list[tuple[str, str]]
-    """Family and kind."""
+    """Pairs of a fault family and a fault kind."""
     cells: dict[tuple[str, str], Cell]
     rows: list[Row]
 
@@ -65,12 +65,12 @@ class Exposure:
 
     @property
     def situations(self) -> int:
-        """How many pairs of a fault and a role were seen."""
+        """The number of distinct pairs of a fault kind and a role that occurred."""
         return sum(cell.hits > 0 for cell in self.cells.values())
 
 
 def hits(summary: ScenarioSummary, scene: Scene) -> list[Hit]:
-    """Return every meeting of a fault that took hold with a node, and what the node was then."""
+    """Return one hit per target of each applied fault, with the target's role at that time."""
     found = []
     for fault in summary.faults:
         if fault.hold is not InjectionStatus.INSTALLED:
@@ -87,7 +87,7 @@ def hits(summary: ScenarioSummary, scene: Scene) -> list[Hit]:
 
 
 def _loaded(scene: Scene, at: float) -> bool:
-    """Say whether a workload ran at a moment."""
+    """Return whether a workload was running at a time."""
     running = 0
     for moment in scene.moments:
         if moment.kind == "workload" and moment.at <= at:

@@ -1,4 +1,4 @@
-"""The numbers that one run of a plan measured, and by what each is known in another run."""
+"""Extraction of the values that a plan's run measured, and the keys that match them across runs."""
 
 from __future__ import annotations
 
@@ -19,37 +19,39 @@ from planc_runtime.report.model import PlanReport
 from planc_runtime.results.summary import ScenarioSummary
 
 MOST_TIMES = 12
-"""What a scenario measures more often is no list of measures but samples of one."""
+"""An expectation that is evaluated more often than this is reduced to the median of its values."""
 _LIMIT = re.compile(r"\s*[<>]=?\s*\d[^\s)]*|(?<=than baseline) by \S+| \(#\d+\)$")
-"""What may change in an expectation that still measures the same, and which time it is."""
+"""The parts of an expectation that do not identify its measure: the limit and the occurrence
+number.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class Figure:
     scenario: str
-    """The folder's name of a first repetition without a planted bug."""
+    """The folder name of the scenario's first repetition without a planted bug."""
     text: str
     unit: str
     value: float
     better: str = ""
-    """"lower" or "higher", where that is known."""
+    """"lower" or "higher", if the better direction is known."""
     title: str = ""
-    """Of the scenario."""
+    """The scenario's title."""
 
 
 class Key(NamedTuple):
     scenario: str
     measure: str
-    """The expectation without its limit: who loosens one does not lose what was measured."""
+    """The expectation without its limit, so that changing the limit keeps the earlier values."""
     unit: str
     times: int
-    """How often the scenario measured it."""
+    """The number of times that the scenario measured it."""
     place: int
-    """Which of those times this is."""
+    """The index of this occurrence."""
 
 
 def figures(plan: PlanReport) -> list[Figure]:
-    """Return what a run measured; of a scenario that was repeated, the medians."""
+    """Return the values that a run measured, using the median for a repeated scenario."""
     found: dict[tuple[str, str], list[Figure]] = {}
     for scenario in plan.scenarios:
         for each in _numbered(_measured(scenario.summary)):
@@ -58,7 +60,7 @@ def figures(plan: PlanReport) -> list[Figure]:
 
 
 def keyed(found: Iterable[Figure]) -> dict[Key, Figure]:
-    """Return the figures of one run, given in the order in which they were measured."""
+    """Index the values of one run by key. They must be in the order of measurement."""
     alike: dict[tuple[str, str, str], list[Figure]] = {}
     for each in found:
         alike.setdefault((each.scenario, _measure(each.text), each.unit), []).append(each)
@@ -83,7 +85,7 @@ def _middle(several: list[Figure]) -> Figure:
 
 
 def _numbered(found: Iterable[Figure]) -> Iterator[Figure]:
-    """Tell apart what a scenario expects several times in the same words."""
+    """Number the occurrences of expectations that have the same text."""
     found = list(found)
     times, seen = Counter(each.text for each in found), Counter[str]()
     for each in found:
@@ -107,7 +109,7 @@ def _measured(summary: ScenarioSummary) -> Iterator[Figure]:
 
 
 def _judged(summary: ScenarioSummary) -> Iterator[tuple[str, Mapping[str, Any]]]:
-    """Yield what was expected and what is known of it, of each value that a search tried too."""
+    """Yield each expectation's text and data, including those of each value that a search tried."""
     for expectation in summary.expectations:
         data = expectation.data
         yield expectation.text, data

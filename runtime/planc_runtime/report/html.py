@@ -1,8 +1,9 @@
-"""The pages: reports/index.html and one page per plan, each a single file that works from disk.
+"""Rendering of the HTML pages: the index and one page per plan, each a single file that works
+offline.
 
-Whatever comes from a plan, a node or a log is escaped by Jinja's autoescape or packed (embed.py).
-The pages' policy names the one script that may run and forbids foreign content altogether: a
-report is often opened from a build server.
+Text from a plan, a node or a log is either escaped by Jinja's autoescape or packed as base64 data.
+Reports are often opened from a build server, so the Content Security Policy allows only the page's
+own script and no external content.
 """
 
 from __future__ import annotations
@@ -76,7 +77,7 @@ def render_index(
 def render_trends(
     run: RunReport, trends: Mapping[str, Trend], gates: GateResults | None = None
 ) -> str:
-    """Return the page of all curves: what was measured, run after run."""
+    """Render trends.html, which charts each measure over successive runs."""
     drawn = [(plan, trends[plan.key].way, curves(plan.key, trends[plan.key])) for plan in run.plans]
     drawn = [each for each in drawn if each[2]]
     drawn.sort(key=lambda each: (each[0] not in run.current, each[2][0].goes != "worse"))
@@ -98,7 +99,9 @@ def render_controls(matrix: Mapping[str, Any]) -> str:
 
 
 def _causes(run: RunReport, views: Sequence[PlanView]) -> list[tuple[Cause, list[Link]]]:
-    """Return why scenarios are not green, with the way to each; nothing where one list tells it."""
+    """Return the failure groups with links, or nothing if the plan's own list already shows the
+    same.
+    """
     places = {
         report.folder: Link(shown.summary.title, f"{view.href}#{shown.anchor}")
         for view in views
@@ -129,7 +132,7 @@ def _placed(markup: str) -> Markup:
 
 
 def ticked(text: str) -> Markup:
-    """Return a sentence as markup: what stands between backticks is code."""
+    """Convert a sentence to markup, rendering text between backticks as code."""
     parts = [
         Markup("<code>{}</code>").format(part) if odd else escape(part)
         for odd, part in zip(cycle((False, True)), text.split("`"), strict=False)
@@ -138,7 +141,7 @@ def ticked(text: str) -> Markup:
 
 
 def compile_templates() -> None:
-    """Have them ready, here and for processes that begin later."""
+    """Compile all templates, for this process and for the bytecode cache."""
     for name in _environment().list_templates(["j2"]):
         _environment().get_template(name)
 

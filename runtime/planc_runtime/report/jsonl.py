@@ -1,4 +1,4 @@
-"""The scenarios' line files, one after the other: one file to grep per plan."""
+"""Concatenation of the scenarios' JSON Lines files into one file per plan."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ NAMES = ("events.jsonl", "history.jsonl")
 
 
 def join_lines(plan: PlanReport) -> list[Path]:
-    """Write the plan's event log and history; each line says which scenario it belongs to."""
+    """Write the plan's event log and history, adding the scenario's name to each line."""
     return [path for name in NAMES if (path := _join(plan, name)) is not None]
 
 
@@ -25,7 +25,7 @@ def _join(plan: PlanReport, name: str) -> Path | None:
     target = plan.folder / name
     with replacing(target) as out:
         for scenario, path in parts:
-            # Spliced, not parsed: a history may hold millions of lines, all of them objects.
+            # Lines are spliced without parsing, because a history may have millions of them.
             head = '{"scenario":' + json.dumps(scenario) + ","
             with path.open(encoding="utf-8", errors="replace") as lines:
                 out.writelines(
@@ -35,7 +35,7 @@ def _join(plan: PlanReport, name: str) -> Path | None:
 
 
 def remove_tree(path: Path) -> None:
-    """Remove a folder or a file that may not be there; raises OSError for what can't go."""
+    """Remove a folder or a file if it exists. Raises OSError if it cannot be removed."""
     if path.is_symlink() or path.is_file():
         path.unlink()
     elif path.exists():

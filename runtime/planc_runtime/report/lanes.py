@@ -1,7 +1,7 @@
-"""Who was what, when: the event log as one lane per node, and what the plan did meanwhile.
+"""Reconstruction of each node's role over time, and of the plan's steps, from the event log.
 
-The observer tells of a role when it changes, the engine of a node's life and of faults. A lane puts
-them together without gaps, so that a picture and a table of who was hit need not do it again.
+The log records role changes, node starts and exits, and faults as separate events. A lane combines
+them into gapless segments, which the timeline and the fault coverage table share.
 """
 
 from __future__ import annotations
@@ -17,33 +17,33 @@ from planc_runtime.results.summary import FaultSummary, ScenarioSummary
 from planc_vocabulary.faults import FAULTS
 
 ROUNDED = 1e-6
-"""Seconds by which a time in the event log may differ from the same one in a summary."""
+"""The tolerance in seconds between a time in the event log and the same time in a summary."""
 DOWN = "down"
 PAUSED = "paused"
 UNKNOWN = "unknown"
-"""It runs, and nobody knows as what: it has no roles, or does not answer."""
+"""The role of a running node that has no roles or does not respond."""
 
 CLASSES = {
     "node": "process", "link": "network", "clock": "clock", "disk": "disk",
     "resources": "resource", "names": "resource", "byzantine": "honesty",
 }  # fmt: skip
-"""What a family of faults troubles: by it they have their colour."""
+"""The colour class of each fault category."""
 
 
 @dataclass(frozen=True, slots=True)
 class Segment:
-    """A node was one thing from `start` to `end`, in seconds on the controller's clock."""
+    """An interval in which a node had one role, in seconds on the controller's clock."""
 
     start: float
     end: float
     role: str
     detail: str = ""
-    """What is known of it: its term, the proof of its death."""
+    """Details such as the node's term or the evidence that it exited."""
 
 
 @dataclass(frozen=True, slots=True)
 class Moment:
-    """Something that the plan did at one instant."""
+    """An event of the plan at one instant."""
 
     at: float
     kind: str
@@ -59,33 +59,33 @@ class Lane:
     segments: list[Segment] = field(default_factory=list)
 
     def at(self, time: float) -> Segment | None:
-        """Return what the node was just before a moment."""
+        """Return the node's segment just before a time."""
         before = time - ROUNDED
         return next((s for s in self.segments if s.start < before <= s.end), None)
 
 
 @dataclass(slots=True)
 class Scene:
-    """All that the event log tells, in the form in which it is drawn."""
+    """The content of a scenario's event log, prepared for drawing."""
 
     length: float
     lanes: list[Lane] = field(default_factory=list)
     moments: list[Moment] = field(default_factory=list)
     reached: set[str] = field(default_factory=set)
-    """Lines of the plan that something happened at."""
+    """The plan lines that produced an event."""
 
     def lane(self, node: str | None) -> Lane | None:
         return next((lane for lane in self.lanes if lane.node == node), None)
 
 
 def class_of(fault: FaultSummary) -> str:
-    """Return what a fault troubles: process, network, clock, disk, resource or honesty."""
+    """Return a fault's colour class: process, network, clock, disk, resource or honesty."""
     kind = fault.kind or fault.name.split(" ", 1)[0]
     return CLASSES[FAULTS[kind].category] if kind in FAULTS else "network"
 
 
 def read_scene(folder: Path, summary: ScenarioSummary) -> Scene:
-    """Read `events.jsonl`; what is missing or cut short leaves a shorter scene."""
+    """Read `events.jsonl`. A missing or truncated file gives a partial result."""
     events = list(read_records(folder / "events.jsonl", "t"))
     times = [float(event["t"]) for event in events]
     ends = [fault.end or fault.start for fault in summary.faults]
@@ -112,7 +112,7 @@ def _is_pause(fault: FaultSummary) -> bool:
 def _segments(
     events: Sequence[dict[str, Any]], pauses: Sequence[FaultSummary], node: str, length: float
 ) -> list[Segment]:
-    """Follow a node through its life: state first, then role, and a pause over both."""
+    """Return a node's segments. Being down overrides being paused, which overrides the role."""
     changes: list[tuple[float, str, str, str]] = []
     for event in events:
         at = float(event["t"])
@@ -149,7 +149,7 @@ def _merged(changes: Sequence[tuple[float, str, str, str]], length: float) -> li
 
 
 def _fields(fields: Any) -> str:
-    """Show the small fields of a status on one line."""
+    """Format the scalar fields of a status on one line."""
     if not isinstance(fields, dict):
         return ""
     simple = {k: v for k, v in fields.items() if isinstance(v, int | float | str | bool)}

@@ -1,6 +1,6 @@
-"""The nodes' logs, each line with the moment it had arrived by.
+"""Excerpts of node logs for the report, with a timestamp for each line.
 
-Logs from elsewhere have no notes of when they grew and are shown without times.
+Logs whose growth was not recorded are shown without timestamps.
 """
 
 from __future__ import annotations
@@ -15,9 +15,9 @@ from planc_vocabulary.quoting import without_orders
 
 HEAD = 64 * 1024
 TAIL = 192 * 1024
-"""Bytes of one log that a page holds: from its beginning and from its end."""
+"""The number of bytes that a page holds from the start (HEAD) and the end (TAIL) of each log."""
 WIDEST = 2_000
-"""Characters of one line."""
+"""The maximum number of characters per line."""
 
 
 @dataclass(slots=True)
@@ -26,13 +26,13 @@ class Log:
     lines: list[str] = field(default_factory=list)
     times: list[float | None] = field(default_factory=list)
     left_out: int = 0
-    """Bytes between beginning and end that the page does not hold."""
+    """The number of bytes omitted from the middle of the log."""
     gap: int = -1
-    """The line before which they stood."""
+    """The index of the first line after the omission."""
 
 
 def read_logs(folder: Path, nodes: Sequence[NodeSummary], share: float = 1.0) -> list[Log]:
-    """Read the logs that lie inside the scenario's folder; `share` makes all of them shorter."""
+    """Read the logs inside the scenario's folder. `share` scales down the size of each excerpt."""
     arrivals = read_arrivals(folder / "arrivals.jsonl")
     found = []
     for node in nodes:

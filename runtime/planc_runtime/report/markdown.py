@@ -1,8 +1,8 @@
-"""summary.md: what a build's summary page or a pull request shows.
+"""Rendering of summary.md, for a build's summary page or a pull request comment.
 
-What is not green stands first. GitHub takes 65,536 characters for a comment; what does not fit is
-left out in an order: the details of most, rows of what is green, tables of what was measured; the
-index has it all, and is named.
+Scenarios that did not pass come first. GitHub limits a comment to 65,536 characters, so content is
+dropped in this order until it fits: most failure details, the rows of passed scenarios, and the
+tables of measurements. The text then refers to the HTML index, which has everything.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from planc_runtime.results.summary import ScenarioVerdict
 from planc_vocabulary.quoting import quoted
 
 LONGEST = 56_000
-"""Characters; the gates stand above them."""
+"""The maximum number of characters, which leaves room for the gates above."""
 SIGN = {
     ScenarioVerdict.PASSED: "✅",
     ScenarioVerdict.FAILED: "❌",
@@ -32,27 +32,27 @@ SIGN = {
     ScenarioVerdict.SKIPPED: "⏭️",
 }
 LEFT_OUT = 20
-"""Scenarios that did not run and are named."""
+"""The maximum number of listed scenarios that did not run."""
 LINES = 60
-"""Of a scenario's details."""
+"""The maximum number of detail lines per scenario."""
 WIDEST = 400
-"""Characters of one of them."""
+"""The maximum number of characters per detail line."""
 SPECIAL = re.compile(r"([\\`*_{}\[\]<>()#+\-.!|~&])")
 MENTION = re.compile(r"([@#])(?=\w)")
-"""What would call a person, or an issue, wherever it stands."""
+"""The characters that would mention a user or reference an issue."""
 JOINER = "\N{WORD JOINER}"
 
 
 @dataclass(frozen=True, slots=True)
 class Room:
-    """How much of a run is told."""
+    """The level of detail of a summary."""
 
     detailed: int
-    """Causes of which the first scenario has its details."""
+    """The number of failure groups whose first scenario is shown in detail."""
     green: bool
-    """Whether green ones have a row each."""
+    """Whether each passed or skipped scenario has a row."""
     tables: bool
-    """Whether there is a table of what was measured in each case."""
+    """Whether the tables of measurements per case are included."""
 
 
 ROOMS = (
@@ -66,7 +66,7 @@ ROOMS = (
 
 
 def render(run: RunReport) -> str:
-    """Return a table of all verdicts and the details of what is not green, as far as they fit."""
+    """Render all verdicts and the details of scenarios that did not pass, as far as they fit."""
     for room in ROOMS:
         text = _render(run, room)
         if len(text) <= LONGEST:
@@ -92,7 +92,7 @@ def _render(run: RunReport, room: Room) -> str:
 
 
 def _overview(run: RunReport) -> Iterator[str]:
-    """Lay out how each phase ended, and each severity."""
+    """Render the verdicts by phase and by severity."""
     if run.phases:
         yield from ("### Phases", "", "| phase | verdict | scenarios |", "| --- | --- | --- |")
         yield from (f"| {escape(p.name)} | {p.verdict} | {p.totals} |" for p in run.phases)
@@ -105,7 +105,7 @@ def _overview(run: RunReport) -> Iterator[str]:
 
 
 def _left_out(run: RunReport) -> list[str]:
-    """Name what did not run, as far as it is read."""
+    """List the first scenarios that did not run."""
     missed = [each for rows in run.missed.values() for each in rows]
     rows = [
         f"- {escape(f'{each.line}  {each.title}')}{_severity(each.severity)}"
@@ -140,7 +140,7 @@ def _plan(plan: PlanReport, room: Room) -> Iterator[str]:
 
 
 def _table(table: Table) -> Iterator[str]:
-    """Lay out what was measured in each case."""
+    """Render a table of measurements per case."""
     yield from (f"Measured: {escape(table.title)}", "")
     heads = [*table.names, "", *(measure.text for measure in table.measures)]
     ends = ["---:"] * len(table.names) + ["---"] + ["---:"] * len(table.measures)
@@ -178,14 +178,14 @@ def _details(cause: Cause) -> list[str]:
     lines = describe(scenario.summary).splitlines()
     text = "\n".join(line if len(line) <= WIDEST else f"{line[:WIDEST]}…" for line in lines[:LINES])
     more = "\n..." if len(lines) > LINES else ""
-    # Inside of markup a backslash would be seen.
+    # A backslash escape would be visible inside an HTML element.
     title = as_markup(_on_one_line(scenario.summary.title))
     title += f", and {len(others):,} more for the same reason" if others else ""
     return [f"<details><summary>{title}</summary>", "", fenced(text + more), "", "</details>"]
 
 
 def escape(text: str) -> str:
-    """Return text that Markdown shows as it is, on one line, and that calls nobody."""
+    """Escape text so that Markdown shows it literally, on one line and without mentions."""
     return SPECIAL.sub(r"\\\1", _on_one_line(text))
 
 

@@ -1,9 +1,9 @@
-"""Coverage of one plan: what its nodes and the test process left, combined.
+"""Code coverage of one plan, combined from its nodes and the test process.
 
-Every scenario leaves data files below its `coverage/` folder: those of the processes that ended,
-and those that were saved while they ran, because a node that is killed says no last word. A file
-that was cut short by such a death is left out and named; the rest still counts. Contexts tell
-which scenario covered a line.
+Each scenario leaves data files in its `coverage/` folder. They come from processes that exited and
+from snapshots of running ones, because a killed node cannot save its data. A file that a kill
+truncated is skipped and listed, and the rest still counts. Coverage contexts record which scenario
+covered each line.
 """
 
 from __future__ import annotations
@@ -26,11 +26,11 @@ class Measured:
 
 
 def measure(plan: PlanReport) -> Measured | None:
-    """Write coverage.xml and coverage/index.html; None when nothing was measured."""
+    """Write coverage.xml and coverage/index.html. Return None if there is no coverage data."""
     files = [(each, path) for each in plan.scenarios for path in _data_files(each)]
     if not files:
         return None
-    # Most runs measure nothing, and need not wait for `coverage`.
+    # Most runs have no coverage data and should not pay for importing `coverage`.
     from planc_runtime.report.coverage_data import combine, read
 
     found = [(each.name, path, read(path)) for each, path in files]

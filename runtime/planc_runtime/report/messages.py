@@ -1,7 +1,7 @@
-"""What nodes said to each other, as columns for the page: around the moments that matter.
+"""Messages between nodes, as columns for the report's sequence diagram.
 
-Where a page cannot hold all messages, those are left out that lie farthest from an expectation that
-was not met, from a fault and from an operation that was evidence.
+If a page cannot hold all messages, it keeps those nearest to a failed expectation, a fault or an
+operation in a counterexample.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from planc_runtime.report.records import read_records
 from planc_vocabulary.quoting import without_orders
 
 LIMIT = 4_000
-"""Messages of one scenario in its page."""
+"""The maximum number of messages on a page."""
 FEWEST = 200
 _MICRO = 1_000_000
 _LOST = -1
@@ -25,7 +25,7 @@ _LOST = -1
 def read_messages(
     folder: Path, around: Collection[float], share: float = 1.0
 ) -> dict[str, Any] | None:
-    """Return the columns of a scenario's messages, those that matter; None where none are known."""
+    """Return the columns of a scenario's most relevant messages, or None if none were recorded."""
     rows = [row for row in read_records(folder / "messages.jsonl", "t") if _is_whole(row)]
     if not rows:
         return None

@@ -1,7 +1,7 @@
-"""A metric of the nodes over time: a line per node, its name at the end of it, faults behind.
+"""Layout of a metric chart: one labelled line per node, with the faults shaded behind.
 
-Which line is whose is said by the names, not by colours; the node that broke the expectation has
-the only colour of its own. Where a node showed nothing its line is broken.
+Labels identify the nodes, and only the node that violated the expectation has its own colour. A
+line is interrupted where a node had no sample.
 """
 
 from __future__ import annotations
@@ -20,9 +20,9 @@ from planc_runtime.results.summary import ExpectationSummary, FaultSummary
 WIDTH, HEIGHT = 1000.0, 150.0
 LEFT, RIGHT, TOP, BOTTOM = 92.0, 70.0, 12.0, 22.0
 APART = 13.0
-"""Between two names, so that both can be read."""
+"""The minimum vertical distance between two labels."""
 TICKS = 8
-"""Times on the axis at most, and one for its beginning."""
+"""The maximum number of ticks on the time axis, not counting the origin."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,7 +62,7 @@ class Chart:
 def charts(
     expectations: Sequence[ExpectationSummary], faults: Sequence[FaultSummary], length: float
 ) -> list[Chart]:
-    """Return a chart for every metric that was judged ("Metrics", checkers.md)."""
+    """Return a chart for each expectation on a metric."""
     return [found for each in expectations if (found := _chart(each, faults, length)) is not None]
 
 
@@ -80,7 +80,7 @@ def _chart(
     low, high = min(0.0, *seen), max(seen)
     high = high if high > low else low + 1.0
     failed = expectation.result is Result.FAILED
-    # What is drawn is the counter itself, also where its rate was judged.
+    # The chart shows the counter itself, even if the expectation is on its rate.
     unit = "" if data.get("stat") == "rate" else str(data.get("unit", ""))
     curves = [
         _curve(node, points, (low, high), length, failed and _broke(data, node), unit)
@@ -127,12 +127,12 @@ def _curve(
         steps.append(f"{'L' if drawing else 'M'}{_x(at, length):.1f},{y:.1f}")
         drawing = True
     known = [value for _, value in points if value is not None]
-    told = f"{figure(min(known), unit)} to {figure(max(known), unit)}" if known else "never shown"
+    told = f"{figure(min(known), unit)} to {figure(max(known), unit)}" if known else "no samples"
     return Curve(node, " ".join(steps), y, y, broke, f"{node}: {told}")
 
 
 def _labelled(curves: Sequence[Curve]) -> list[Curve]:
-    """Move names apart that would lie over each other."""
+    """Move overlapping labels apart."""
     placed: list[Curve] = []
     free = TOP
     for curve in sorted(curves, key=lambda each: each.y):
@@ -150,7 +150,7 @@ def _shade(fault: FaultSummary, length: float) -> Shade:
 
 
 def _times(length: float) -> Iterator[tuple[float, str]]:
-    """Yield round times and their places."""
+    """Yield the x coordinates and labels of round times."""
     least = length / TICKS
     power = 10.0 ** math.floor(math.log10(least))
     step = next(n * power for n in (1, 2, 5, 10) if n * power >= least)

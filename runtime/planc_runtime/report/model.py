@@ -1,4 +1,4 @@
-"""A run as the reports see it: plans, each with its scenarios, each with its folder."""
+"""The data model of the reports: a run has plans, and a plan has scenarios with their folders."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ GRAVEST_FIRST = (
     ScenarioVerdict.PASSED,
     ScenarioVerdict.SKIPPED,
 )
-"""The verdict over several scenarios is the first of these that any of them has."""
+"""The combined verdict of several scenarios is the first of these that any of them has."""
 
 GREEN = frozenset({ScenarioVerdict.PASSED, ScenarioVerdict.SKIPPED})
 
@@ -32,7 +32,7 @@ class ScenarioReport:
 
     @property
     def name(self) -> str:
-        """The folder's name: unique among the scenarios of its plan."""
+        """The folder's name, which is unique within the plan."""
         return self.folder.name
 
     @property
@@ -43,11 +43,11 @@ class ScenarioReport:
 @dataclass(frozen=True)
 class PlanReport:
     key: str
-    """Its place below the reports' folder: "consensus/first"."""
+    """The plan's path inside the reports folder, such as "consensus/first"."""
     folder: Path
     scenarios: tuple[ScenarioReport, ...]
     not_reached: tuple[OmittedScenario, ...] = ()
-    """What the last run was to run of it, and did not."""
+    """The plan's scenarios that the last run selected but did not reach."""
 
     @property
     def title(self) -> str:
@@ -79,7 +79,9 @@ class PlanReport:
 
     @property
     def _first(self) -> ScenarioSummary:
-        """Any scenario that got far enough to know its plan's title speaks for all of them."""
+        """A summary with the plan's metadata, from any scenario that ran far enough to record
+        it.
+        """
         if not self.scenarios:
             row = self.not_reached[0]
             return ScenarioSummary(
@@ -93,24 +95,24 @@ class PlanReport:
 class RunReport:
     folder: Path
     plans: tuple[PlanReport, ...]
-    """All that have left something below the folder."""
+    """All plans that have results in the folder."""
     extent: RunManifest | None = None
-    """What the last run was; None: all of it is one run."""
+    """The manifest of the last run. Without one, all results count as one run."""
 
     @cached_property
     def current(self) -> tuple[PlanReport, ...]:
-        """The plans of the last run: what it is judged by."""
+        """The plans of the last run, which determine its verdict."""
         known = None if self.extent is None else set(self.extent.plans)
         return tuple(plan for plan in self.plans if known is None or plan.key in known)
 
     @property
     def gravest_first(self) -> list[PlanReport]:
-        """The plans of the last run in the order in which they are read."""
+        """The plans of the last run, worst verdict first."""
         return sorted(self.current, key=lambda plan: GRAVEST_FIRST.index(plan.verdict))
 
     @cached_property
     def earlier(self) -> tuple[PlanReport, ...]:
-        """What earlier runs left of other plans, of which some may be gone by now."""
+        """Plans with results from earlier runs only. Some may no longer exist."""
         return tuple(plan for plan in self.plans if plan not in self.current)
 
     @property
@@ -119,23 +121,25 @@ class RunReport:
 
     @property
     def not_reached(self) -> list[OmittedScenario]:
-        """Those of them that were chosen."""
+        """The scenarios that were selected but did not run."""
         return [row for row in self.did_not_run if row.because]
 
     @property
     def missed(self) -> dict[str, list[OmittedScenario]]:
-        """What did not run by the reason, the most severe first; at last what was not chosen."""
+        """The scenarios that did not run, grouped by reason, most severe first and unselected
+        last.
+        """
         worst = {severity: -place for place, severity in enumerate(SEVERITIES)}
         found: dict[str, list[OmittedScenario]] = {}
         for row in sorted(
             self.did_not_run, key=lambda r: (not r.because, worst.get(r.severity, 0))
         ):
-            found.setdefault(row.because or row.spared or "not chosen", []).append(row)
+            found.setdefault(row.because or row.spared or "not selected", []).append(row)
         return found
 
     @cached_property
     def not_begun(self) -> tuple[PlanReport, ...]:
-        """The plans that the last run was to run, and of which it reached no scenario."""
+        """The selected plans of which the last run reached no scenario."""
         if self.extent is None:
             return ()
         keys = {row.plan for row in self.not_reached} - {plan.key for plan in self.plans}
@@ -150,7 +154,7 @@ class RunReport:
 
     @property
     def never_began(self) -> str:
-        """Why nothing ran at all; empty when something did."""
+        """The reason why nothing ran, or an empty string."""
         return self.extent.because if self.extent else ""
 
     @cached_property
@@ -167,9 +171,9 @@ class RunReport:
 
 
 def gravest(scenarios: Iterable[ScenarioReport], *, cut_short: bool = False) -> ScenarioVerdict:
-    """Return the verdict over all of them; nothing at all proves nothing.
+    """Return the combined verdict of scenarios. Without any, it is inconclusive.
 
-    `cut_short`: more were to run, so that those which did can't make it green.
+    `cut_short` means that more scenarios should have run, so the result cannot be a pass.
     """
     seen = {scenario.summary.verdict for scenario in scenarios}
     if cut_short and seen <= GREEN:

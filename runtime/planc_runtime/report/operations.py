@@ -1,9 +1,9 @@
-"""A history as columns of small numbers: what a page can hold, draw and search.
+"""A history as compact columns that a page can embed, draw and search.
 
-A history of a million operations is hundreds of megabytes as text. A page shows at most `LIMIT` of
-them one by one: all that were not ok, all that are evidence, the slowest, and of the rest every
-n-th. The bands of throughput, errors and percentiles are counted here from all of them, so that
-nothing that a band shows depends on what was left out.
+A history of a million operations is hundreds of megabytes of text. A page shows at most `LIMIT`
+operations individually: those in counterexamples, those that were not ok, the slowest, and an even
+sample of the rest. The throughput, error and percentile bands are computed here from all
+operations, so they do not depend on the sample.
 """
 
 from __future__ import annotations
@@ -19,15 +19,15 @@ from typing import Any
 from planc_runtime.report.records import read_records
 
 LIMIT = 100_000
-"""Operations of one scenario that are shown one by one."""
+"""The maximum number of individually shown operations per scenario."""
 FEWEST_SLICES, PER_SLICE = 30, 25
-"""Slices of time that percentiles are drawn by, and operations that each should have."""
+"""The minimum number of time slices for percentiles, and the target operation count per slice."""
 BINS = 600
-"""Slices of time that the bands are counted in."""
+"""The number of time bins for the throughput bands."""
 SLOWEST = 0.02
-"""Share of the places that is kept for the slowest operations."""
+"""The fraction of the shown operations that is reserved for the slowest."""
 LONGEST = 200
-"""Characters of an argument, a value or an error."""
+"""The maximum length of an argument, a value or an error."""
 OUTCOMES = ("ok", "fail", "unknown")
 MICRO = 1_000_000
 NEVER = -1
@@ -35,7 +35,7 @@ NEVER = -1
 
 @dataclass(slots=True)
 class Words:
-    """Texts by number, each once."""
+    """A table of distinct strings, indexed by number."""
 
     texts: list[str] = field(default_factory=list)
     _numbers: dict[str, int] = field(default_factory=dict)
@@ -50,14 +50,14 @@ class Words:
 
 @dataclass(slots=True)
 class Columns:
-    """Operations in order of their intended start; times in microseconds."""
+    """Operations as columns, with times in microseconds."""
 
     index: array[int] = field(default_factory=lambda: array("q"))
     due: array[int] = field(default_factory=lambda: array("q"))
     lag: array[int] = field(default_factory=lambda: array("q"))
-    """From the intended start to the sending."""
+    """The time from the intended start until the request was sent."""
     took: array[int] = field(default_factory=lambda: array("q"))
-    """From the intended start to the answer; NEVER without one."""
+    """The time from the intended start until the response, or NEVER if there was none."""
     outcome: array[int] = field(default_factory=lambda: array("b"))
     process: array[int] = field(default_factory=lambda: array("q"))
     node: array[int] = field(default_factory=lambda: array("l"))
@@ -74,11 +74,11 @@ NAMES = (
     "index", "due", "lag", "took", "outcome", "process", "node", "call", "answer", "workload",
 )  # fmt: skip
 SORTED = ("index", "due")
-"""Columns that are written as differences: they grow slowly, and small numbers pack well."""
+"""The columns that are delta-encoded. They grow slowly, and small numbers compress well."""
 
 
 def read_columns(path: Path) -> Columns:
-    """Read `history.jsonl`, line by line; what can't be read is left out."""
+    """Read `history.jsonl` line by line, skipping malformed lines."""
     columns = Columns()
     for row in read_records(path, "intended"):
         due = float(row["intended"])
@@ -100,7 +100,7 @@ def read_columns(path: Path) -> Columns:
 
 
 def count_rows(path: Path) -> int:
-    """Return how many lines a history has, without reading what is in them."""
+    """Count the lines of a history file without parsing them."""
     try:
         with path.open("rb") as file:
             return sum(block.count(b"\n") for block in iter(lambda: file.read(1 << 20), b""))
@@ -127,7 +127,7 @@ def _shown(value: Any) -> str:
 
 
 def chosen(columns: Columns, evidence: Collection[int], limit: int) -> Sequence[int]:
-    """Return which operations are shown, in order of their intended start."""
+    """Return the positions of the operations to show, in order of intended start."""
     order = sorted(range(len(columns)), key=lambda i: (columns.due[i], columns.index[i]))
     if len(order) <= limit:
         return order
@@ -142,14 +142,14 @@ def chosen(columns: Columns, evidence: Collection[int], limit: int) -> Sequence[
 
 
 def _spread(positions: Sequence[int], most: int) -> Sequence[int]:
-    """Return every n-th, evenly over all."""
+    """Return at most `most` evenly spaced positions."""
     if len(positions) <= most:
         return positions
     return [positions[i * len(positions) // most] for i in range(most)]
 
 
 def encoded(columns: Columns, evidence: Collection[int], limit: int = LIMIT) -> dict[str, Any]:
-    """Return the operations that are shown, as plain lists for JSON."""
+    """Return the operations to show, as plain lists for JSON."""
     rows = chosen(columns, evidence, limit)
     words = Words()
     found: dict[str, Any] = {"total": len(columns), "shown": len(rows)}
@@ -167,10 +167,11 @@ def _differences(values: Sequence[int]) -> list[int]:
 
 
 def bands(columns: Columns, length: float) -> dict[str, Any]:
-    """Count all operations by slices of the time they were due in.
+    """Count all operations in bins of their intended start.
 
-    `p50` and `p99` are microseconds of those that were ok, None where none was, by slices of their
-    own (`slice`, seconds) that are wide enough for a percentile to say something.
+    `p50` and `p99` are the latencies of ok operations in microseconds, or None for a slice without
+    any. They use their own slices, `slice` seconds wide, which hold enough operations for a
+    percentile.
     """
     width = max(length, 1e-6) / BINS
     slices = min(BINS, max(FEWEST_SLICES, len(columns) // PER_SLICE))

@@ -1,9 +1,9 @@
-"""The counterexample as a picture: operations as bars on the lanes of their clients.
+"""Layout of a counterexample diagram: operations as bars in one lane per client.
 
-Operations last milliseconds and lie seconds apart, so on a true scale every bar is a hair. What
-makes a history impossible is not how long anything took but what ended before what began; the axis
-here keeps that order exactly and lets every bar be as wide as its words. Long times in which
-nothing happened are drawn as breaks, with their length. Faults in force lie behind the bars.
+Operations last milliseconds and are seconds apart, so on a linear axis every bar would be
+invisible. A violation depends only on which operations completed before others began. The axis
+preserves that order exactly and makes each bar as wide as its label. Long idle periods are drawn as
+breaks, labelled with their length. Active faults are shaded behind the bars.
 """
 
 from __future__ import annotations
@@ -19,15 +19,15 @@ from planc_runtime.report.lanes import class_of
 from planc_runtime.results.summary import FaultSummary
 
 LETTER = 7.0
-"""Width of a letter in a bar, in pixels."""
+"""The width of one character of a label, in pixels."""
 LONGEST = 52
-"""Letters in a bar; all of them stand in its title."""
+"""The maximum number of characters in a bar. The tooltip has the full text."""
 LEFT, TOP, LANE, BAR = 150.0, 56.0, 46.0, 28.0
 GAP = 18.0
 BREAK = 0.05
-"""Seconds without any event that are drawn as a break."""
+"""The idle time in seconds from which a break is drawn."""
 END = 70.0
-"""Room at the right, into which operations without an end reach."""
+"""The margin on the right into which indeterminate operations extend."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,7 +41,7 @@ class Bar:
     outcome: str
     culprit: bool
     open: bool
-    """Its outcome is not known: it may have taken effect at any later time."""
+    """Whether the outcome is unknown, so that the operation may take effect at any later time."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,7 +74,7 @@ class Shade:
 
 @dataclass(frozen=True, slots=True)
 class Accusation:
-    """From the end of what speaks against the culprit to the culprit's beginning."""
+    """The arrow between the culprit and the operation that contradicts it."""
 
     x: float
     y: float
@@ -94,7 +94,7 @@ class Picture:
     accusation: Accusation | None = None
     against: int | None = None
     mark: str = "impossible"
-    """The word at what is to blame."""
+    """The label on culprit operations."""
     omitted: int = 0
     top: float = TOP
     left: float = LEFT
@@ -105,7 +105,7 @@ class Picture:
 
 
 def draw(evidence: Mapping[str, Any], faults: Sequence[FaultSummary]) -> Picture | None:
-    """Lay out the evidence of a verdict ("Evidence as data"); None where nothing can be drawn."""
+    """Lay out a verdict's counterexample. Return None if it has no operations to draw."""
     operations = [o for o in evidence.get("operations", ()) if o.get("start") is not None]
     if not operations:
         return None
@@ -148,7 +148,7 @@ def _bar(o: Mapping[str, Any], places: Mapping[float, float], top: float, right:
     end = right - 10 if is_open else places[_time(o["end"])]
     full = str(o.get("text", ""))
     text = full if len(full) <= LONGEST else full[: LONGEST - 1] + "…"
-    until = "outcome never known" if is_open else f"to {float(o['end']):.4f} s"
+    until = "with unknown outcome" if is_open else f"to {float(o['end']):.4f} s"
     on = f" on {o['node']}" if o.get("node") else ""
     title = f"client {o.get('process')}: {full}{on}, from {float(o['start']):.4f} s {until}"
     return Bar(
@@ -169,7 +169,7 @@ def _time(value: Any) -> float:
 
 
 def _lanes(operations: Sequence[Mapping[str, Any]]) -> list[tuple[Any, str]]:
-    """Return the processes in the order in which they appear, with the nodes that they asked."""
+    """Return the processes in order of appearance, with the nodes that they sent requests to."""
     asked: dict[Any, dict[str, None]] = {}
     for operation in operations:
         nodes = asked.setdefault(operation.get("process"), {})
@@ -179,7 +179,9 @@ def _lanes(operations: Sequence[Mapping[str, Any]]) -> list[tuple[Any, str]]:
 
 
 def _places(operations: Sequence[Mapping[str, Any]]) -> dict[float, float]:
-    """Give every moment a place: in order, breaks for long silence, bars wide enough to read."""
+    """Assign an x coordinate to each time, preserving order and leaving room for labels and
+    breaks.
+    """
     moments = sorted({_time(o[end]) for o in operations for end in ("start", "end")
                       if o.get(end) is not None})  # fmt: skip
     needed: dict[float, list[tuple[float, float]]] = {}
@@ -200,7 +202,7 @@ def _places(operations: Sequence[Mapping[str, Any]]) -> dict[float, float]:
         places[moment] = x
         before = moment
     for start, width in widths.items():
-        # The last column moves so far that the words of an open bar have room.
+        # Extend the last column so that the label of an open-ended bar fits.
         last = moments[-1]
         places[last] = max(places[last], places[start] + width - END + 10)
     return places
@@ -220,7 +222,7 @@ def _breaks(places: Mapping[float, float]) -> list[Break]:
 
 
 def _spaced(places: Mapping[float, float]) -> list[tuple[float, float]]:
-    """Leave out times whose words would lie over those before."""
+    """Omit ticks whose labels would overlap the previous one."""
     found: list[tuple[float, float]] = []
     for at, x in places.items():
         if not found or x - found[-1][1] >= 66:
@@ -231,7 +233,7 @@ def _spaced(places: Mapping[float, float]) -> list[tuple[float, float]]:
 def _shaded(
     faults: Sequence[FaultSummary], places: Mapping[float, float]
 ) -> list[tuple[float, float, FaultSummary]]:
-    """Return where faults were in force between the first and the last moment."""
+    """Return the x ranges of the faults that were active between the first and the last event."""
     first, last = min(places), max(places)
     found = []
     for fault in faults:
@@ -244,7 +246,7 @@ def _shaded(
 
 
 def _at(places: Mapping[float, float], time: float) -> float:
-    """Return the place of any time, between the moments around it."""
+    """Return the x coordinate of any time, by interpolation between events."""
     moments = list(places.items())
     if time <= moments[0][0]:
         return moments[0][1] - 14

@@ -1,4 +1,4 @@
-"""What a run wrote line by line. A run that was killed may have left half a line, or nothing."""
+"""Tolerant reader for JSON Lines files, which a killed run may leave truncated or missing."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import Any
 
 
 def read_records(path: Path, time: str) -> Iterator[dict[str, Any]]:
-    """Yield the objects of a file of lines that can be read and have a time under that name."""
+    """Yield the valid objects in a file that have a finite number under the key `time`."""
     try:
         file = path.open(encoding="utf-8", errors="replace")
     except OSError:

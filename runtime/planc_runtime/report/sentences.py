@@ -1,4 +1,6 @@
-"""The verdict first: what was expected, what was measured, and why, in one sentence each."""
+"""The explanation at the top of a scenario's report: what was expected, what was measured, and
+why.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +22,7 @@ from planc_runtime.results.summary import (
 )
 
 LINKS = 3
-"""Of a cycle's arrows, how many are told in the sentence; all are in the picture."""
+"""The maximum number of cycle edges or faults in a sentence. The diagram shows all."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,15 +31,15 @@ class Sentences:
     measured: str
     why: str
     line: str = ""
-    """The plan's line that decided."""
+    """The plan line that decided the verdict."""
     meaning: str = ""
-    """What that line demands, where it only names a property."""
+    """The definition of the property that the line names, if any."""
     also: tuple[ExpectationSummary, ...] = ()
-    """What failed besides."""
+    """The other failed expectations."""
 
 
 def sentences(summary: ScenarioSummary, scene: Scene) -> Sentences:
-    """Return the three sentences for a scenario; the first line that decided speaks for all."""
+    """Explain a scenario's verdict by the first expectation that decided it."""
     deciding = decider(summary)
     match summary.verdict:
         case ScenarioVerdict.PASSED:
@@ -54,10 +56,10 @@ def sentences(summary: ScenarioSummary, scene: Scene) -> Sentences:
                 _wanted(deciding), deciding.measured, why, deciding.line, demands, also
             )
         case ScenarioVerdict.INCONCLUSIVE if deciding is not None:
-            why = in_short(summary) or "nothing was proven, so nothing is green"
+            why = in_short(summary) or "the run has no evidence for a pass"
             return Sentences(_wanted(deciding), deciding.measured, why, deciding.line)
         case ScenarioVerdict.INCONCLUSIVE:
-            expected = "that every fault takes hold and every expectation gets an answer"
+            expected = "that every fault is applied and every expectation is decided"
             return Sentences(expected, _faults_in_short(summary), in_short(summary))
         case ScenarioVerdict.SKIPPED:
             return Sentences("", "nothing: it was not run", in_short(summary))
@@ -67,7 +69,7 @@ def sentences(summary: ScenarioSummary, scene: Scene) -> Sentences:
 
 
 def decider(summary: ScenarioSummary) -> ExpectationSummary | None:
-    """Return the expectation that made the verdict: the first that failed, or had no answer."""
+    """Return the first failed expectation or, without one, the first inconclusive one."""
     for result in (Result.FAILED, Result.INCONCLUSIVE):
         for expectation in summary.expectations:
             if expectation.result is result:
@@ -88,20 +90,20 @@ def _passed(summary: ScenarioSummary) -> Sentences:
 def _faults_in_short(summary: ScenarioSummary) -> str:
     held = sum(fault.hold is InjectionStatus.INSTALLED for fault in summary.faults)
     if not summary.faults:
-        return "no fault was asked for"
+        return "no fault was requested"
     if held == len(summary.faults):
-        proven = "its proof" if held == 1 else "a proof each"
-        return f"{_count(held, 'fault')} took hold, with {proven}"
-    return f"{held} of {_count(len(summary.faults), 'fault')} took hold"
+        proven = "and verified" if held == 1 else "and each was verified"
+        return f"{_count(held, 'fault')} applied {proven}"
+    return f"{held} of {_count(len(summary.faults), 'fault')} applied"
 
 
 def _wanted(expectation: ExpectationSummary) -> str:
-    """Return what the plan says there, in its own words."""
+    """Return the expectation as the plan states it."""
     return expectation.text.removeprefix("expect ") or expectation.wanted
 
 
 def _why(expectation: ExpectationSummary, summary: ScenarioSummary, scene: Scene) -> str:
-    """Say what stood behind a failure: the operation to blame and what its node was then."""
+    """Explain a failure by its culprit operation and the state of that operation's node."""
     culprit = culprit_of(expectation)
     circle = _circle(expectation)
     deaths = [
@@ -152,14 +154,14 @@ def _circumstances(culprit: dict[str, Any], summary: ScenarioSummary, scene: Sce
     lane = scene.lane(node)
     segment = lane.at(at) if lane else None
     known = segment is not None and segment.role != UNKNOWN
-    role = f", which was {segment.role} then" if known and segment else ""
+    role = f", which was {segment.role} at that time" if known and segment else ""
     around = list(_around(summary, node, at))
-    said = f"{who} asked {node} at {at:.3f} s{role}"
-    return said + (f"; {around[0]}" if around else "; no fault was in force")
+    said = f"{who} sent the request to {node} at {at:.3f} s{role}"
+    return said + (f"; {around[0]}" if around else "; no fault was active")
 
 
 def _circle(expectation: ExpectationSummary) -> str:
-    """Say of a cycle who must come before whom, and why."""
+    """Explain a dependency cycle edge by edge."""
     evidence = expectation.data.get("evidence")
     if not isinstance(evidence, dict) or not evidence.get("edges"):
         return ""
@@ -171,17 +173,19 @@ def _circle(expectation: ExpectationSummary) -> str:
         target = names.get(edge.get("target"), "")
         steps.append(f"{source} before {target}: {named(str(edge.get('text')), target)}")
     more = f"; and {len(edges) - LINKS} more" if len(edges) > LINKS else ""
-    return f"each must come first: {'; '.join(steps)}{more}"
+    return f"the dependencies form a cycle: {'; '.join(steps)}{more}"
 
 
 def _around(summary: ScenarioSummary, node: str, at: float) -> Iterator[str]:
-    """Name the faults in force at a moment, those on the node first, or else the one before."""
+    """Describe the faults active at a time, those on the node first, and then the last one that
+    ended.
+    """
     faults = sorted(summary.faults, key=lambda fault: node not in fault.targets)
     for fault in faults:
         if _in_force(fault, at):
             since = seconds(at - fault.start)
             on = " on it" if node in fault.targets else ""
-            yield f"`{fault.name}` had been in force{on} for {since}"
+            yield f"`{fault.name}` had been active{on} for {since}"
     over = [f for f in summary.faults if f.end is not None and f.end <= at]
     if over:
         last = max(over, key=lambda fault: fault.end or 0.0)

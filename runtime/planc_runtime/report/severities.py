@@ -1,4 +1,4 @@
-"""How a run ended for each severity: one critical failure is not one of two hundred scenarios."""
+"""Verdict counts per severity, so that one critical failure stands out among many scenarios."""
 
 from __future__ import annotations
 
@@ -9,11 +9,13 @@ from planc_runtime.results.manifest import DID_NOT_RUN
 from planc_vocabulary.severities import SEVERITIES
 
 USUAL = "medium"
-"""That of a scenario of which nothing is said; it needs no mention."""
+"""The default severity, which reports do not display."""
 
 
 def by_severity(run: RunReport) -> list[tuple[str, list[tuple[str, int]]]]:
-    """Return each severity, the worst first, with its verdicts; nothing where none is named."""
+    """Return the verdict counts of each severity, highest first, or nothing if all have the
+    default.
+    """
     seen = Counter((each.summary.severity, str(each.summary.verdict)) for each in run.scenarios)
     seen.update((row.severity, DID_NOT_RUN) for row in run.did_not_run if row.severity)
     there = {severity for severity, _ in seen}

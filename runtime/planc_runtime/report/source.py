@@ -1,4 +1,4 @@
-"""The plan's text with what became of each line: passed, failed, inconclusive, not reached."""
+"""The plan's source, annotated per line as passed, failed, inconclusive or not reached."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ KEPT = "source.plan"
 NOT_REACHED = "not reached"
 GRAVEST = ("failed", "inconclusive", NOT_REACHED, "passed")
 WAITS_FOR_ITS_TIME = re.compile(r"\s*(at|when|after|every)\b")
-"""A statement that may never be due although its block was run to its end."""
+"""A statement that may never be triggered although its block ran to the end."""
 ENDED = frozenset({ScenarioVerdict.PASSED, ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE})
 
 TOKENS = re.compile(
@@ -38,13 +38,15 @@ class Line:
     number: int
     pieces: Sequence[Piece]
     state: str = ""
-    """Empty for what is no statement of a scenario."""
+    """Empty for a line that is not a statement of a scenario."""
     notes: list[str] = field(default_factory=list)
-    """What was measured there."""
+    """The measurements and fault targets of the line."""
 
 
 def states(summary: ScenarioSummary, reached: Iterable[str]) -> dict[str, str]:
-    """Return what became of each statement of a scenario, by its line ("first.plan:27")."""
+    """Return the state of each statement of a scenario, keyed by location such as
+    "first.plan:27".
+    """
     found: dict[str, str] = {}
     seen = set(reached)
     missed = {each.line for each in summary.not_reached}
@@ -69,7 +71,7 @@ def states(summary: ScenarioSummary, reached: Iterable[str]) -> dict[str, str]:
 
 
 def _passed_by(line: str, text: str, last: int, summary: ScenarioSummary) -> bool:
-    """Say whether a statement that leaves no event was passed: what comes after it was reached."""
+    """Return whether a statement without events was executed, because a later one was reached."""
     if WAITS_FOR_ITS_TIME.match(text):
         return False
     return number_of(line) < last or (summary.verdict in ENDED and not summary.not_reached)
@@ -86,10 +88,7 @@ def number_of(line: str) -> int:
 
 
 def worst(parts: Iterable[Mapping[str, str]]) -> dict[str, str]:
-    """Return the gravest state of each line over several scenarios.
-
-    A case that did not get there says nothing against another that did.
-    """
+    """Return the worst state of each line over several scenarios."""
     found: dict[str, str] = {}
     for part in parts:
         for line, state in part.items():
@@ -98,7 +97,9 @@ def worst(parts: Iterable[Mapping[str, str]]) -> dict[str, str]:
 
 
 def read_source(folder: Path) -> list[str]:
-    """Return the lines of the plan as it was when the scenario was run; empty without it."""
+    """Return the plan's lines as they were when the scenario ran, or none if the copy is
+    missing.
+    """
     try:
         text = (folder / KEPT).read_text(encoding="utf-8", errors="replace")
     except OSError:
@@ -112,7 +113,7 @@ def marked(
     found: Mapping[str, str],
     notes: Mapping[str, Sequence[str]],
 ) -> list[Line]:
-    """Return all lines of a plan; `name` is its file's, as its lines are called by."""
+    """Annotate all lines of a plan. `name` is the file name that locations use."""
     return [
         Line(
             number,
@@ -125,7 +126,7 @@ def marked(
 
 
 def pieces(text: str) -> list[Piece]:
-    """Tell comments, strings, numbers and words of the language apart, for the eye."""
+    """Split a line into comments, strings, numbers and keywords for syntax highlighting."""
     found, end = [], 0
     for match in TOKENS.finditer(text):
         if match.start() > end:
@@ -136,7 +137,9 @@ def pieces(text: str) -> list[Piece]:
 
 
 def extent(lines: Sequence[str], first: int) -> tuple[int, int]:
-    """Return first and last line of the block that begins in a line, by its braces."""
+    """Return the first and last line of the block that starts at line `first`, by matching
+    braces.
+    """
     depth = 0
     for number in range(first, len(lines) + 1):
         plain = "".join(p.text for p in pieces(lines[number - 1]) if p.kind in ("", "word"))

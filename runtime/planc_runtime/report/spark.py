@@ -1,4 +1,4 @@
-"""Trend lines of the index as geometry: verdicts of earlier runs, and what they measured."""
+"""Layout of the index's sparklines: the verdicts and measures of earlier runs."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from planc_runtime.report.trends import Run, Series, Trend
 
 WIDTH, HEIGHT = 220.0, 34.0
 LOW, HIGH = 10.0, 26.0
-"""Heights of a run that was green and of one that was not: colour is not all that tells."""
+"""The bar heights for runs that passed and that did not, so that colour is not the only cue."""
 STEP = 5.5
 LINE_WIDTH, LINE_HEIGHT = 84.0, 22.0
 
@@ -41,18 +41,18 @@ class Spark:
     marks: Sequence[Mark] = ()
     lines: Sequence[Line] = ()
     words: str = ""
-    """The same for those who do not see it."""
+    """The text alternative for screen readers."""
     named: Sequence[str] = field(default=())
 
 
 def spark(trend: Trend) -> Spark:
-    """Lay out the trend of one plan; empty until there are two runs."""
+    """Lay out the sparklines of one plan. They are empty until there are two runs."""
     if len(trend.runs) < 2:
         return Spark()
     marks = [_mark(number, run) for number, run in enumerate(trend.runs)]
     green = sum(run.verdict == "passed" for run in trend.runs)
     skipped = sum(run.verdict == "skipped" for run in trend.runs)
-    words = f"{green} of the last {len(trend.runs)} runs green"
+    words = f"{green} of the last {len(trend.runs)} runs passed"
     words += f", {skipped} skipped" if skipped else ""
     lines = [line(series) for series in trend.series if len(series.points) > 1]
     return Spark(STEP * len(marks), marks, lines, words)
@@ -65,7 +65,8 @@ def when(at: float) -> str:
 def _mark(number: int, run: Run) -> Mark:
     height = LOW if run.verdict in ("passed", "skipped") else HIGH
     title = (
-        f"{when(run.at)}: {run.verdict}, {run.passed} of {run.scenarios} green, {seconds(run.wall)}"
+        f"{when(run.at)}: {run.verdict}, {run.passed} of {run.scenarios} passed or skipped, "
+        f"{seconds(run.wall)}"
     )
     return Mark(number * STEP, HEIGHT - height, height, run.verdict, title)
 

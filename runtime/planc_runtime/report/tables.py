@@ -1,7 +1,7 @@
-"""What a scenario measured in each of its cases, as one table: throughput at 3, 5 and 7 nodes.
+"""Tables of a scenario's measurements per case, such as throughput with 3, 5 and 7 nodes.
 
-A row is a case, a column an expectation that measures. Where a case ran several times
-(`--repeat 20`) its row shows the median and what lay around it.
+Each row is a case, and each column is an expectation on a measure. For a case that ran several
+times (`--repeat 20`), the row shows the median and the range.
 """
 
 from __future__ import annotations
@@ -29,29 +29,31 @@ from planc_runtime.results.summary import (
 )
 
 ROWS = 100
-"""Of one table; what is beyond them stands in the scenarios' own summaries."""
+"""The maximum number of rows. The other cases appear in the scenarios' own summaries."""
 COLUMNS = 10
 LONGEST = 120
-"""Characters of a value, a title or the head of a column."""
+"""The maximum length of a value, a title or a column heading."""
 _GRAVEST_FIRST = (Result.FAILED, Result.INCONCLUSIVE, Result.PASSED)
 _Key = tuple[str, int]
-"""Of an expectation: its line, and the how manieth time it came."""
+"""The identity of an expectation: its line and its occurrence number."""
 
 
 class Measure(Record):
     line: str
-    """Where the expectation stands: "first.plan:50"."""
+    """The expectation's location, such as "first.plan:50"."""
     text: str
-    """In the plan's words, its limit among them: "p95 latency < 100ms"."""
+    """The expectation as the plan states it, such as "p95 latency < 100ms"."""
     unit: str
 
 
 class Measured(Record):
-    """What one expectation measured in one case."""
+    """The measurement of one expectation in one case."""
 
     result: Result
     value: float | None = None
-    """In the unit of its column; of several runs the median. None: too little was seen."""
+    """The value in the column's unit, or the median of several runs. None if there was too little
+    data.
+    """
     least: float | None = None
     greatest: float | None = None
 
@@ -59,35 +61,35 @@ class Measured(Record):
 class Row(Record):
     params: dict[str, Any]
     verdict: ScenarioVerdict
-    """Of several runs the gravest."""
+    """The worst verdict of the case's runs."""
     runs: int = 1
     folder: str
-    """Below `scenarios/`; of several runs that of the gravest."""
+    """The folder under `scenarios/` of the run with the worst verdict."""
     measured: list[Measured | None]
-    """One for each measure; None where the expectation was not reached."""
+    """One entry per column, which is None if the expectation was not reached."""
 
 
 class Table(Record):
     title: str
-    """What the titles of all cases share: "… nodes elect one leader"."""
+    """The common part of the cases' titles, such as "… nodes elect one leader"."""
     line: str
-    """Where the scenario stands: "first.plan:42"."""
+    """The scenario's location, such as "first.plan:42"."""
     units: dict[str, str] = Field(default_factory=dict)
-    """Of those parameters that are amounts."""
+    """The units of the parameters that are quantities."""
     measures: list[Measure]
     rows: list[Row]
     more_rows: int = 0
-    """Cases that were left out."""
+    """The number of omitted cases."""
     more_measures: int = 0
 
     @property
     def names(self) -> Sequence[str]:
-        """Return the names of the parameters: they are the same in all cases."""
+        """The parameter names, which are the same in all cases."""
         return list(self.rows[0].params)
 
     @property
     def lines(self) -> Iterator[Line]:
-        """Return the rows as they are read."""
+        """The rows, formatted for display."""
         for row in self.rows:
             yield Line(
                 row,
@@ -100,7 +102,7 @@ class Table(Record):
 
     @property
     def left_out(self) -> str:
-        """Say what does not stand in the table; empty when everything does."""
+        """A description of the omitted rows and columns, or an empty string."""
         found = [(self.more_rows, "case"), (self.more_measures, "measure")]
         more = [f"{n:,} more {noun}{'' if n == 1 else 's'}" for n, noun in found if n]
         return " and ".join(more)
@@ -112,7 +114,7 @@ class Shown:
     """A result, or "not reached"."""
     text: str
     around: str = ""
-    """Of several runs the least and the greatest value."""
+    """The range of the values of several runs."""
 
     @property
     def bad(self) -> bool:
@@ -139,7 +141,7 @@ def tables(plan: PlanReport) -> list[Table]:
 
 
 def _searches(scenario: ScenarioReport) -> Iterator[Sequence[ScenarioReport]]:
-    """Give the values that each `find largest` tried, as the cases that they are."""
+    """Yield the values that each `find largest` tried, as the cases of a scenario."""
     for expectation in scenario.summary.expectations:
         data = expectation.data
         if isinstance(tried := data.get("tried"), list):
@@ -219,7 +221,7 @@ def _measured(expectations: Sequence[ExpectationSummary]) -> Measured | None:
 def _numbered(
     expectations: Iterable[ExpectationSummary],
 ) -> Iterator[tuple[_Key, ExpectationSummary]]:
-    """Name each expectation by its line and how often it has come: it may stand in a loop."""
+    """Key each expectation by its line and occurrence number, because it may be in a loop."""
     seen: Counter[str] = Counter()
     for each in expectations:
         place = each.line or each.text
@@ -233,7 +235,7 @@ def _head(expectation: ExpectationSummary, time: int) -> str:
 
 
 def _unit(expectation: ExpectationSummary) -> str | None:
-    """Return the unit of what was measured; None for what is true or false."""
+    """Return the unit of the measured value, or None for an expectation without one."""
     unit = expectation.data.get("unit")
     return unit if isinstance(unit, str) and "value" in expectation.data else None
 
@@ -246,7 +248,7 @@ def _number(expectation: ExpectationSummary) -> float | None:
 
 
 def _order(summary: ScenarioSummary) -> list[tuple[bool, float, str]]:
-    """Sort numbers by size and before texts: 3, 20, "all"."""
+    """Return a sort key that orders numbers by value and before strings: 3, 20, "all"."""
     return [
         (False, float(value), "")
         if isinstance(value, int | float)
@@ -255,11 +257,13 @@ def _order(summary: ScenarioSummary) -> list[tuple[bool, float, str]]:
     ]
 
 
-# --- in words -------------------------------------------------------------------------------------
+# --- formatting ---
 
 
 def _shared(titles: Sequence[str]) -> str:
-    """Return the words that all titles begin and end with, or the first where they share none."""
+    """Return the words that all titles start and end with, or the first title if they share
+    none.
+    """
     texts = list(dict.fromkeys(titles))
     if len(texts) == 1:
         return _cut(texts[0])

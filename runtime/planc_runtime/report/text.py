@@ -1,4 +1,4 @@
-"""The same in plain text: a failure as a reader of a terminal or of JUnit wants to see it."""
+"""Plain-text rendering of verdicts, for the terminal and for JUnit."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, S
 from planc_vocabulary.quoting import quoted
 
 SENTENCE = 300
-"""Characters of it at most."""
+"""The maximum length of a one-sentence reason."""
 _NEXT_SENTENCE = re.compile(r"(?<=[\w)'`])\. (?=[A-Z])")
 EVIDENCE_LINES = 30
-"""More than this is in summary.json and on the plan's page."""
+"""The maximum number of evidence lines. The rest is in summary.json and on the plan's page."""
 
 
 def describe(summary: ScenarioSummary) -> str:
-    """Return why a scenario is not green: the plan's lines first, then what was seen."""
+    """Describe why a scenario did not pass: the plan's lines, followed by the evidence."""
     lines = [f"{summary.line}  scenario {summary.title!r}".strip()]
     if summary.because:
         lines.append(f"{summary.verdict}: {summary.because}")
@@ -39,13 +39,13 @@ def describe(summary: ScenarioSummary) -> str:
 
 
 def in_short(summary: ScenarioSummary) -> str:
-    """Return in one sentence why a scenario is what it is; logs and stacks come behind it."""
+    """Return the first sentence of a scenario's reason, without logs and stack traces."""
     first, _ = _parted(summary)
     return first if len(first) <= SENTENCE else f"{first[: SENTENCE - 1].rstrip()}…"
 
 
 def behind(summary: ScenarioSummary) -> str:
-    """Return what is known beyond that sentence: the end of a log, a stack, who else ended."""
+    """Return the rest of the reason, such as the end of a log, a stack trace or other exits."""
     first, rest = _parted(summary)
     return rest if len(first) <= SENTENCE else "\n".join(part for part in (first, rest) if part)
 
@@ -98,7 +98,7 @@ def figure(value: float, unit: str) -> str:
 
 
 def seconds(value: float) -> str:
-    """Return a duration the way people write it: "340 ms", "12.3 s", "2 min 5 s"."""
+    """Format a duration, such as "340 ms", "12.3 s" or "2 min 5 s"."""
     if 0 < value < 0.01:
         return f"{value * 1000:.2f} ms"
     if value < 1:

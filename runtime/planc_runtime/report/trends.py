@@ -1,9 +1,8 @@
-"""What earlier runs measured: one small SQLite file in the reports' folder, never required.
+"""Optional SQLite store of the verdicts and measurements of earlier runs, in the reports folder.
 
-A page says how it is; only several runs say where it goes. Every run of a plan adds its verdicts
-and its measured numbers. A run is known by a digest of what its scenarios wrote, so that reports
-which are made again add nothing. Whatever is wrong with the file (locked, cut, of another program)
-costs the trend lines and nothing else.
+Every run of a plan adds its verdicts and measured values. A run is identified by a digest of its
+scenarios' summaries, so rebuilding the reports adds nothing. If the file is locked, truncated or
+from another program, only the trends are lost.
 """
 
 from __future__ import annotations
@@ -27,11 +26,11 @@ from planc_vocabulary.formats import TRENDS, TooNew
 
 FILE = "trends.sqlite"
 SHOWN = 40
-"""Earlier runs that a trend line goes back."""
+"""The maximum number of runs in a trend line."""
 RECENT = 5
-"""The last runs, which are set against others."""
+"""The number of latest runs that are compared with the others."""
 PATIENCE = 2.0
-"""Seconds to wait for another run that writes."""
+"""The time in seconds to wait for another writer's lock."""
 SCHEMA = """
 CREATE TABLE IF NOT EXISTS runs (
     id TEXT PRIMARY KEY, plan TEXT NOT NULL, at REAL NOT NULL, backend TEXT NOT NULL,
@@ -47,23 +46,23 @@ CREATE TABLE IF NOT EXISTS ways (
     anew INTEGER NOT NULL, seeds TEXT NOT NULL
 );
 """
-"""A run of an earlier release has no row in `ways`, and counts as made in any way."""
+"""A run from an earlier release has no row in `ways` and is comparable under any conditions."""
 _STRETCH = re.compile(r"(?<=-)stretch [\d.e+]+$")
-"""How the command that replays a scenario ends."""
-_WRITABLE = "let planc write to it and to its folder"
+"""The stretch option at the end of a scenario's replay command."""
+_WRITABLE = "make the file and its folder writable"
 _WAY_OUT = {
-    "SQLITE_BUSY": "another program holds it; this run is added when its reports are made again",
+    "SQLITE_BUSY": "another program has locked it; this run is added when its reports are rebuilt",
     "SQLITE_READONLY": _WRITABLE,
     "SQLITE_CANTOPEN": _WRITABLE,
     "SQLITE_FULL": "free some space",
 }
-_DAMAGED = "put back a sound copy, or delete it to begin anew"
+_DAMAGED = "restore an intact copy, or delete it to start over"
 
 
 @dataclass(frozen=True, slots=True)
 class Run:
     at: float
-    """Seconds since 1970."""
+    """The Unix time in seconds."""
     verdict: str
     passed: int
     scenarios: int
@@ -75,19 +74,19 @@ class Point:
     at: float
     value: float
     seeds: str = ""
-    """Empty where they are not known, or do not decide."""
+    """Empty if the seeds are unknown or do not determine the run."""
 
 
 @dataclass(frozen=True, slots=True)
 class Series:
-    """What one expectation of one scenario measured, run after run."""
+    """The values of one expectation of one scenario over successive runs."""
 
     figure: Figure
-    """What it is in this run."""
+    """The measurement in this run."""
     points: Sequence[Point]
-    """Of the last runs that measured it."""
+    """The points of the latest runs that measured it."""
     first: Sequence[Point] = ()
-    """Of the first that did, since somebody asked for a new baseline."""
+    """The points of the first runs that measured it since the last baseline reset."""
 
     @property
     def values(self) -> list[float]:
@@ -99,18 +98,18 @@ class Trend:
     runs: Sequence[Run] = ()
     series: Sequence[Series] = ()
     way: str = ""
-    """How all of these runs were made: "local, stretch 10"."""
+    """The conditions that all these runs share, such as "local, stretch 10"."""
     trouble: str = ""
-    """Why nothing is known of them."""
+    """The reason why the store could not be read."""
 
 
 def remember(reports: Path, plans: Sequence[PlanReport], *, anew: bool = False) -> dict[str, Trend]:
-    """Add these runs to the file and return the trend of each plan, by its key.
+    """Add the runs to the store, and return the trend of each plan by its key.
 
-    `anew`: what they measured is not compared with earlier runs, now or later. Never raises for the
-    file's sake: a trend says what is wrong with it.
+    A baseline reset makes these runs the new baseline, now and for later runs. A problem with the
+    file never raises an exception: the trends carry the error message instead.
     """
-    # A run under a control is neither stored nor compared: it measures a defect that planc made.
+    # A run under a control is neither stored nor compared, because it measures a deliberate defect.
     real = [plan for plan in plans if not any(each.summary.control for each in plan.scenarios)]
     try:
         with contextlib.closing(sqlite3.connect(reports / FILE, timeout=PATIENCE)) as db:
@@ -122,7 +121,7 @@ def remember(reports: Path, plans: Sequence[PlanReport], *, anew: bool = False) 
 
 
 def trouble_of(trends: Mapping[str, Trend]) -> str:
-    """Return why these trends are empty; nothing where the file is sound."""
+    """Return the store's error message, or an empty string if it is intact."""
     return max((trend.trouble for trend in trends.values()), default="")
 
 
@@ -131,7 +130,7 @@ def _trouble(error: Exception) -> str:
         return str(error)
     name = getattr(error, "sqlite_errorname", "")
     way_out = next((words for start, words in _WAY_OUT.items() if name.startswith(start)), _DAMAGED)
-    return f"{FILE} can't be used ({error}): {way_out}"
+    return f"{FILE} cannot be used ({error}): {way_out}"
 
 
 def _add(db: sqlite3.Connection, plans: Sequence[PlanReport], anew: bool) -> None:
@@ -171,7 +170,7 @@ def _digest(plan: PlanReport) -> str:
 
 
 def _moment(plan: PlanReport) -> float:
-    """Return when the run ended: when its last scenario's record was written."""
+    """Return the run's end time, which is when its last scenario summary was written."""
     times = [0.0]
     for scenario in plan.scenarios:
         with contextlib.suppress(OSError):
@@ -180,11 +179,11 @@ def _moment(plan: PlanReport) -> float:
 
 
 def _conditions(plan: PlanReport) -> str:
-    """Return what besides the backend makes a run no measure for others."""
+    """Return the conditions, other than the backend, that make runs incomparable."""
     found = set()
     for each in plan.scenarios:
         found.update(_STRETCH.findall(each.summary.replay))
-        # Measuring costs real time only.
+        # Coverage slows down only backends that run in real time.
         if each.summary.backend not in ("", "sim") and (each.folder / COVERAGE).is_dir():
             found.add("coverage")
     return ", ".join(sorted(found))
@@ -199,7 +198,7 @@ def _planted(plan: PlanReport) -> str:
 
 
 def _seeds(plan: PlanReport) -> dict[str, str]:
-    """Return the seeds of each scenario where they decide everything: on sim."""
+    """Return the seeds of each scenario on `sim`, where they determine the whole run."""
     found: dict[str, list[int]] = {}
     for each in plan.scenarios:
         if each.summary.backend == "sim":
@@ -208,9 +207,9 @@ def _seeds(plan: PlanReport) -> dict[str, str]:
 
 
 def _trend(db: sqlite3.Connection, plan: PlanReport) -> Trend:
-    """Read the runs that were made as this one was: others are no measure for it.
+    """Read the runs that had the same backend and conditions as this one.
 
-    A run with a planted bug is set against healthy ones, and is itself no measure for any.
+    A run with a planted bug is compared with healthy runs, but never serves as their baseline.
     """
     rows = db.execute(
         "SELECT id, coalesce(planted, ''), anew, coalesce(seeds, '{}'),"
@@ -230,7 +229,9 @@ def _trend(db: sqlite3.Connection, plan: PlanReport) -> Trend:
 
 @dataclass
 class _Kept:
-    """A run in the file. Of a thousand, only those at both ends have their numbers read."""
+    """A stored run. Its values are loaded lazily, because only the first and last runs are
+    needed.
+    """
 
     db: sqlite3.Connection
     id: str

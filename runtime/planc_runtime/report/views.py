@@ -1,4 +1,4 @@
-"""What the pages show, decided: one view per scenario and per plan. The templates lay out."""
+"""View models that hold everything the templates display, one per scenario and one per plan."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from planc_runtime.results.summary import ExpectationSummary, FaultSummary, Scen
 
 MOST_PICTURES = 12
 LARGEST_PICTURE = 2 * 1024 * 1024
-"""Bytes; of a scenario's files those beyond are links."""
+"""The maximum size in bytes of an embedded image. Larger files are only linked."""
 
 
 @dataclass(frozen=True)
@@ -36,12 +36,12 @@ class FaultRow:
     fault: FaultSummary
     family: str
     role: str
-    """What its targets were when it came."""
+    """The roles of the fault's targets when it was injected."""
 
 
 @dataclass(frozen=True)
 class Proof:
-    """The picture of one failed expectation: bars, or a cycle, or neither."""
+    """The diagram of one failed expectation: bars, a cycle, or neither."""
 
     expectation: ExpectationSummary
     bars: picture.Picture | None
@@ -56,7 +56,7 @@ class ScenarioView:
     open: bool
     wall: str
     simulated: str
-    """Duration in virtual time, on the simulator."""
+    """The duration in virtual time, on the simulator."""
     sentences: Sentences
     proofs: Sequence[Proof]
     charts: Sequence[metric.Chart]
@@ -64,10 +64,10 @@ class ScenarioView:
     source: Sequence[source.Line]
     states: Mapping[str, str]
     packed: str
-    """What its time line is drawn from; empty where the page holds too many scenarios."""
+    """The timeline's packed data. It is empty if the page has too many scenarios."""
     logs: Sequence[tuple[str, Link | None]]
     pictures: Sequence[Link]
-    """That the plan's own Python has left."""
+    """The images that the plan's user code saved."""
     links: Sequence[Link]
     hits: Sequence[Hit]
 
@@ -76,9 +76,9 @@ class ScenarioView:
 class PlanView:
     plan: PlanReport
     href: str
-    """Of its page, relative to the reports' folder."""
+    """The URL of the plan's page, relative to the reports folder."""
     root: str
-    """The way back from its page to the reports' folder: "../../"."""
+    """The relative path from the plan's page to the reports folder, such as "../../"."""
     wall: str
     scenarios: Sequence[ScenarioView]
     tables: Sequence[Table]
@@ -90,7 +90,7 @@ class PlanView:
 
 
 def view(plan: PlanReport, measured: Measured | None) -> PlanView:
-    """Decide everything that the plan's page shows."""
+    """Build the view model of a plan's page."""
     shares = shares_of(plan)
     scenarios = [
         _scenario(plan, each, shares, number) for number, each in enumerate(plan.scenarios)
@@ -176,11 +176,11 @@ def _fault_row(fault: FaultSummary, scene: Scene) -> FaultRow:
     return FaultRow(fault, class_of(fault), ", ".join(known))
 
 
-# --- the plan's text ------------------------------------------------------------------------------
+# --- annotated source ---
 
 
 def _name(summary: ScenarioSummary) -> str:
-    """Return the plan's file as its lines are called by: "first.plan"."""
+    """Return the plan's file name as locations use it, such as "first.plan"."""
     return summary.line.rpartition(":")[0] or Path(summary.source).name
 
 
@@ -213,7 +213,7 @@ def _excerpt(
 
 
 def _whole(plan: PlanReport, scenarios: Sequence[ScenarioView]) -> Sequence[source.Line]:
-    """Return the whole plan, each line with the gravest state that any scenario gave it."""
+    """Return the whole plan, with each line's worst state over all scenarios."""
     for scenario in plan.scenarios:
         lines = source.read_source(scenario.folder)
         if lines:
@@ -226,7 +226,7 @@ def _whole(plan: PlanReport, scenarios: Sequence[ScenarioView]) -> Sequence[sour
 
 
 def _log(plan: PlanReport, scenario: ScenarioReport, log: str) -> Link | None:
-    """Link a log that exists inside the scenario's folder, and nothing else."""
+    """Link a log only if it exists inside the scenario's folder."""
     path = scenario.folder / log
     inside = path.resolve().is_relative_to(scenario.folder.resolve())
     if not log or not inside or not path.is_file():
@@ -239,7 +239,7 @@ def _present(base: Path, folder: Path, files: Sequence[tuple[str, str]]) -> list
 
 
 def _left(base: Path, folder: Path) -> list[Link]:
-    """Return the files that the plan's own Python has left."""
+    """Link the files that the plan's user code saved."""
     found = sorted((folder / "files").glob("*"))
     return [Link(path.name, _href(base, path)) for path in found if path.is_file()]
 

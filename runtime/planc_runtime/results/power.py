@@ -1,4 +1,4 @@
-"""The share of invented violations that a check noticed, as data and in words."""
+"""The power of a check: the fraction of injected anomalies that it detected."""
 
 from __future__ import annotations
 
@@ -8,14 +8,14 @@ from math import sqrt
 from typing import Any
 
 KEY = "power"
-"""Where it stands in the data of a verdict, and so of an expectation in `summary.json`."""
+"""The key in a verdict's data, and therefore in each expectation in `summary.json`."""
 _Z_95 = 1.959963984540054
 
 
 @dataclass(frozen=True, slots=True)
 class Noticed:
     kind: str
-    """"stale reads"."""
+    """The kind of anomaly, such as "stale reads"."""
     noticed: int
     invented: int
 
@@ -38,7 +38,7 @@ class Power:
 
     @property
     def interval(self) -> tuple[float, float]:
-        """Wilson's interval of 95 % (1927), which says something sensible of 50 of 50 as well."""
+        """The 95 % Wilson score interval (1927), which is informative even for 50 of 50."""
         if not self.invented:
             return 0.0, 1.0
         count, square = self.invented, _Z_95 * _Z_95
@@ -49,15 +49,15 @@ class Power:
         return max(0.0, centre - reach), min(1.0, centre + reach)
 
     def __str__(self) -> str:
-        """Return "47 of 50 stale reads would have been noticed (95 % interval 84 % to 98 %)"."""
+        """Return a sentence such as "47 of 50 stale reads would have been detected (...)"."""
         counted = [f"{each.noticed} of {each.invented} {each.kind}" for each in self.kinds]
         *some, last = counted or ["nothing"]
         listed = f"{', '.join(some)} and {last}" if some else last
         low, high = (f"{100 * bound:.0f} %" for bound in self.interval)
-        return f"{listed} would have been noticed (95 % interval {low} to {high})"
+        return f"{listed} would have been detected (95 % interval {low} to {high})"
 
     def data(self) -> dict[str, Any]:
-        """Return it as it stands in `summary.json`."""
+        """Return the form that is stored in `summary.json`."""
         low, high = self.interval
         return {
             "noticed": self.noticed,
@@ -70,7 +70,7 @@ class Power:
 
 
 def power_of(data: Mapping[str, Any]) -> Power | None:
-    """Read the power back from the data of a verdict; None where it has none."""
+    """Read the power from a verdict's data, or return None if it has none."""
     found = data.get(KEY)
     kinds = found.get("kinds") if isinstance(found, Mapping) else None
     if not isinstance(kinds, Mapping):

@@ -1,4 +1,4 @@
-"""Say in plain words why a folder can't be written."""
+"""Error messages, with remedies, for a reports folder that cannot be written."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ from planc_runtime.errors import CannotRun
 HELP = {
     errno.ENOSPC: "the disk is full; free some space, or write elsewhere: --reports DIR",
     errno.EDQUOT: "your disk quota is used up; free some space, or write elsewhere: --reports DIR",
-    errno.EACCES: "you may not write there; change its permissions, or use --reports DIR",
-    errno.EPERM: "you may not write there; change its permissions, or use --reports DIR",
+    errno.EACCES: "permission is denied; change the folder's permissions, or use --reports DIR",
+    errno.EPERM: "permission is denied; change the folder's permissions, or use --reports DIR",
     errno.EROFS: "that file system is read-only; use --reports DIR",
     errno.ENOTDIR: "a part of this path is a file; remove it, or use --reports DIR",
     errno.EEXIST: "a file has this name; remove it, or use --reports DIR",
@@ -24,7 +24,7 @@ HELP = {
 
 @contextlib.contextmanager
 def explain_write_errors(folder: Path) -> Iterator[None]:
-    """Turn what the file system refuses into a message with a way out."""
+    """Convert an OSError into a CannotRun error with a remedy."""
     try:
         yield
     except OSError as error:
@@ -37,7 +37,7 @@ def explain_write_errors(folder: Path) -> Iterator[None]:
 
 
 def check_writable(folder: Path) -> None:
-    """Make a folder and prove that a file can be written there; raises OSError."""
+    """Create a folder and verify that a file can be written in it. Raises OSError."""
     folder.mkdir(parents=True, exist_ok=True)
     with tempfile.NamedTemporaryFile(dir=folder, prefix=".probe."):
         pass

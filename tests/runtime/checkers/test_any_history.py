@@ -176,4 +176,4 @@ def test_a_list_of_which_reads_show_one_value_alone_is_one_of_one_element() -> N
     )
     verdict = HISTORY_CHECKS["read-committed"](made, options={}, budget=Budget(10_000))
     assert verdict.result is Result.FAILED
-    assert "number 1 is 2 in the one, 1 in the other" in verdict.measured
+    assert "element 1 is 2 in one and 1 in the other" in verdict.measured

@@ -121,8 +121,8 @@ def test_replicas_that_hold_the_same_pass() -> None:
         (1, 2, "x is 1 on n1, but 2 on n2"),
         ([1, 2, 3], [1, 4], "x differs on n1 and n2: n2 lacks 2, 3, n1 lacks 4"),
         (list(range(9)), [], "x differs on n1 and n2: n2 lacks 0, 1, 2, 3, 4 and 4 more"),
-        ([1, 2, 3], [1, 3, 2], "x differs on n1 and n2 from number 2 on"),
-        ([1, 1], [1], "x differs on n1 and n2 from number 2 on"),
+        ([1, 2, 3], [1, 3, 2], "x differs on n1 and n2 from position 2 on"),
+        ([1, 1], [1], "x differs on n1 and n2 from position 2 on"),
     ],
 )
 def test_what_differs_between_replicas_is_told(one: Any, other: Any, said: str) -> None:

@@ -81,7 +81,7 @@ CASES = {
     "a value that nobody wrote": (
         history(op(1, "write", "x", 1, at=(0, 1)), op(2, "read", "x", at=(2, 3), value=5)),
         1,
-        "x never held 5: nobody wrote it",
+        "x never held 5: no client wrote it",
     ),
     "a set that forgot": (
         history(

@@ -88,7 +88,7 @@ def test_different_locks_do_not_exclude_each_other() -> None:
 def test_one_owner_alone_tests_nothing() -> None:
     verdict = judge("mutually-exclusive", acquire(1, 0), release(1, 2), acquire(1, 4))
     assert verdict.result is Result.INCONCLUSIVE
-    assert verdict.measured == "no two owners ever got the same lock, so nothing was tested"
+    assert verdict.measured == "no two owners ever acquired the same lock, so nothing was tested"
 
 
 def test_who_was_refused_a_release_relies_on_the_lock_no_more() -> None:
@@ -188,7 +188,7 @@ def test_a_token_given_out_again_or_a_smaller_one_is_found(token: int) -> None:
     assert verdict.result is Result.FAILED
     before = "the same one" if token == 1 else "token 1"
     assert verdict.measured == (
-        f"grants of l: token {token} was given to client 2 after {before} to client 1"
+        f"grants of l: token {token} was granted to client 2 after {before} to client 1"
     )
 
 

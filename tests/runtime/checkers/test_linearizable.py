@@ -166,7 +166,7 @@ def test_a_failed_write_did_not_happen() -> None:
         )
     )
     assert verdict.result is Result.FAILED
-    assert "nobody wrote it" in verdict.measured
+    assert "no client wrote it" in verdict.measured
 
 
 def test_events_of_one_instant_keep_the_order_in_which_they_were_recorded() -> None:
@@ -223,7 +223,7 @@ def test_operations_no_model_knows_are_inconclusive() -> None:
 def test_a_value_that_nobody_wrote_is_named_also_where_the_search_finds_it() -> None:
     writes = [op(1, "write", "x", 1, at=(0, 1)), op(1, "delete", "x", at=(2, 3))]
     verdict = judge(history(*writes, op(3, "read", "x", at=(4, 5), value=7)))
-    assert verdict.measured.startswith("x never held 7: nobody wrote it")
+    assert verdict.measured.startswith("x never held 7: no client wrote it")
     assert len(verdict.evidence) == 1
 
 
@@ -236,7 +236,7 @@ def test_a_doubtful_cas_that_found_what_nobody_wrote_is_shown_with_the_read_that
             op(3, "read", "x", at=(4, 5), value=8),
         )
     )
-    assert verdict.measured.startswith("x never held 7: nobody wrote it")
+    assert verdict.measured.startswith("x never held 7: no client wrote it")
     assert verdict.data["operations"] == [0, 1]
 
 
@@ -290,8 +290,8 @@ def test_what_nothing_could_contradict_proves_nothing() -> None:
     verdict = judge(history(*written))
     assert verdict.result is Result.INCONCLUSIVE
     assert verdict.measured == (
-        "no operation was answered with anything that depends on another one:"
-        " 2 operations on 1 register can be ordered in any case"
+        "no operation returned a result that depends on another operation:"
+        " 2 operations on 1 register can be ordered trivially"
     )
     read = op(1, "read", "x", at=(4, 5))
     refused = failed(1, "write", "x", 1, at=(0, 1), error="503")

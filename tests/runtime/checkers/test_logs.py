@@ -100,7 +100,7 @@ def test_logs_that_are_empty_or_not_there_say_so(tmp_path: Path) -> None:
     silent = no_line_matches("panic", [log(tmp_path, "n1", [])])
     assert (silent.result, silent.measured) == (Result.PASSED, "no line was written to 1 log")
     none = no_line_matches("panic", [])
-    assert (none.result, none.measured) == (Result.INCONCLUSIVE, "there is no log to be read")
+    assert (none.result, none.measured) == (Result.INCONCLUSIVE, "there is no log to read")
 
 
 def test_a_line_of_an_unknown_time_may_lie_in_the_window(tmp_path: Path) -> None:
@@ -109,7 +109,7 @@ def test_a_line_of_an_unknown_time_may_lie_in_the_window(tmp_path: Path) -> None
     part = Intervals(((1.0, 2.0),))
     verdict = no_line_matches("panic", [Log("n1", path, Noted())], window=part)
     assert verdict.result is Result.INCONCLUSIVE
-    assert verdict.measured == "nobody knows when this line came: n1, line 1: panic"
+    assert verdict.measured == "this line has no timestamp: n1, line 1: panic"
     other = no_line_matches("fatal", [Log("n1", path, Noted())], window=part)
     assert other.result is Result.PASSED
 

@@ -64,7 +64,7 @@ def test_a_write_of_unknown_outcome_may_come_late() -> None:
     early = unknown(3, "write", "x", 9, at=0.5)
     hidden = judge(early, *WRITES, final("x", 9))
     assert hidden.result is Result.INCONCLUSIVE
-    assert hidden.measured == "2 acknowledged writes had been replaced before any read"
+    assert hidden.measured == "2 acknowledged writes had been overwritten before any read"
     assert judge(early, *WRITES, final("x", 2)).result is Result.PASSED
 
 
@@ -145,7 +145,7 @@ def test_every_read_tells_what_became_of_the_writes_before_it() -> None:
     verdict = judge(*writes, read, final("x", 4))
     assert verdict.result is Result.PASSED
     assert verdict.data["judged"] == 2
-    assert "2 could be judged, the others had been replaced" in verdict.measured
+    assert "2 could be checked, and the others had been overwritten" in verdict.measured
     whole = judge(*writes[1:2], final("x", 2))
     assert "could be judged" not in whole.measured
 

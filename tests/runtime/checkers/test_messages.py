@@ -140,7 +140,10 @@ def test_order_per_sender() -> None:
     assert fine.measured.startswith("2 pairs of messages")
     verdict = judge("ordered-per-sender", *PUTS, other, take(2, 3), take(9, 4), take(1, 5))
     assert verdict.result is Result.FAILED
-    assert verdict.measured == "client 1 sent 1 before 2, but the second came first"
+    assert (
+        verdict.measured
+        == "client 1 sent 1 before 2, but they were delivered in the opposite order"
+    )
 
 
 def test_a_message_that_may_have_gone_in_late_may_come_late() -> None:
@@ -149,7 +152,9 @@ def test_a_message_that_may_have_gone_in_late_may_come_late() -> None:
     assert late.result is Result.PASSED
     sure = judge("ordered-per-sender", lost, *PUTS[1:], take(3, 3), take(1, 4), take(2, 5))
     assert sure.result is Result.FAILED
-    assert sure.measured == "client 1 sent 2 before 3, but the second came first"
+    assert (
+        sure.measured == "client 1 sent 2 before 3, but they were delivered in the opposite order"
+    )
 
 
 def test_what_is_delivered_again_is_not_out_of_order() -> None:

@@ -103,4 +103,4 @@ def test_a_service_that_refuses_every_change_is_told_as_such(f: str) -> None:
     judged = history(*refused, *seen)
     verdict = HISTORY_CHECKS["linearizable"](judged, options={}, budget=Budget(10_000))
     assert verdict.result is Result.INCONCLUSIVE
-    assert verdict.measured.startswith("no change was acknowledged")
+    assert verdict.measured.startswith("no write was acknowledged")

@@ -57,4 +57,4 @@ def test_a_state_reached_at_another_time_is_named_with_its_time(tmp_path: Path) 
     assert judged(tmp_path, line, window=Intervals(((1.0, 3.0),))).result is Result.PASSED
     late = judged(tmp_path, line, window=Intervals(((0.0, 1.0),)))
     assert late.result is Result.INCONCLUSIVE
-    assert "only at another time: n1, line 1 at 2.000 s" in late.measured
+    assert "only outside the window: n1, line 1 at 2.000 s" in late.measured

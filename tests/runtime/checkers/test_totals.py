@@ -83,7 +83,7 @@ def test_a_counter_lies_between_what_must_and_what_may_be_counted() -> None:
     assert verdict.measured == "a read returned 9, but between 1 and 7 was possible"
     assert verdict.evidence[1:] == [
         "changes acknowledged before it began: +2",
-        "changes under way or of unknown outcome: -1 to +5",
+        "changes concurrent with it or of unknown outcome: -1 to +5",
     ]
     assert judge("counter-total", *operations).result is Result.INCONCLUSIVE
     assert judge("counter-total", final(3, "c"), initial=3).result is Result.PASSED

@@ -53,7 +53,7 @@ def test_transactions_one_after_the_other_pass() -> None:
         txn(3, [["r", "x", [1, 2]], ["r", "y", [1]]]),
     )
     assert verdict.result is Result.PASSED
-    assert verdict.measured == "3 transactions can be put in one order"
+    assert verdict.measured == "3 transactions can be put in a serial order"
 
 
 def test_a_cycle_of_writes_is_g0() -> None:
@@ -102,7 +102,7 @@ def test_read_skew_is_g_single() -> None:
         "T1 comes before T2",
         "T2 comes before T1",
     ]
-    assert "read x = nothing, which the next one replaced with 1" in verdict.evidence[2]
+    assert "read x = nothing, which the next one overwrote with 1" in verdict.evidence[2]
 
 
 def test_write_skew_is_g2_item() -> None:
@@ -144,7 +144,7 @@ def test_reads_that_disagree_on_an_order() -> None:
     reads = [txn(3, [["r", "x", [1, 2]]]), txn(4, [["r", "x", [2, 1]]])]
     assert anomaly(*appends, *reads) == "incompatible-order"
     assert judge(*appends, *reads).measured.endswith(
-        "two reads of x disagree: number 1 is 2 in the one, 1 in the other"
+        "two reads of x disagree: element 1 is 2 in one and 1 in the other"
     )
 
 
@@ -159,7 +159,8 @@ def test_a_register_written_between_a_write_and_a_read_of_it_finds_no_place() ->
     assert verdict.data["anomaly"] == "no-version-order"
     assert verdict.measured.endswith("no order of the writes to x explains what was read")
     assert verdict.evidence[3:] == [
-        "T1 comes before T2: it read the x of T3, and T2, who wrote it too, comes after that one",
+        "T1 comes before T2: it read the version of x written by T3, and T2, which also wrote x,"
+        " comes after T3",
         "T2 comes before T1: it wrote z = 1, which the next one read",
         "T3 comes before T2: it wrote y = 1, which the next one read",
     ]
@@ -276,7 +277,7 @@ def test_registers_may_begin_with_a_value() -> None:
     assert judge(first, second, initial=0).result is Result.PASSED
     assert anomaly(first, second) == "garbage-read"
     verdict = judge(first, txn(3, [["r", "x", 0], ["w", "x", 2]]), initial=0)
-    assert verdict.measured.endswith("two transactions read x = 0 and both replaced it")
+    assert verdict.measured.endswith("two transactions read x = 0 and both overwrote it")
 
 
 @pytest.mark.parametrize("step", ["increment", "inc"])
@@ -284,7 +285,7 @@ def test_what_changes_a_key_in_another_way_is_not_judged(step: str) -> None:
     counted = [txn(1, [[step, "x", 1], ["r", "x", 1]]), txn(2, [["r", "x", 1], ["w", "y", 1]])]
     verdict = judge(*counted)
     assert verdict.result is Result.INCONCLUSIVE
-    assert verdict.measured == f"{step!r} changes x: only reads, writes and appends are judged"
+    assert verdict.measured == f"{step!r} changes x: only reads, writes and appends can be checked"
     assert anomaly(*counted, txn(3, [["r", "y", 7]])) == "garbage-read"
 
 

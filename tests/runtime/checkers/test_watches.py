@@ -36,15 +36,15 @@ WRITES = [write(n, n) for n in range(1, 5)]
 def test_everything_told_in_order_passes(name: str) -> None:
     verdict = judge(name, *WRITES, told(1, 2), told(3, 4, at=30), told(2, 3, process=6))
     assert verdict.result is Result.PASSED
-    assert verdict.measured == "6 events told to 2 watchers are as they were written"
+    assert verdict.measured == "6 events received by 2 watchers match the writes"
 
 
 @pytest.mark.parametrize(
     ("events", "reason"),
     [
-        ((1, 3, 2), "client 5, which watches, was told 2 after 3"),
-        ((1, 1), "x = 1 was told twice"),
-        ((9,), "x = 9 was told, which nobody wrote"),
+        ((1, 3, 2), "the watcher on client 5 received 2 after 3"),
+        ((1, 1), "x = 1 was delivered twice"),
+        ((9,), "x = 9 was delivered, but no client wrote it"),
     ],
 )
 def test_what_is_wrong_is_named(events: tuple[int, ...], reason: str) -> None:
@@ -59,7 +59,7 @@ def test_a_gap_matters_only_where_all_must_be_told() -> None:
     assert judge("watch-ordered", *WRITES, told(1, 4)).result is Result.PASSED
     verdict = judge("watch-complete", *WRITES, told(1, 4))
     assert verdict.result is Result.FAILED
-    assert verdict.measured == "x = 2 was never told to client 5, which watches"
+    assert verdict.measured == "x = 2 was never delivered to the watcher on client 5"
     # What was written before the first event or after the last may lie outside the watch.
     assert judge("watch-complete", *WRITES, told(2, 3)).result is Result.PASSED
 
@@ -80,13 +80,13 @@ def test_watchers_agree_on_the_order_of_concurrent_writes() -> None:
     assert judge("watch-ordered", *writes, other).result is Result.PASSED
     verdict = judge("watch-ordered", *writes, one, other)
     assert verdict.result is Result.FAILED
-    assert "the other way" in verdict.measured
+    assert "in the opposite order" in verdict.measured
 
 
 def test_revisions_never_go_back() -> None:
     events = [{"value": n, "revision": r} for n, r in ((1, 4), (2, 3))]
     verdict = judge("watch-ordered", *WRITES, told(*events))
-    assert verdict.measured == "revision 3 was told after 4"
+    assert verdict.measured == "revision 3 was delivered after 4"
 
 
 def test_records_name_keys_and_deletes() -> None:
@@ -97,7 +97,7 @@ def test_records_name_keys_and_deletes() -> None:
     dropped = replace(everything, value=[events[0], {"key": "a", "value": 3}])
     again = write(3, 3.2, "a")
     assert judge("watch-complete", *writes, again, dropped).measured.startswith(
-        "a = nothing was never told to client "
+        "a = nothing was never delivered to the watcher on client "
     )
 
 
@@ -114,8 +114,8 @@ def test_a_watcher_that_looks_again_and_again_in_vain_is_left_behind() -> None:
     verdict = judge("watch-complete", *WRITES, told(1, 2), *looks)
     assert verdict.result is Result.INCONCLUSIVE
     assert verdict.measured == (
-        "client 5, which watches, was not told of x = 3, though it looked 4 times after that was"
-        " written: it may lag, or have lost it"
+        "the watcher on client 5 did not receive x = 3, although it polled 4 times after that"
+        " write: it may lag, or the event may be lost"
     )
     assert judge("watch-complete", *WRITES, told(1, 2), *looks[:1]).result is Result.PASSED
     assert judge("watch-complete", *WRITES, told(1, 2), *looks, told(3, 4, at=60)).result is (
@@ -124,7 +124,7 @@ def test_a_watcher_that_looks_again_and_again_in_vain_is_left_behind() -> None:
     # One that was told nothing at all is behind with what was written after it began to look.
     early = [told(at=at, process=6) for at in (0, 30, 40, 50)]
     silent = judge("watch-complete", *WRITES, told(1, 2, 3, 4), *early)
-    assert silent.measured.startswith("client 6, which watches, was not told of x = 2")
+    assert silent.measured.startswith("the watcher on client 6 did not receive x = 2")
 
 
 @settings(max_examples=100, deadline=None)

@@ -36,10 +36,10 @@ def test_a_history_in_which_nothing_could_be_wrong_decides_nothing(play: Any, ho
     summary = play(f'{RUN}await s.expect(planc.history().{holds}("serializable"))')
     assert summary.verdict == "inconclusive"
     measured = summary.expectations[0].measured
-    assert "which proves nothing: no read of a transaction could have been older" in measured
+    assert "which is inconclusive: every older result of a read would also" in measured
 
 
 def test_a_weakness_that_does_not_show_although_it_would_have_is_a_failure(play: Any) -> None:
     summary = play(f'{RUN}await s.expect(planc.history().is_not("linearizable"))')
     assert summary.verdict == "failed"
-    assert "would have been noticed" in summary.expectations[0].measured
+    assert "would have been detected" in summary.expectations[0].measured

@@ -137,11 +137,11 @@ def test_steps_are_a_transaction_whatever_it_is_called(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("text", "why"),
     [
-        ("[{:type :invoke", "it was cut"),
+        ("[{:type :invoke", "it may be truncated"),
         ("[{:type :invoke :f}]", "no value"),
-        ("[{:type :start}]", "entry 1 is no operation"),
-        ("{:type :invoke :f :read} 3", "entry 2 is no operation"),
-        ("{:type :info :process :nemesis}", "there is no operation"),
+        ("[{:type :start}]", "entry 1 is not an operation"),
+        ("{:type :invoke :f :read} 3", "entry 2 is not an operation"),
+        ("{:type :info :process :nemesis}", "there is not an operation"),
     ],
 )
 def test_what_cannot_be_read_is_said(tmp_path: Path, text: str, why: str) -> None:

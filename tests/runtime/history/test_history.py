@@ -51,7 +51,7 @@ def test_an_operation_ends_once() -> None:
     history = History()
     operation = history.begin(unknown(1, "read", "x", at=0))
     history.end(operation)
-    with pytest.raises(ValueError, match="operation 0 has ended before"):
+    with pytest.raises(ValueError, match="operation 0 has already completed"):
         history.end(operation)
 
 

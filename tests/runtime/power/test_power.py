@@ -146,11 +146,11 @@ def test_every_property_tells_what_it_would_have_noticed(name: str) -> None:
     ("name", "made", "reason"),
     [
         ("linearizable", each(5, elsewhere), "nothing was read after it was written"),
-        ("serializable", each(5, rewritten), "no read of a transaction could have been older"),
+        ("serializable", each(5, rewritten), "every older result of a read would also"),
         ("mutually-exclusive", history(
             op(1, "acquire", "l", at=(0, 1)), op(1, "release", "l", at=(2, 3)),
             op(2, "acquire", "l", at=(4, 5)), op(2, "release", "l", at=(6, 7)),
-        ), "nobody asked for a lock while somebody else had it"),
+        ), "no client requested a lock while another held it"),
     ],
 )  # fmt: skip
 def test_a_green_that_could_not_have_been_red_is_inconclusive(
@@ -158,7 +158,7 @@ def test_a_green_that_could_not_have_been_red_is_inconclusive(
 ) -> None:
     verdict = green(name, made)
     assert verdict.result is Result.INCONCLUSIVE
-    assert f"which proves nothing: {reason}" in verdict.measured
+    assert f"which is inconclusive: {reason}" in verdict.measured
     assert "It takes" in verdict.measured
 
 
@@ -212,13 +212,13 @@ def test_a_model_that_allows_everything_proves_nothing() -> None:
     booked = [op(n, "book", n, at=(n, n + 0.5), value=str(n)) for n in range(8)]
     verdict = judged("linearizable", history(*booked), model=lambda state, operation: state)
     assert verdict.result is Result.INCONCLUSIVE
-    assert "its model allows every answer" in verdict.measured
+    assert "its model accepts every response" in verdict.measured
 
 
 def test_a_share_in_words_and_back_from_data() -> None:
     power = Power((Noticed("stale reads", 47, 50), Noticed("lost writes", 31, 50)))
     assert str(power) == (
-        "47 of 50 stale reads and 31 of 50 lost writes would have been noticed "
+        "47 of 50 stale reads and 31 of 50 lost writes would have been detected "
         "(95 % interval 69 % to 85 %)"
     )
     assert power_of({"power": power.data()}) == power

@@ -124,7 +124,7 @@ def test_wheel_buttons_and_keys_zoom_and_move(page: Any, found: Path) -> None:
     page.keyboard.press("ArrowRight")
     settle(page)
     assert plot.locator("canvas").screenshot() != closer
-    page.get_by_role("button", name="show all of it (0)").first.click()
+    page.get_by_role("button", name="show the whole run (0)").first.click()
     page.mouse.move(0, 0)
     plot.focus()
     settle(page)

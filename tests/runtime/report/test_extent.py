@@ -40,7 +40,7 @@ def test_other_plans_are_no_part_of_a_run(leave: Leave, reports: Path) -> None:
     assert [each["plan"] for each in summary(reports)["earlier"]] == ["shop/stock"]
     page = html.parse(str(reports / "index.html"))
     assert [each.text_content() for each in page.xpath("//h2[@class='earlier']")] == [
-        "Of earlier runs, and no part of this one"
+        "Results of earlier runs, not part of this one"
     ]
 
 

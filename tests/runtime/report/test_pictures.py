@@ -93,7 +93,7 @@ def test_a_stale_read_is_pointed_at_by_what_it_missed(page: Callable[..., Any]) 
     words = said(document)
     assert words["Expected"] == (
         "history is linearizable: every operation takes effect at one moment between its call"
-        " and its answer first.plan:34"
+        " and its response first.plan:34"
     )
     assert words["Measured"] == (
         "client 3 read x = 7 although client 2 had written x = 9, "

@@ -39,7 +39,7 @@ def test_ten_runs_are_ten_bars_and_a_line(leave: Leave, reports: Path) -> None:
     bars = document.xpath("//div[@class='trend']//rect/@class")
     assert bars.count("run failed") == 3
     assert bars.count("run passed") == 7
-    assert "7 of the last 10 runs green" in document.xpath("string(//div[@class='trend'])")
+    assert "7 of the last 10 runs passed" in document.xpath("string(//div[@class='trend'])")
     [line] = document.xpath("//div[@class='series']/div")
     assert line.xpath("string(span[@class='text'])") == "p99 latency < 1s"
     assert line.xpath("string(span[@class='last'])") == "190 ms"
@@ -114,14 +114,14 @@ def test_the_last_runs_are_set_against_those_before(leave: Leave, reports: Path)
     assert found["ratio"] == pytest.approx(2, abs=0.1)
     assert found["interval"][0] > 1.5
     page = html.parse(str(reports / "trends.html"))
-    assert "times those before" in page.xpath("string(//figure)")
+    assert "times the earlier ones" in page.xpath("string(//figure)")
     assert "p99 latency < 1s" in page.xpath("string(//figcaption)")
 
 
 def test_few_runs_tell_nothing_yet(leave: Leave, reports: Path) -> None:
     assert courses(leave, reports, [0.1, 0.2, 0.3])["interval"] is None
     page = html.parse(str(reports / "trends.html"))
-    assert "9 runs can be compared, 3 are there" in page.xpath("string(//figure)")
+    assert "a comparison needs 9 runs, and there are 3" in page.xpath("string(//figure)")
 
 
 def test_each_value_that_a_search_tried_has_a_way_of_its_own(leave: Leave, reports: Path) -> None:
@@ -160,4 +160,4 @@ def test_each_value_that_a_search_tried_has_a_way_of_its_own(leave: Leave, repor
 
 def test_a_run_that_was_skipped_is_not_called_green() -> None:
     runs = [Run(0, verdict, 1, 1, 1) for verdict in ("passed", "skipped")]
-    assert spark(Trend(runs)).words == "1 of the last 2 runs green, 1 skipped"
+    assert spark(Trend(runs)).words == "1 of the last 2 runs passed, 1 skipped"

@@ -1,4 +1,6 @@
-"""Linearizability (Herlihy and Wing, 1990), for registers, maps, sets, counters, queues, locks."""
+"""Linearizability checker (Herlihy and Wing, 1990) for registers, sets, counters, queues and
+locks.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What judging one object's calls came to: yes, no with its proof, or not known."""
+"""Result types for the check of one object: linearizable, violated or undecided."""
 
 from __future__ import annotations
 
@@ -10,18 +10,20 @@ from planc_runtime.checkers.linearizable.call import Call
 
 @dataclass(frozen=True, slots=True)
 class Orderable:
-    """There is an order of the calls that the model allows and real time permits."""
+    """The calls have a linearization: an order that both the model and real time allow."""
 
 
 @dataclass(frozen=True, slots=True)
 class Violation:
     reason: str
-    """One sentence; the calls it speaks of are in `calls`."""
+    """One sentence that explains why `calls` cannot be linearized."""
     calls: Sequence[Call]
     culprit: Call | None = None
-    """The one to point at; None: the one that ended last."""
+    """The call to highlight. None selects the call that completed last."""
     against: Call | None = None
-    """What speaks most plainly against it: a newer value that was acknowledged before."""
+    """The call that most directly contradicts the culprit, such as an earlier acknowledged
+    write.
+    """
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,9 +1,9 @@
-"""Which operation of a violation to point at, and what a person would say against it.
+"""Selection of the culprit operation in a counterexample, and a sentence that explains it.
 
-A violation is a set of operations that cannot all be true; logic blames none of them. People do.
-They trust what was acknowledged and doubt what was read: of the operations without which the
-others can be ordered they mean the read, and of several reads one that saw a value before it was
-written, or else the one that began last, when the others' answers had long been given.
+A counterexample is a set of operations that cannot all be correct, and logically none of them is
+more at fault than another. Readers, however, trust acknowledged writes and suspect reads. So among
+the operations whose removal makes the rest linearizable, the culprit is a read. Among several reads
+it is one that returned a value before it was written, or else the one that was invoked last.
 """
 
 from __future__ import annotations
@@ -21,13 +21,13 @@ from planc_runtime.checkers.words import action, duration, seconds, value_text
 from planc_runtime.history import Outcome
 
 MOST = 60
-"""Operations of a proof that are tried one by one; a longer one is a chain that nobody reads."""
+"""The largest counterexample in which each operation is tried as the culprit."""
 _STATES = 20_000
-"""For each of them."""
+"""The search budget for each candidate."""
 
 
 def blamed(model: Model, found: Violation, budget: Budget | None = None) -> Violation:
-    """Return the violation with the operation to point at and, of a register, the accusation."""
+    """Return the violation with its culprit and, for a register, the call that contradicts it."""
     culprit = found.culprit or to_blame(model, found.calls, budget)
     against = None
     if isinstance(model, Register) and culprit is not None and culprit.f == "read":
@@ -38,7 +38,7 @@ def blamed(model: Model, found: Violation, budget: Budget | None = None) -> Viol
 
 
 def to_blame(model: Model, calls: Sequence[Call], budget: Budget | None = None) -> Call | None:
-    """Return the operation without which the others can be ordered, a read if there is one."""
+    """Return a call whose removal makes the others linearizable, preferring a read."""
     budget = budget or Budget()
     certain = [call for call in calls if call.certain and not call.given]
     if not certain or len(calls) > MOST:
@@ -60,7 +60,7 @@ def to_blame(model: Model, calls: Sequence[Call], budget: Budget | None = None) 
 def _can_be_ordered_without(
     model: Model, calls: Sequence[Call], call: Call, budget: Budget
 ) -> bool:
-    """Say whether an order exists once nothing is claimed of one call."""
+    """Return whether the calls are linearizable once one call is made indeterminate."""
     rest = [weaken(each) if each is call else each for each in calls]
     if model.pure(call):
         rest = [each for each in calls if each is not call]
@@ -71,44 +71,44 @@ def _can_be_ordered_without(
 
 
 def weaken(call: Call) -> Call:
-    """Return the same call without the claim that it took effect or what it returned."""
+    """Return an indeterminate copy of a call: it may not have taken effect, and has no result."""
     forgotten = replace(call.operation, outcome=Outcome.UNKNOWN, value=None)
     return replace(call, operation=forgotten, certain=False, answered=False, end=NEVER, value=None)
 
 
 def held_twice(calls: Sequence[Call]) -> Violation | None:
-    """Return the violation of a lock that was given to two; None where it is another one."""
+    """Return the violation for a lock that was granted twice, or None if the calls show another."""
     shown = sorted((call for call in calls if call.answered), key=lambda call: call.end)
     if [call.f for call in shown] != ["acquire", "acquire"]:
         return None
     first, second = (call.operation for call in shown)
     lock = value_text(first.args[0]) if first.args else "the lock"
     reason = (
-        f"client {second.process} got {lock} by {seconds(shown[1].end[0])} s, although client"
-        f" {first.process} had it since {seconds(shown[0].end[0])} s at the latest"
+        f"client {second.process} acquired {lock} by {seconds(shown[1].end[0])} s, although "
+        f"client {first.process} had held it since {seconds(shown[0].end[0])} s at the latest"
     )
     return Violation(reason, shown, shown[1])
 
 
-# --- what a person would say ----------------------------------------------------------------------
+# --- explanations ---
 
 
 def accuse(read: Call, newer: Call) -> str:
-    """Say in one sentence what is wrong with a read of a register."""
+    """Explain in one sentence why a read of a register is invalid."""
     who = f"client {read.operation.process} {action(read.operation)}"
     other = f"client {newer.operation.process}"
     if read.end < newer.start:
         before = duration(newer.start[0] - read.end[0])
-        return f"{who}, answered {before} before {other} began to write it"
+        return f"{who}, which completed {before} before {other} began to write that value"
     if newer.given:
-        return f"{who} although{_key(newer) or ' it'} was {value_text(newer.args[0])} at first"
+        return f"{who} although{_key(newer) or ' it'} was initially {value_text(newer.args[0])}"
     before = duration(read.start[0] - newer.end[0])
     key = _key(newer)
     value = f"{key} =" if key else ""
     match newer.f:
         case "read":
             seen = f"{other} had already read the newer{value} {value_text(newer.value)}"
-            return f"{who} although {seen}, answered {before} before this read began"
+            return f"{who} although {seen}, which completed {before} before this read began"
         case "delete":
             done = f"deleted{key}"
         case "cas":
@@ -119,13 +119,13 @@ def accuse(read: Call, newer: Call) -> str:
 
 
 def _key(call: Call) -> str:
-    """Return " x" for a call on x; nothing where the register has no name."""
+    """Return " x" for a call on key x, or an empty string if the register has no key."""
     named = len(call.operation.args) > len(call.args)
     return f" {value_text(call.operation.args[0])}" if named else ""
 
 
 def _too_early(read: Call, calls: Iterable[Call]) -> Call | None:
-    """Return the first write of what a read saw, if it began only after the read had ended."""
+    """Return the first write of a read's value, if that write began after the read completed."""
     writers = _writers(read.value, calls)
     if read.f != "read" or read.value is None or not writers:
         return None
@@ -134,7 +134,7 @@ def _too_early(read: Call, calls: Iterable[Call]) -> Call | None:
 
 
 def _newer(read: Call, calls: Sequence[Call]) -> Call | None:
-    """Return what showed, before a read began, that the value which it saw was gone for good."""
+    """Return a call that proves that a read's value was overwritten before the read began."""
     proofs = [
         call
         for call in calls
@@ -148,10 +148,11 @@ def _newer(read: Call, calls: Sequence[Call]) -> Call | None:
 
 
 def _replaced(old: Hashable, by: Call, calls: Sequence[Call]) -> bool:
-    """Say whether a value came after another one, which therefore cannot come back.
+    """Return whether the value of `by` was written after `old`, so that `old` cannot reappear.
 
-    All writes of the old value ended before `by` began, or, where each of the two was written
-    once, somebody was done with the old value before somebody else met the new one.
+    This holds if all writes of the old value completed before `by` began. If each value was written
+    once, it also holds if some call on the old value completed before some call on the new one
+    began.
     """
     writers = _writers(old, calls)
     if all(call.end < by.start for call in writers):
@@ -169,5 +170,5 @@ def _writers(value: Hashable, calls: Iterable[Call]) -> list[Call]:
 
 
 def _value(call: Call) -> Hashable:
-    """Return what the register held when a call was done."""
+    """Return the register's value after a call."""
     return call.value if call.f == "read" else leaves(call)

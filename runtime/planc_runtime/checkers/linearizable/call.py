@@ -1,4 +1,4 @@
-"""An operation made ready for judging: canonical values, moments for times, certain or not."""
+"""An operation prepared for checking, with canonical values and totally ordered event times."""
 
 from __future__ import annotations
 
@@ -14,20 +14,22 @@ from planc_runtime.history.operation import Operation, Outcome
 class Call:
     operation: Operation
     f: str
-    """The model's own word for what it does."""
+    """The model's name for the operation."""
     args: tuple[Hashable, ...]
-    """Canonical, without the name of the object."""
+    """The canonical arguments, without the key."""
     value: Hashable
-    """What it returned, if that is known."""
+    """The result, if it is known."""
     answered: bool
-    """Whether that is known: if the call took effect, it returned `value`."""
+    """Whether the result is known: if the call took effect, it returned `value`."""
     certain: bool
-    """It took effect. False: it may have, or may at any later time, or never."""
+    """Whether the call took effect. An indeterminate call may take effect at any later time, or
+    never.
+    """
     start: Moment
     end: Moment
-    """When it had certainly taken effect; infinite if uncertain."""
+    """The time by which the call had taken effect. It is infinite for an indeterminate call."""
     given: bool = False
-    """No operation, but a part of what the object held at first, as if somebody had put it in."""
+    """Whether this is a synthetic call that sets up the object's initial state."""
 
 
 def make_call(operation: Operation, f: str, args: tuple[object, ...]) -> Call:

@@ -1,4 +1,4 @@
-"""All models by name, and which of them a history's operations call for."""
+"""Registry of the built-in models, and selection of a model from the names of operations."""
 
 from __future__ import annotations
 
@@ -25,9 +25,9 @@ MODELS["key-value"] = MODELS["register"]
 
 
 def choose_model(operations: Iterable[Operation]) -> Model | None:
-    """Return the model that knows the names of all operations; None if none does.
+    """Return the first model that defines all of the operations, or None.
 
-    What failed was attempted as well, and tells as much of what the object is meant to be.
+    Failed operations count too, because they show equally well what kind of object is under test.
     """
     spoken = list(operations)
     names = frozenset(operation.f for operation in spoken)

@@ -1,4 +1,6 @@
-"""`history is linearizable`: every object on its own, the fastest exact method first."""
+"""Entry point of `history is linearizable`, which checks each object with the fastest exact
+method.
+"""
 
 from __future__ import annotations
 
@@ -24,11 +26,12 @@ _WANTED = "linearizable"
 
 
 def linearizable(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
-    """Judge whether the operations can be put in one order that real time and the model allow.
+    """Check that the operations have a total order that both real time and the model allow.
 
-    Options: `model`, a name of MODELS or a function `(state, operation) -> state`; without it the
-    names of the operations choose. `initial`, what each object holds at first. Operations that
-    failed are left out; those of unknown outcome may have taken effect at any later time or never.
+    The option `model` is a name in MODELS or a function `(state, operation) -> state`. By default
+    the names of the operations select the model. The option `initial` is the initial state of each
+    object. Failed operations are ignored. An operation with an unknown outcome may take effect at
+    any time after its invocation, or never.
     """
     first = options.get("initial") is not None
     sound = Vouched(history) if first else vouched(history, options)
@@ -62,25 +65,27 @@ def linearizable(history: History, *, options: Mapping[str, Any], budget: Budget
     count = len(objects) + len(sound.counts)
     counted = f"{plural(certain, 'operation')} on {plural(count, noun)}"
     if undecided:
-        reason = f"not decided for {len(undecided)} of {counted}: {undecided[0]}"
+        reason = f"undecided for {len(undecided)} of {counted}: {undecided[0]}"
         return inconclusive(_WANTED, reason)
     untested = nothing_told(history, options)
     if untested:
-        told = f"{counted} can be ordered in any case"
+        told = f"{counted} can be ordered trivially"
         return inconclusive(_WANTED, f"{untested}: {told}", **{UNTESTED: told})
     data = {"objects": count, "states": budget.spent}
     return passed(_WANTED, f"{counted} can be ordered", checked=certain, **data)
 
 
 def _nothing_certain(history: History) -> Verdict:
-    """Say why there is nothing to order: what did succeed may only have shown what was there."""
+    """Return the inconclusive verdict for a history in which no acknowledged operation can be
+    checked.
+    """
     if any(operation.outcome is Outcome.OK for operation in history):
         return inconclusive(_WANTED, UNCHANGED, **{UNTESTED: True})
     return inconclusive(_WANTED, "no operation succeeded, so there is nothing to order")
 
 
 def judge_object(model: Model, calls: list[Call], budget: Budget) -> Answer:
-    """Judge the calls of one object, with the smallest evidence if they cannot be ordered."""
+    """Check the calls of one object. A violation comes with a minimal counterexample."""
     quick = judge_quickly(model, calls, budget)
     if quick is not None:
         return quick

@@ -1,4 +1,4 @@
-"""Models of what holds more than one value, or none: sets, lists, counters, queues, locks."""
+"""Sequential models of sets, lists, strings, counters, queues, stacks and locks."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from planc_runtime.history.operation import Operation
 
 
 class Set(NamedModel):
-    """Elements: add, remove, contains, and read, which returns them all."""
+    """A set with add, remove, contains, and a read that returns all elements."""
 
     name = "set"
     initial: Hashable = frozenset()
@@ -37,7 +37,7 @@ class Set(NamedModel):
                 return state if same else ILLEGAL
 
     def useful(self, calls: Sequence[Call]) -> Sequence[Call]:
-        """Drop uncertain adds of what nobody saw inside, and removes of what nobody missed."""
+        """Drop indeterminate adds of elements never seen, and removes of elements never missed."""
         reads = [elements(call.value) for call in calls if call.f == "read"]
         looks = [call for call in calls if call.f == "contains"]
         held = frozenset[Hashable]().union(*reads)
@@ -51,18 +51,20 @@ class Set(NamedModel):
 
 
 class Element(Set):
-    """One element of a set that is never read whole."""
+    """One element of a set that is never read as a whole."""
 
     bounded = True
 
 
 def elements(value: Hashable) -> frozenset[Hashable]:
-    """Return the elements of a set as a client may have returned it: any collection, or nothing."""
+    """Return the elements of a collection that a client returned. Any other value is the empty
+    set.
+    """
     return frozenset(value) if isinstance(value, (tuple, frozenset)) else frozenset()
 
 
 def repeated(value: Hashable) -> list[Hashable]:
-    """Return what stands more than once in what a client returned as a set."""
+    """Return the elements that occur more than once in a set that a client returned."""
     if not isinstance(value, tuple) or len(value) == len(frozenset(value)):
         return []
     seen: set[Hashable] = set()
@@ -75,7 +77,7 @@ def repeated(value: Hashable) -> list[Hashable]:
 
 
 class List(NamedModel):
-    """A log: append, and read, which returns all of it in order."""
+    """An append-only list with a read that returns all elements in order."""
 
     name = "list"
     initial: Hashable = ()
@@ -92,7 +94,7 @@ class List(NamedModel):
         return state if state == listed(call) else ILLEGAL
 
     def useful(self, calls: Sequence[Call]) -> Sequence[Call]:
-        """Drop uncertain appends of what nobody saw inside."""
+        """Drop indeterminate appends of elements that no read returned."""
         seen = {element for call in calls if call.f == "read" for element in listed(call)}
         return [call for call in calls if call.certain or call.args[0] in seen]
 
@@ -102,7 +104,7 @@ def listed(read: Call) -> tuple[Hashable, ...]:
 
 
 class Text(NamedModel):
-    """A text that is written, appended to and read; one that was never written is empty."""
+    """A string that is written, appended to and read. Its initial value is the empty string."""
 
     name = "text"
     initial: Hashable = ""
@@ -130,7 +132,7 @@ class Text(NamedModel):
                 return state + _text(call.args[0])
 
     def useful(self, calls: Sequence[Call]) -> Sequence[Call]:
-        """Drop uncertain changes that no read shows anything of."""
+        """Drop indeterminate changes that appear in no read."""
         seen = {_text(call.value) for call in calls if call.f == "read"}
         return [
             call
@@ -145,9 +147,9 @@ def _text(value: Hashable) -> str:
 
 
 class Counter(NamedModel):
-    """A number: increment and decrement by one or by an amount, and read.
+    """A counter with read, and with increment and decrement by one or by a given amount.
 
-    An increment that returns a number returns the sum after it, as Redis does.
+    If an increment returns a number, that number is the new value, as in Redis.
     """
 
     name = "counter"
@@ -177,7 +179,7 @@ class Counter(NamedModel):
 
 
 def number(value: Hashable) -> float:
-    """Return a canonical value as a number; nothing is zero, and what is no number is NaN."""
+    """Convert a canonical value to a number. None is zero, and a non-numeric value is NaN."""
     if value is None:
         return 0
     try:
@@ -191,7 +193,7 @@ def number(value: Hashable) -> float:
 
 
 class Queue(NamedModel):
-    """First in, first out: enqueue, dequeue, where a dequeue of nothing found it empty."""
+    """A FIFO queue. A dequeue that returns None found the queue empty."""
 
     name = "queue"
     initial: Hashable = ()
@@ -212,7 +214,7 @@ class Queue(NamedModel):
 
 
 class Stack(NamedModel):
-    """Last in, first out: push, pop, where a pop of nothing found it empty."""
+    """A LIFO stack. A pop that returns None found the stack empty."""
 
     name = "stack"
     initial: Hashable = ()
@@ -233,7 +235,7 @@ class Stack(NamedModel):
 
 
 class Lock(NamedModel):
-    """Mutual exclusion: acquire and release, by the calling process or by a named owner."""
+    """A mutex that the calling process, or a named owner, acquires and releases."""
 
     name = "lock"
     initial: Hashable = None

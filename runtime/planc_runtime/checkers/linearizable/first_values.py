@@ -1,7 +1,8 @@
-"""What an object held before anybody did anything, as operations that put it there.
+"""Initial object states, expressed as synthetic operations.
 
-A register that begins at 0 is one to which 0 was written before all time. So every method judges
-first values without knowing of them; evidence leaves these operations out.
+A register that starts at 0 is treated as one to which 0 was written before the history began. Every
+algorithm therefore supports initial values without special cases. Counterexamples omit the
+synthetic operations.
 """
 
 from __future__ import annotations
@@ -18,24 +19,30 @@ from planc_runtime.checkers.values import canonical
 from planc_runtime.history import Operation, Outcome
 
 _PUTS = {"set": "add", "list": "append", "queue": "enqueue", "stack": "push"}
-"""What puts one thing into what holds several."""
+"""The operation that inserts one element into each kind of collection."""
 _SETS = {"register": "write", "text": "write", "counter": "increment"}
 
 
 def refusal(model: Model, first: Any) -> str:
-    """Return why an object of this kind cannot begin so; empty if it can."""
+    """Return why `first` is not a valid initial state for the model, or an empty string."""
     if model.name in _PUTS:
         wrong = not isinstance(first, (list, tuple, set, frozenset))
-        return f"a {model.name} begins with a list of what is in it, not with {first!r}" * wrong
+        return (
+            f"the initial value of a {model.name} must be a list of its elements, not {first!r}"
+        ) * wrong
     if model.name == "counter":
-        return f"a counter begins with a number, not with {first!r}" * isnan(
+        return f"the initial value of a counter must be a number, not {first!r}" * isnan(
             number(canonical(first))
         )
-    return "" if model.name in _SETS else f"a {model.name} takes no first value: it begins free"
+    return (
+        ""
+        if model.name in _SETS
+        else (f"a {model.name} takes no initial value: it starts unlocked")
+    )
 
 
 def given(model: Model, calls: Sequence[Call], first: Any) -> list[Call]:
-    """Return the calls that give the object of some calls what it holds at first."""
+    """Return the synthetic calls that set the initial state of the object that `calls` act on."""
     operation = calls[0].operation
     named = operation.args[:1] if len(operation.args) > len(calls[0].args) else ()
     if model.name == "counter" and not named:
@@ -60,5 +67,5 @@ def _calls(model: Model, named: tuple[Hashable, ...], first: Any) -> Iterator[Ca
             ended=2 * place + 1,
         )
         known = model.call(operation)
-        assert known is not None, "a model knows its own verbs"
+        assert known is not None, "a model defines its own verbs"
         yield replace(known[1], given=True)

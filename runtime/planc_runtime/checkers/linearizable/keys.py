@@ -1,4 +1,4 @@
-"""Which object an operation acts on, told without a model."""
+"""Model-independent extraction of the key that an operation acts on."""
 
 from __future__ import annotations
 
@@ -13,11 +13,13 @@ _VALUES = {
     for verb in VERBS.values()
     if "key" in verb.roles and "target" not in verb.roles
 }
-"""How many values an operation on one key takes; the key comes before them, if there is one."""
+"""The number of value arguments of each single-key operation. An optional key precedes them."""
 
 
 def key_of(operation: Operation) -> Hashable:
-    """Return the key as a text; None where there is none, or several, or nobody knows."""
+    """Return the key as a string, or None if the operation has no key, several, or an unknown
+    one.
+    """
     means = operation.means
     if means is not None:
         several = means.key is None or "target" in means.roles

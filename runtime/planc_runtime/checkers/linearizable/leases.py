@@ -1,13 +1,13 @@
-"""A lock that ends by itself: acquire(lock, owner, ttl), renew, release.
+"""Sequential model of a lease: a lock with `acquire(lock, owner, ttl)`, renew and release.
 
-Time is part of what a lease means, so that the state knows the moments of what was ordered: always
-the earliest that are possible. Whoever got a lease at t has it until t + ttl, no matter how late
-the answer came; the next owner may get it from then on. Earlier moments never forbid what later
-ones allow, so that no others have to be tried.
+Time is part of a lease's semantics, so the state records when the linearized calls took effect,
+always at the earliest possible time. An owner that acquires a lease at t holds it until t + ttl,
+however late the response arrives, and the next owner may acquire it from then on. An earlier time
+never forbids what a later one allows, so no other times need to be tried.
 
-Judged is what a lease promises: nobody gets it while somebody else has it, and nobody renews what
-he has not. A release by one who has it no more releases nothing, and is as good as refused; so is a
-refusal while nobody has it, for a service may be slow to notice that a lease is over.
+The model checks two safety properties: no owner acquires a lease that another holds, and no owner
+renews a lease that it does not hold. A release by a former owner has no effect. A refusal while the
+lease is free is valid, because a service may be slow to notice that a lease has expired.
 """
 
 from __future__ import annotations
@@ -24,15 +24,15 @@ from planc_runtime.checkers.values import canonical
 from planc_runtime.history.operation import Operation
 
 _ARGUMENTS = 3
-"""The lock, its owner, the time to live in seconds."""
+"""The lock, the owner, and the time to live in seconds."""
 
 
 class Lease(NamedModel):
-    """Mutual exclusion for a time; without a time to live, until it is released."""
+    """A lock that expires. Without a time to live, it is held until it is released."""
 
     name = "lease"
     initial: Hashable = (None, -inf, -inf)
-    """The owner or None, until when, and the moment of what was ordered last."""
+    """The owner or None, the expiry time, and the time of the last linearized call."""
     verbs: ClassVar = {
         "acquire": Verb("acquire", 0),
         "renew": Verb("renew", 0),
@@ -49,7 +49,7 @@ class Lease(NamedModel):
         lock, owner, ttl = (*operation.args, None, None, None)[:_ARGUMENTS]
         if len(operation.args) < _ARGUMENTS - 1:
             owner = operation.process
-        # To a search calls with the same arguments are the same; these differ by their time.
+        # The search treats calls with equal arguments as equal, so the times become arguments.
         call = make_call(operation, verb.f, (owner,))
         lasts = inf if ttl is None else number(canonical(ttl))
         moments = (inf if isnan(lasts) else lasts, call.start[0], call.end[0])
@@ -73,12 +73,12 @@ class Lease(NamedModel):
             after = (owner, max(until, now + lasts), now)
         else:
             after = (None, -inf, now) if owner == asked else (owner, until, now)
-        # It took effect before it was answered, if it was.
+        # A call that got a response must take effect before that response.
         return after if now <= end or not call.answered else ILLEGAL
 
 
 def is_lease(operation: Operation) -> bool:
-    """Say whether an operation speaks of how long a lock lasts."""
+    """Return whether an operation sets or extends the time to live of a lock."""
     return operation.f in ("renew", "keepalive", "keep_alive") or (
         operation.f == "acquire" and len(operation.args) == _ARGUMENTS
     )

@@ -1,9 +1,12 @@
-"""From a violated history to the few operations that prove it.
+"""Shrinking of a non-linearizable history to a minimal counterexample.
 
-Only reductions that keep a lawful history lawful are made, so that what is left still proves the
-violation of the whole: calls that began after the failing one returned are cut off; pure calls are
-left out; a register's write is left out once no remaining call saw its value; of any other call
-the claim that it happened is dropped, so that it may have, at any time, or not.
+Every reduction keeps a valid history valid, so the result still proves that the whole history is
+invalid. There are four reductions:
+
+- Calls invoked after the failing call completed are cut off.
+- Read-only calls are removed.
+- A register write is removed once no remaining call observed its value.
+- Any other call is made indeterminate, so that it may take effect at any time or never.
 """
 
 from __future__ import annotations
@@ -23,22 +26,21 @@ from planc_runtime.checkers.order import NEVER
 from planc_runtime.checkers.words import action, seconds
 
 _STATES = 300_000
-"""For all trials together: evidence should be small, but not at any price."""
+"""The state budget for all shrinking trials together."""
 _SHARE = 8
-"""Which part of what is left one trial may spend."""
+"""One trial may spend the remaining budget divided by this number."""
 _LONG = 200
-"""Calls that are too many to go through one by one, or to be shown."""
+"""The number of calls above which a history is too long to shrink call by call, or to display."""
 
 
 def violation_of(
     model: Model, calls: Sequence[Call], stuck: Stuck, budget: Budget | None = None
 ) -> Violation:
-    """Return what shows best why a search got stuck; in what is left of the budget's time.
+    """Return the clearest counterexample for a failed search, within the remaining time budget.
 
-    Of a lock, and of a register that many operations went before, the last ones show it by
-    themselves, whatever it held at first. Earlier writes of the values in question are shown as
-    well if they are few: what is left then holds even of a reader who doubts that the rest of the
-    history came to an end.
+    For a lock, or for a register with a long history, the last few calls are invalid from any
+    starting state. Earlier writes of the values involved are included if there are few of them. The
+    counterexample then holds without any assumption about the omitted calls.
     """
     budget = budget or Budget()
     lock = isinstance(model, (Lock, Lease))
@@ -54,12 +56,12 @@ def violation_of(
     if len(whole) <= _LONG:
         return smallest_violation(model, whole, last, budget)
     since = min(call.start for call in kept if call.certain)
-    given = f", whatever it held at {seconds(since[0])} s"
+    given = f", whatever the state was at {seconds(since[0])} s"
     return _explained(stuck.model, kept, budget, given)
 
 
 def _with_writers(calls: Sequence[Call], kept: Sequence[Call], last: Call) -> list[Call]:
-    """Return some calls of a register with all earlier ones that may have left what they saw."""
+    """Return `kept` and all earlier register calls that may have written the values it observed."""
     shown = {id(call.operation) for call in kept}
     begun = [call for call in calls if call.start <= last.end]
     while True:
@@ -74,24 +76,27 @@ def _with_writers(calls: Sequence[Call], kept: Sequence[Call], last: Call) -> li
 def smallest_violation(
     model: Model, calls: Sequence[Call], stuck: Call, budget: Budget | None = None
 ) -> Violation:
-    """Return a violation none of whose calls can be spared, as far as trying is affordable."""
+    """Return a violation from which no call can be removed, as far as the budget allows."""
     budget = budget or Budget()
     return _explained(model, spare(model, cut_after(model, calls, stuck), budget), budget)
 
 
 def _explained(model: Model, kept: Sequence[Call], budget: Budget, given: str = "") -> Violation:
     culprit = to_blame(model, kept, budget)
-    assert culprit is not None, "a history without a certain call can be ordered"
+    assert culprit is not None, "a history with only indeterminate calls is linearizable"
     who = f"client {culprit.operation.process} {action(culprit.operation)}"
-    reason = f"no order of the others allows that {who} by {seconds(culprit.end[0])} s{given}"
+    reason = (
+        f"no order of the other operations explains that {who} by {seconds(culprit.end[0])} "
+        f"s{given}"
+    )
     proof = [call for call in kept if call.answered or isinstance(model, Register)]
     return blamed(model, Violation(reason, proof, culprit), budget)
 
 
 def spare(model: Model, kept: list[Call], budget: Budget | None = None) -> list[Call]:
-    """Drop ever smaller chunks of a violated history as long as a violation remains.
+    """Remove ever smaller chunks of an invalid history while it stays invalid.
 
-    What is left when the budget is used up is a violation as well, only not the smallest.
+    If the budget runs out, the result is still a counterexample, but it may not be minimal.
     """
     try:
         for lesser in _reductions(model, kept, (budget or Budget()).aside(_STATES)):
@@ -102,7 +107,7 @@ def spare(model: Model, kept: list[Call], budget: Budget | None = None) -> list[
 
 
 def _reductions(model: Model, kept: list[Call], budget: Budget) -> Iterator[list[Call]]:
-    """Yield ever lesser parts of a violated history that are violated as well."""
+    """Yield successively smaller subsets of an invalid history that are still invalid."""
     chunk = max(1, len(kept) // 2)
     while True:
         reduced = False
@@ -121,7 +126,9 @@ def _reductions(model: Model, kept: list[Call], budget: Budget) -> Iterator[list
 
 
 def _violated(model: Model, calls: Sequence[Call], budget: Budget) -> bool:
-    """Say whether there is surely no order; raises OutOfBudget when other trials are in vain."""
+    """Return whether the calls are provably invalid. Raises OutOfBudget when shrinking must
+    stop.
+    """
     budget.look_at_clock()
     trial = budget.part((budget.states - budget.spent) // _SHARE)
     try:
@@ -133,7 +140,9 @@ def _violated(model: Model, calls: Sequence[Call], budget: Budget) -> bool:
 
 
 def cut_after(model: Model, calls: Sequence[Call], stuck: Call) -> list[Call]:
-    """Return what began before a call returned; calls still open at that moment are uncertain."""
+    """Return the calls invoked before `stuck` completed. Those still pending become
+    indeterminate.
+    """
     begun = [call for call in calls if call.start <= stuck.end]
     return [
         call if call.end <= stuck.end else replace(call, certain=False, end=NEVER)
@@ -143,7 +152,7 @@ def cut_after(model: Model, calls: Sequence[Call], stuck: Call) -> list[Call]:
 
 
 def _without(model: Model, kept: Sequence[Call], dropped: Sequence[Call]) -> list[Call] | None:
-    """Return the history without some of its calls, or None if that cannot be justified."""
+    """Return the history without some calls, or None if that reduction would be unsound."""
     gone = {id(call) for call in dropped}
     if isinstance(model, Register):
         return _without_unseen(kept, gone)
@@ -157,10 +166,9 @@ def _without(model: Model, kept: Sequence[Call], dropped: Sequence[Call]) -> lis
 
 
 def _without_unseen(kept: Sequence[Call], gone: set[int]) -> list[Call] | None:
-    """Leave out the reads and, of the writes, those whose value no remaining call saw.
+    """Remove the given reads, and those given writes whose value no remaining call observed.
 
-    A cas that was refused saw that the value was another one: while one remains, every write may
-    be what it saw.
+    A failed cas observed some other value. While one remains, every write must stay.
     """
     while True:
         rest = [call for call in kept if id(call) not in gone]
@@ -177,7 +185,7 @@ def _without_unseen(kept: Sequence[Call], gone: set[int]) -> list[Call] | None:
 
 
 def _seen(calls: Sequence[Call]) -> set[Hashable] | None:
-    """Return the values that some call saw; None if it may have been any."""
+    """Return the values that the calls observed, or None if a call may have observed any value."""
     if any(refused(call) for call in calls):
         return None
     seen = {call.value for call in calls if call.f == "read" and call.certain}

@@ -1,9 +1,13 @@
-"""What the objects under test are meant to do, one call at a time: sequential specifications.
+"""Sequential specifications (models) of the objects under test: the protocol, registers and custom
+models.
 
-A model is a pure function from a state and a call to the next state. It is chosen by the names of
-the operations, which carry meaning: read write cas delete (a register, or a map of them), add
-remove contains (a set), append (a list), increment (a counter), enqueue dequeue (a queue), acquire
-release (a lock; with a time to live, or renew, a lease).
+A model is a pure function from a state and a call to the next state. The names of the operations
+select it:
+
+- read, write, cas and delete select a register, or a map of registers.
+- add, remove and contains select a set, and append selects a list.
+- increment selects a counter, and enqueue and dequeue select a queue.
+- acquire and release select a lock. With a time to live or renew, they select a lease.
 """
 
 from __future__ import annotations
@@ -22,41 +26,43 @@ class _Illegal:
 
 
 ILLEGAL: Final = _Illegal()
-"""Returned by a step: the call cannot have happened in that state."""
+"""The result of `step` for a call that is invalid in the given state."""
 
 
 class Model(Protocol):
     name: str
     initial: Hashable
     bounded: bool
-    """Whether repeating calls for ever leads to no more than so many states."""
+    """Whether a finite set of calls, repeated indefinitely, reaches only finitely many states."""
 
     def call(self, operation: Operation) -> tuple[Hashable, Call] | None:
-        """Return the object that it acts on and the call, or None if the model knows no such one.
+        """Return the key of the object and the call, or None if the model has no such operation.
 
-        Objects are judged apart from each other: linearizability is local.
+        Linearizability is a local property, so each object is checked separately.
         """
 
     def pure(self, call: Call) -> bool:
-        """Say whether the call never changes the state: it may then be left out of a history."""
+        """Return whether the call is read-only, which allows removing it from a history."""
 
     def step(self, state: Any, call: Call) -> Any:
         """Return the state after the call, or ILLEGAL. States are hashable and never modified."""
 
     def useful(self, calls: Sequence[Call]) -> Sequence[Call]:
-        """Drop uncertain calls that cannot help: that nobody can have seen the effect of."""
+        """Drop indeterminate calls whose effect no other call can have observed."""
 
 
 @dataclass(frozen=True, slots=True)
 class Verb:
     f: str
-    """The model's word for it."""
+    """The model's name for the operation."""
     arguments: int
-    """How many it takes; one more than these is the name of the object, which comes first."""
+    """The number of value arguments. One additional first argument is the key."""
 
 
 class NamedModel:
-    """What all built-in models share: verbs by name, the object's name as first argument."""
+    """Base of the built-in models, which look up verbs by name and take the key as first
+    argument.
+    """
 
     name: str
     initial: Hashable
@@ -80,9 +86,9 @@ class NamedModel:
 
 
 class Register(NamedModel):
-    """One value: read, write, compare-and-set, delete. The value of nothing is None.
+    """A register with read, write, compare-and-set and delete. An empty register holds None.
 
-    A cas that answered with false is one that found another value; it must have been there.
+    A cas that returned false must have observed a value other than the expected one.
     """
 
     name = "register"
@@ -125,7 +131,7 @@ class Register(NamedModel):
 
 
 def refused(call: Call) -> bool:
-    """Say whether a cas answered that the value was another one."""
+    """Return whether the call is a cas that reported a mismatch."""
     return call.f == "cas" and call.answered and call.value == "false"
 
 
@@ -135,11 +141,13 @@ def leaves(call: Call) -> Hashable:
 
 
 class ModelFailed(Exception):
-    """A user's model raised, or returned what cannot be a state."""
+    """A custom model raised an exception or returned an unhashable state."""
 
 
 def frozen(value: Any) -> Hashable:
-    """Return a value as a state: lists as tuples, records as tuples of pairs."""
+    """Convert a value to a hashable state: lists become tuples, and records become tuples of
+    pairs.
+    """
     match value:
         case list() | tuple():
             return tuple(map(frozen, value))
@@ -151,11 +159,11 @@ def frozen(value: Any) -> Hashable:
 
 
 class Custom:
-    """A user's model: a pure function `(state, operation) -> state`.
+    """A model defined in user code as a pure function `(state, operation) -> state`.
 
-    States must be hashable. It returns NotImplemented when the operation cannot have happened in
-    that state. An operation of unknown outcome reaches the function with `value` None. Where every
-    operation names a key, each key is an object of its own.
+    States must be hashable. The function returns NotImplemented if the operation is invalid in that
+    state. It receives an operation with an unknown outcome with `value` set to None. If every
+    operation has a key, each key is a separate object.
     """
 
     name = "custom"

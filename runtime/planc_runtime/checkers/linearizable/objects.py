@@ -1,4 +1,4 @@
-"""A history cut into objects, each with the model that judges it."""
+"""Partitioning of a history into independent objects, each with its model."""
 
 from __future__ import annotations
 
@@ -22,12 +22,13 @@ Objects = dict[Hashable, tuple[Model, list[Call]]]
 def sort_into_objects(
     history: History, options: Mapping[str, Any], chosen: Iterable[Operation] | None = None
 ) -> Objects | str:
-    """Return the calls of each object with its model, or why that cannot be done.
+    """Return the model and the calls of each object, or an error message.
 
-    Options: `model`, a name of MODELS or a function; `initial`, what each object holds at first.
-    Without a model the names of all operations choose, failed ones included: of the whole history,
-    or where no model knows them all, of each workload's. `chosen`: those to judge, if not all.
-    Calls that can say nothing are left out: those that failed, and pure ones of unknown outcome.
+    The option `model` is a name in MODELS or a function, and `initial` is each object's initial
+    state. Without a model, the names of all operations select one, including failed operations. If
+    no model fits the whole history, one is selected per workload. `chosen` restricts the check to
+    some operations. Failed calls and indeterminate read-only calls constrain nothing and are
+    dropped.
     """
     choose = _chooser(history.operations, options)
     if isinstance(choose, str):
@@ -41,8 +42,8 @@ def sort_into_objects(
         if model is None or known is None:
             called = f"{operation.f}{written(operation.args)}"
             return (
-                f"nobody said what {called} does: let the client say so, as in"
-                f" `{operation.f}(...) as write`, or name a model of your own"
+                f"the meaning of {called} is unknown: declare it in the client, as in "
+                f"`{operation.f}(...) as write`, or name a custom model"
             )
         name, call = known
         if call.certain or not model.pure(call):
@@ -59,7 +60,7 @@ def sort_into_objects(
 
 
 def _parts(objects: Objects) -> Iterator[tuple[Hashable, tuple[Model, list[Call]]]]:
-    """Yield sets that are never read whole element by element: each is an object of its own."""
+    """Yield the objects, splitting a set that is never read as a whole into one per element."""
     for name, (model, calls) in objects.items():
         if not isinstance(model, Set) or any(call.f == "read" for call in calls):
             yield name, (model, calls)
@@ -82,7 +83,11 @@ def _chooser(
     if wanted is not None:
         named = MODELS.get(str(wanted))
         known = ", ".join(sorted(MODELS))
-        return (lambda _: named) if named else f"there is no model {wanted!r}; there are {known}"
+        return (
+            (lambda _: named)
+            if named
+            else (f"there is no model {wanted!r}; the models are {known}")
+        )
     possible = [operation for operation in operations if operation.outcome is not Outcome.FAIL]
     model = choose_model(operations) or choose_model(possible)
     if model is not None:
@@ -91,7 +96,9 @@ def _chooser(
 
 
 def _keys(operations: Iterable[Operation]) -> Callable[[Operation], Hashable]:
-    """Return what names the object of an operation to a user's model: nothing, if there is one."""
+    """Return the key function for a custom model. If any operation has no key, there is one
+    object.
+    """
     if any(key_of(operation) is None for operation in operations):
         return lambda _: None
     return key_of

@@ -1,9 +1,8 @@
-"""Can anything that was answered contradict anything that was done?
+"""Detection of vacuous histories, which are linearizable whatever the system did.
 
-A history of writes alone can be ordered whatever the system did with them, and so can reads of what
-nobody ever wrote. To pass such a history would be to say yes to a question that was not put. Nor
-does it show anything wrong: where no change was acknowledged, a value that nobody wrote is what was
-there before.
+A history of only writes is always linearizable, and so are reads of keys that were never written.
+Such a history must not pass, because it tested nothing. It must not fail either: if no write was
+acknowledged, a value that no client wrote may be the initial state.
 """
 
 from __future__ import annotations
@@ -16,28 +15,29 @@ from planc_runtime.checkers.order import NEVER, Moment, changed_nothing, complet
 from planc_runtime.checkers.values import canonical
 from planc_runtime.history import History, Operation, Outcome
 
-UNCHANGED = "no change was acknowledged, so there was nothing that had to be seen"
+UNCHANGED = "no write was acknowledged, so no read had to observe one"
 _SAYS_NOTHING = frozenset(
     {"write", "put", "set", "delete", "add", "remove", "append", "enqueue", "push"}
 )
-"""Operations whose answer is alike in every state; other answers are looked at by the models."""
+"""Operations whose result is the same in every state."""
 _COUNTS = frozenset({"increment", "decrement"})
 _TAKES = frozenset({"dequeue", "pop"})
-"""Operations that change nothing where they find nothing."""
+"""Operations that change nothing when they return None."""
 _CHANGES_NOTHING = frozenset({"read", "get", "final_read", "contains"})
 
 
 def nothing_told(history: History, options: Mapping[str, Any]) -> str:
-    """Return why no order of a history could be impossible; empty where one could.
+    """Return why the history is vacuous, or an empty string if it could have been invalid.
 
-    What a user's own model makes of an operation is not known, so that there every one counts. With
-    a first value reads alone can be wrong. What was seen counts, whoever acknowledged it and when.
+    With a custom model every operation counts, because its semantics are unknown. With an initial
+    value, reads alone can be invalid. An observed value counts whether or not its write was
+    acknowledged.
     """
     if callable(options.get("model")):
         return ""
     told, known = False, options.get("initial") is not None
     changed: dict[Hashable, Moment] = {}
-    """When the first change of each object was over."""
+    """The earliest completion of a write to each object."""
     for operation in history:
         if operation.outcome is not Outcome.OK:
             continue
@@ -49,16 +49,16 @@ def nothing_told(history: History, options: Mapping[str, Any]) -> str:
             key, over = key_of(operation), completion(operation)
             changed[key] = min(over, changed.get(key, over))
     if not told:
-        return "no operation was answered with anything that depends on another one"
+        return "no operation returned a result that depends on another operation"
     if _seen(history):
         return ""
     if not changed:
         return UNCHANGED
-    return "no operation was answered after a change of the same object"
+    return "no operation returned a result after a write to the same object"
 
 
 def _seen(history: History) -> bool:
-    """Say whether anything that somebody put somewhere was seen there."""
+    """Return whether any operation observed a value that a client wrote to the same object."""
     put = {
         (key_of(o), canonical(o.args[-1]))
         for o in history
@@ -71,10 +71,10 @@ def _seen(history: History) -> bool:
 def unproven(
     history: History, rest: Iterable[Operation], options: Mapping[str, Any]
 ) -> Iterator[Operation]:
-    """Yield operations but for those that can only be held against a store that changed something.
+    """Yield the operations, except reads that may have observed an unknown initial state.
 
-    Where no change was acknowledged, these are all that show what nobody tried to put there; unless
-    somebody said what was there.
+    If no write was acknowledged and no initial value is declared, those are the reads that return a
+    value that no client tried to write.
     """
     told = callable(options.get("model")) or options.get("initial") is not None
     if told or any(o.outcome is Outcome.OK and _changes(o) for o in history):
@@ -92,7 +92,7 @@ def unproven(
 
 
 def _shows(operation: Operation) -> frozenset[Hashable]:
-    """Return the values that an answer says are there."""
+    """Return the values that a result shows to be present."""
     found = canonical(operation.value)
     if operation.f == "contains":
         shown = operation.args and found == "true"

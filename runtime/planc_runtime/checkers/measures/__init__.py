@@ -1,4 +1,4 @@
-"""Numbers over a history and a window of it, by the names that plans use for them."""
+"""Performance measures over a window of a history, selected by their plan names."""
 
 from __future__ import annotations
 
@@ -136,7 +136,7 @@ def counted(name: str, operations: Iterable[Operation], of: str | None) -> list[
 def sampled(
     name: str, operations: list[Operation], timeline: Timeline, window: Window
 ) -> tuple[Sequence[Operation], str]:
-    """Return the samples of a measure in a window, and a note on what was left out."""
+    """Return the operations that a measure samples in a window, and a note on the excluded ones."""
     chosen = without_recent(timeline.select(History(operations), window).operations, timeline.end)
     if name == "latency":
         reached = without_refused_connections(chosen, operations, timeline)

@@ -1,4 +1,4 @@
-"""A measure block by block: what a comparison looks at instead of one number."""
+"""Evaluation of a measure per block of time, which gives the samples for a baseline comparison."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def better_when(name: str, unit: str) -> str | None:
 
 @dataclass(frozen=True, slots=True)
 class Part:
-    """The operations of one window, and the spans of time that it covers."""
+    """The operations of one window, and the time spans that it covers."""
 
     operations: Sequence[Operation]
     spans: Intervals
@@ -49,7 +49,7 @@ class Part:
 
 
 def least_operations(name: str, stat: str | None) -> int:
-    """Return how many operations a block must hold for the measure to mean anything."""
+    """Return the minimum number of operations per block for a meaningful value."""
     if name in ("latency", "send lag"):
         return least_samples(stat or ("mean" if name == "latency" else "p99"))
     return 1
@@ -66,9 +66,10 @@ def intervals(name: str, stat: str | None, part: Part, length: float) -> list[Bo
 
 
 def _blocks(name: str, stat: str | None, part: Part, length: float) -> Iterator[Measurement]:
-    """Measure each whole block; blocks lie within the spans, and what is left over is left out.
+    """Measure each whole block within the spans. A partial block at the end of a span is dropped.
 
-    An operation belongs to the block that it was due in; a rate counts those that completed in it.
+    An operation belongs to the block of its intended start. A rate counts the operations that
+    completed in the block.
     """
     for start, end in part.spans.spans:
         for number in range(int((end - start) / length + _EXACT)):

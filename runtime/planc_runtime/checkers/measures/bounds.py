@@ -1,4 +1,4 @@
-"""The interval in which a measure lies, and the three-valued comparison of two intervals.
+"""Interval bounds of a measure, and the three-valued comparison of two intervals.
 
 A comparison passes if it holds for every pair of values, fails if it holds for none, and is
 otherwise inconclusive. Negation, `and` and `or` then follow Kleene's logic.

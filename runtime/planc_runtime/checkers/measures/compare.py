@@ -1,12 +1,11 @@
-"""Is one part of a run slower than another? Decided over blocks, with "can't tell" as an answer.
+"""Statistical comparison of two parts of a run, with the results no worse, worse or inconclusive.
 
-Two numbers always differ; the question is whether they differ by more than they do by themselves.
-So both parts are cut into blocks of the same length, the measure is taken of each block, and every
-block of the one part is set against every block of the other. The ratios between two ranks of that
-list are a confidence interval for how many times as large the one part is (Hodges and Lehmann 1963,
-on logarithms); the ranks come from the exact distribution of Mann and Whitney's U. Nothing is
-presumed about how latencies are distributed, one wild block has the weight of a mild one, and with
-few blocks the interval is wide instead of wrong.
+Two measurements always differ, so the difference must be compared with the noise. Both parts are
+cut into blocks of equal length, and the measure is evaluated per block. The ratios of all pairs of
+blocks are sorted. The ratios between two ranks form a confidence interval for the true ratio
+(Hodges and Lehmann 1963, applied to logarithms), and the ranks come from the exact Mann-Whitney U
+distribution. The method assumes no latency distribution and is robust against outliers. With few
+blocks the interval is wide, not wrong.
 """
 
 from __future__ import annotations
@@ -23,10 +22,11 @@ from planc_runtime.history.verdict import Result
 CONFIDENCE = 0.95
 MOST_BLOCKS = 20
 LEAST_BLOCKS = 4
-"""On each side; then a difference can just be shown: one order of seventy is left by chance."""
+"""The minimum per side at which a difference can be significant: 1 of 70 orders arises by
+chance.
+"""
 SPREAD = 0.25
-"""Share by which runs of one plan may differ in their length, or in how much they did: none is
-ever quite like another."""
+"""The fraction by which runs of one plan may differ in duration or in operation count."""
 
 
 class Answer(StrEnum):
@@ -44,14 +44,16 @@ _ANSWERS = {
 
 @dataclass(frozen=True, slots=True)
 class Ratio:
-    """How many times as large the present values are as those of the baseline."""
+    """The ratio of the current values to the baseline, with its confidence interval."""
 
     value: float
     low: float
     high: float
 
     def answer(self, allowed: float, *, higher_is_better: bool = False) -> Answer:
-        """Say whether it is worse by more than a share; `allowed` is 0.1 for ten percent."""
+        """Decide whether the current values are worse by more than `allowed`, such as 0.1 for 10
+        %.
+        """
         symbol, bound = (">=", 1 - allowed) if higher_is_better else ("<=", 1 + allowed)
         return _ANSWERS[decide(Bounds(self.low, self.high), symbol, Bounds.exactly(bound))]
 
@@ -66,9 +68,10 @@ def times(ratio: float) -> str:
 
 
 def compare(baseline: Sequence[float], present: Sequence[float]) -> Ratio:
-    """Return the ratio of two samples of numbers that are not negative, with its interval.
+    """Return the ratio of two samples of non-negative numbers, with its confidence interval.
 
-    Raises ValueError when either is empty. The interval is unbounded where there are too few.
+    Raises ValueError if either sample is empty. The interval is unbounded if the samples are too
+    small.
     """
     if not baseline or not present:
         raise ValueError("nothing to compare")
@@ -96,21 +99,21 @@ def _ratio(now: float, then: float) -> float:
 
 @lru_cache(maxsize=64)
 def _cut(first: int, second: int) -> int:
-    """Return how many of the extreme ratios chance leaves out on each side, at most 2.5 %."""
+    """Return how many extreme ratios to exclude on each side, for a tail of at most 2.5 %."""
     tail = (1 - CONFIDENCE) / 2 * comb(first + second, first)
     seen = 0
     for cut, ways in enumerate(orders(first, second)):
         seen += ways
         if seen > tail:
             return cut
-    raise AssertionError("all orders together are more than 2.5 % of them")
+    raise AssertionError("the whole distribution exceeds its 2.5 % tail")
 
 
 @lru_cache(maxsize=64)
 def orders(first: int, second: int) -> tuple[int, ...]:
-    """Return in how many orders of two samples U is 0, 1, 2, ...: the exact null distribution.
+    """Return the exact null distribution of U: the number of orders for U = 0, 1, 2 and so on.
 
-    They are the coefficients of the Gaussian binomial, multiplied out factor by factor.
+    These are the coefficients of the Gaussian binomial, which is expanded factor by factor.
     """
     ways = [1] + [0] * (first * second)
     for factor in range(1, first + 1):
@@ -124,23 +127,23 @@ def orders(first: int, second: int) -> tuple[int, ...]:
 
 @dataclass(frozen=True, slots=True)
 class Cut:
-    """How two stretches of time are cut into blocks of the same length."""
+    """The block length for two time spans."""
 
     length: float = nan
     reason: str = ""
-    """Why they can't be."""
+    """The reason why no block length is suitable."""
 
 
 def fits(length: float, wanted: float) -> bool:
-    """Say whether blocks of a length that was chosen for one run do for another of the plan."""
+    """Return whether a block length that was chosen for one run suits another run of the plan."""
     return wanted <= length * (1 + SPREAD)
 
 
 def block_length(stretches: Sequence[tuple[float, int]], least_operations: int) -> Cut:
-    """Choose blocks for stretches of (seconds, operations).
+    """Choose a block length for spans given as (seconds, operations).
 
-    Each block should hold `least_operations`, and no stretch should have more blocks than
-    MOST_BLOCKS: more would be no more independent of one another.
+    Each block should hold `least_operations`. No span gets more than MOST_BLOCKS blocks, because
+    shorter blocks would not be independent.
     """
     needs = []
     for seconds, operations in stretches:

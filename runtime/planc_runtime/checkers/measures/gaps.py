@@ -1,4 +1,4 @@
-"""Find the outages in a history: the gaps between served operations in which clients waited.
+"""Detection of outages: the gaps between served operations during which clients waited.
 
 The load only samples the service, so each outage has three sizes. The service was certainly down
 while requests kept failing. It was observed down until the next served request. It may have been
@@ -98,11 +98,11 @@ class Service:
         return first
 
     def was_served(self, start: float, end: float) -> bool:
-        """Say whether an operation was served strictly between two moments."""
+        """Return whether an operation was served strictly between two moments."""
         return bisect_right(self._served, start) < bisect_left(self._served, end)
 
     def was_due(self, start: float, end: float) -> bool:
-        """Say whether an operation was due in [start, end)."""
+        """Return whether an operation was due in [start, end)."""
         return bisect_left(self._due, start) < bisect_left(self._due, end)
 
     def _done(self, operation: Operation) -> float:
@@ -142,7 +142,9 @@ class Service:
         return failed_again - failed <= _PAUSE or not new_fault
 
     def _is_lasting(self, served: float, start: float, end: float) -> bool:
-        """Tell an outage at the end of the load from a last request that happened to fail."""
+        """Distinguish an outage at the end of the load from a last request that happened to
+        fail.
+        """
         faults = self._faults[: bisect_right(self._faults, end)]
         return end - start > self._patience or bool(faults and served < faults[-1] + GRACE)
 
@@ -215,7 +217,8 @@ def _kinds(operations: Sequence[Operation], timeline: Timeline) -> dict[str, lis
 def unrecovered_node(whole: Service, fault: FaultWindow, timeline: Timeline) -> str | None:
     """Return a target of a fault that kept failing every request long after it was healed.
 
-    That is a defect only where all nodes used to serve: a former leader may refuse for good.
+    That is a defect only if all nodes served requests before, since a former leader may refuse
+    permanently.
     """
     first = min(each.start for each in timeline.faults)
     before = [o for o in whole.operations if o.node and (o.completed or inf) < first]

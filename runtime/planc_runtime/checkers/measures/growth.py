@@ -1,15 +1,13 @@
-"""Growth of what nodes hold: memory, open files, from readings taken while the load ran.
+"""Growth of node memory and open files, estimated from readings taken during the load.
 
-Growth is the rise over the window along the least-squares line of a node's readings: its slope
-times the window's length, in the unit of what was read. One reading at each end would not do, for
-memory goes up and down with every collection of garbage. The slope comes with a confidence interval
-of 95 % by Student's t. Neighbouring readings resemble each other, which makes them worth less than
-as many independent ones: they are counted as n(1 - r)/(1 + r) of them, r being the correlation of
-neighbouring residuals (Bartlett 1935).
+Growth is the slope of the least-squares line through a node's readings, multiplied by the length of
+the window. Two end points would not suffice, because memory fluctuates with every garbage
+collection. The slope has a 95 % confidence interval from Student's t. Neighbouring readings are
+correlated, so n readings count as n(1 - r)/(1 + r) independent ones, where r is the lag-1
+autocorrelation of the residuals (Bartlett 1935).
 
-A process that warms up rises too, in steps: its line fits badly and its interval is wide. But it
-cannot have grown by more than the difference between its highest and its lowest reading, which
-limits the interval on both sides.
+A process that warms up grows in steps, so its line fits badly and its interval is wide. It cannot
+have grown by more than the range of its readings, which limits the interval on both sides.
 """
 
 from __future__ import annotations
@@ -23,7 +21,7 @@ from planc_runtime.checkers.measures.measurement import Measurement, nothing
 from planc_runtime.history import Intervals
 
 Reading = tuple[float, float]
-"""(moment in seconds, value)"""
+"""A time in seconds and a value."""
 _LEAST_READINGS = 5
 _Z = 1.959963984540054
 """Quantile of the normal distribution for a two-sided interval of 95 %."""
@@ -31,7 +29,7 @@ _Z = 1.959963984540054
 
 @dataclass(frozen=True, slots=True)
 class Slope:
-    """How steeply readings rise, per second, and within which bounds that is known."""
+    """A slope per second, with its confidence interval."""
 
     value: float
     low: float
@@ -41,9 +39,9 @@ class Slope:
 def growth(
     readings: Mapping[str, Sequence[Reading]], spans: Intervals, unit: str = "bytes"
 ) -> Measurement:
-    """Measure the greatest rise of any node over the window.
+    """Measure the greatest growth of any node over the window.
 
-    A node with fewer than five readings in the window leaves the measurement open.
+    There is no value if a node has fewer than five readings in the window.
     """
     slopes: dict[str, Slope] = {}
     bounds: dict[str, tuple[float, float]] = {}
@@ -51,7 +49,9 @@ def growth(
     for node, series in readings.items():
         inside = [(moment, value) for moment, value in series if spans.contains(moment)]
         if len(inside) < _LEAST_READINGS:
-            reason = f"{node} was read {len(inside)} times, too few of {_LEAST_READINGS}"
+            reason = (
+                f"{node} was read {len(inside)} times, but {_LEAST_READINGS} readings are needed"
+            )
             return nothing(unit, reason, len(inside))
         slopes[node] = slope_between(inside)
         bounds[node] = _rise(slopes[node], inside, length)
@@ -98,7 +98,7 @@ def highest(readings: Mapping[str, Sequence[Reading]], spans: Intervals, unit: s
 
 
 def slope(readings: Sequence[Reading]) -> float:
-    """Return the least-squares slope per second; zero where all readings fall on one moment."""
+    """Return the least-squares slope per second, or zero if all readings have the same time."""
     mean_time = sum(moment for moment, _ in readings) / len(readings)
     mean_value = sum(value for _, value in readings) / len(readings)
     spread = sum((moment - mean_time) ** 2 for moment, _ in readings)
@@ -108,7 +108,7 @@ def slope(readings: Sequence[Reading]) -> float:
 
 
 def slope_between(readings: Sequence[Reading]) -> Slope:
-    """Return the slope with its interval of 95 %, wider where neighbours resemble each other."""
+    """Return the slope with its 95 % interval, widened for autocorrelation."""
     value, count = slope(readings), len(readings)
     mean_time = sum(moment for moment, _ in readings) / count
     mean_value = sum(value for _, value in readings) / count
@@ -128,10 +128,10 @@ def slope_between(readings: Sequence[Reading]) -> Slope:
 
 
 def student(freedom: float) -> float:
-    """Return Student's t for a two-sided interval of 95 %, by its expansion about the normal.
+    """Return Student's t for a two-sided 95 % interval, by its expansion about the normal quantile.
 
-    Right to one in a thousand from five degrees of freedom on, and to one in thirty from two on
-    (Fisher and Cornish 1960).
+    The relative error is below 1/1000 from five degrees of freedom, and below 1/30 from two (Fisher
+    and Cornish 1960).
     """
     z = _Z
     terms = (

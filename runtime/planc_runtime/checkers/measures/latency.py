@@ -1,12 +1,11 @@
-"""Latency from the intended start, so that a slow answer also counts for those who had to queue.
+"""Latency measures, taken from the intended start to avoid coordinated omission.
 
-The latency of an operation is the time until it is served. An operation that was not served (a
-timeout, a lost connection, an error response) only gives a lower bound: the time until it ended.
-Every statistic is monotonic in each latency, so its bounds are the statistic of the bounds.
+An operation's latency is the time until it is served. An operation that was not served (a timeout,
+a lost connection or an error response) gives only a lower bound, the time until it ended. Every
+statistic is monotonic in each latency, so its bounds are the statistic of the bounds.
 
-Percentiles are exact, read off the sorted raw values by the nearest rank: p99 is the least latency
-that at least 99 % of the operations did not exceed, and some operation really took that long.
-Nothing is put into buckets and nothing is interpolated.
+Percentiles are exact and use the nearest rank, without buckets or interpolation. The p99 is the
+smallest observed latency that at least 99 % of the operations did not exceed.
 """
 
 from __future__ import annotations
@@ -29,10 +28,10 @@ _SHED = frozenset({"429, the plan calls it failed", "503, the plan calls it fail
 
 
 def latency(operations: Sequence[Operation], stat: str, now: float = -inf) -> Measurement:
-    """Measure `stat`: "mean", "max", "min", or a percentile as "p50", "p99", "p99.9".
+    """Measure `stat`, which is "mean", "max", "min" or a percentile such as "p99.9".
 
-    A percentile needs as many operations as make one of them rarer than it: 100 for p99. An
-    operation that is still in flight has waited until `now`.
+    A percentile needs enough operations for at least one to exceed it: 100 for p99. An operation
+    that is still in flight has waited until `now`.
     """
     needed = least_samples(stat)
     if len(operations) < needed:
@@ -71,10 +70,10 @@ def _why_open(unserved: Sequence[Operation], total: int) -> str:
 
 
 def send_lag(operations: Sequence[Operation], stat: str = "p99") -> Measurement:
-    """Measure the time from an operation's intended start to its being sent.
+    """Measure the time from an operation's intended start until it was sent.
 
-    An operation that has to wait for its client's previous answer lags as well: a system that
-    stands still makes the generator run out of clients, and that is said by the same number.
+    An operation also lags when it waits for its client's previous response, so a stalled system
+    that exhausts the load generator's clients raises this measure too.
     """
     if not operations:
         return nothing("s", "no operation was attempted")
@@ -83,15 +82,15 @@ def send_lag(operations: Sequence[Operation], stat: str = "p99") -> Measurement:
 
 
 def quantile_of(stat: str) -> float:
-    """Return 0.99 for "p99"; raises ValueError for what is no percentile."""
+    """Return 0.99 for "p99". Raises ValueError if `stat` is not a percentile."""
     quantile = float(stat.removeprefix("p")) / 100
     if not stat.startswith("p") or not 0 <= quantile <= 1:
-        raise ValueError(f"{stat!r} is no percentile")
+        raise ValueError(f"{stat!r} is not a percentile")
     return quantile
 
 
 def least_samples(stat: str) -> int:
-    """Return how many operations a statistic needs to mean anything: 100 for "p99"."""
+    """Return the minimum sample size of a statistic, such as 100 for "p99"."""
     if stat in ("mean", "max", "min"):
         return 1
     rare = 1 - quantile_of(stat)
@@ -99,7 +98,7 @@ def least_samples(stat: str) -> int:
 
 
 def statistic(latencies: Sequence[float], stat: str) -> float:
-    """Return "mean", "max", "min" or a percentile of some times."""
+    """Return the "mean", "max", "min" or a percentile of some durations."""
     match stat:
         case "mean":
             return sum(latencies) / len(latencies)
@@ -112,6 +111,8 @@ def statistic(latencies: Sequence[float], stat: str) -> float:
 
 
 def percentile(latencies: Sequence[float], quantile: float) -> float:
-    """Return the least value that at least this share (0..1) of the values does not exceed."""
+    """Return the smallest value that at least the fraction `quantile` of the values does not
+    exceed.
+    """
     rank = ceil(round(quantile * len(latencies), 9))
     return sorted(latencies)[max(rank, 1) - 1]

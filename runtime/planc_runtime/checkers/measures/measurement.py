@@ -1,4 +1,4 @@
-"""A number read off a history, with the interval in which the true value lies."""
+"""A measured value, with the interval that contains the true value."""
 
 from __future__ import annotations
 
@@ -14,19 +14,19 @@ from planc_runtime.interfaces.unit_formatting import show
 @dataclass(frozen=True, slots=True)
 class Measurement:
     value: float | None
-    """The value as recorded, for tables and trends. Verdicts use `interval` instead.
-
-    None when there was too little to measure; then `reason` says so. Never compared as zero."""
+    """The recorded value, for tables and trends. Verdicts use `interval` instead. It is None if
+    there was too little data, which `reason` explains. None is never treated as zero.
+    """
     unit: str
     """"s", "/s", "ratio" (0..1), "bytes", "bytes/s", "files", or "" for a bare number."""
     samples: int
-    """Operations, gaps or readings that the number was made from."""
+    """The number of operations, gaps or readings behind the value."""
     evidence: Sequence[str] = ()
     reason: str = ""
     """Why there is no value, or why it is not exact, and what to change."""
     data: Mapping[str, Any] = field(default_factory=dict)
     each: Mapping[str, float] = field(default_factory=dict)
-    """The values of single nodes, where every one of them has to hold."""
+    """The value of each node, for a measure whose limit applies to every node."""
     bounds: Mapping[str, tuple[float, float]] = field(default_factory=dict)
     """The interval of each of those values that is not exact."""
     within: Bounds | None = None
@@ -46,7 +46,7 @@ class Measurement:
 
     @property
     def text(self) -> str:
-        """The value with its unit, for people."""
+        """The value with its unit, for display."""
         if self.value is None:
             return self.reason
         if self.within is not None and isinf(self.within.high) and not isinf(self.within.low):
@@ -67,5 +67,5 @@ class Measurement:
 
 
 def nothing(unit: str, reason: str, samples: int = 0) -> Measurement:
-    """Return a measurement that could not be made."""
+    """Return a measurement without a value."""
     return Measurement(None, unit, samples, reason=reason)

@@ -1,4 +1,5 @@
-"""Time without service: recovery after each fault, downtime, availability over time.
+"""Measures of time without service: recovery after each fault, downtime, and availability over
+time.
 
 An outage counts from when the first client waited in it: a system that receives no requests is not
 down. It lasts until every kind of operation that worked before is served again. An outage that
@@ -27,7 +28,9 @@ from planc_runtime.history import FaultWindow, Intervals, Operation, Timeline
 from planc_runtime.interfaces.unit_formatting import show
 
 _RUN_LONGER = "let the load run longer after the last fault"
-_TOO_SPARSE = "too few requests were sent to tell when the outage began and ended; raise the rate"
+_TOO_SPARSE = (
+    "too few requests were sent to determine when the outage began and ended; raise the rate"
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,7 +56,7 @@ def recovery(
     operation served after it, and a paused follower counts next to nothing.
     """
     if not faults:
-        return nothing("s", "no fault was in force")
+        return nothing("s", "no fault was active")
     whole, kinds = services(operations, timeline)
     found = sorted((_recovery(f, whole, kinds, timeline) for f in faults), key=lambda r: -r.value)
     if not any(whole.was_due(fault.start, inf) for fault in faults) and not found[0].value:
@@ -106,7 +109,7 @@ def _recovery(
 
 
 def _is_expected(kind: KindService, fault: FaultWindow, load: float) -> bool:
-    """Say whether a kind of operation is part of the load, and was not broken before the fault."""
+    """Return whether a kind of operation is part of the load, and was not broken before the fault."""
     worked = kind.was_served(-inf, fault.start) or not kind.was_due(-inf, fault.start - GRACE)
     return worked and kind.load_end > fault.start and kind.was_due(load, inf)
 
@@ -174,10 +177,10 @@ def _total(spans: Iterable[Span]) -> float:
 def availability_over_time(
     operations: Sequence[Operation], spans: Intervals, timeline: Timeline
 ) -> Measurement:
-    """Measure the share of the spans' time that is no downtime.
+    """Measure the fraction of the spans' time that is not downtime.
 
-    Operations are not counted, so that a thousand refused in a second weigh as much as ten that
-    wait for it.
+    The number of operations is irrelevant: a second with a thousand refusals counts as much as a
+    second in which ten requests wait.
     """
     if spans.duration <= 0:
         return nothing("ratio", "the window has no length", len(operations))

@@ -1,6 +1,6 @@
-"""How many bytes an operation was about: what it wrote, or else what it read.
+"""Payload size of an operation: the bytes that it wrote, or else the bytes that it read.
 
-Counted is the value itself, as text; keys, names of fields and what a protocol adds are not.
+Only the value counts, as a string. Keys, field names and protocol overhead do not.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
-"""Shares and rates: availability, error rate, throughput, goodput, share of requests per node.
+"""Rate and ratio measures: availability, error rate, throughput, goodput and share of requests.
 
-*Availability* is the share of operations that the system served: those that ended ok, and those
-that it refused on purpose, as a cas that found another value (see `Operation.served`). The share
-of *time* is another number, see `outages`.
+*Availability* is the fraction of operations that the system served. That includes ok operations and
+deliberate refusals, such as a mismatched cas (see `Operation.served`). For the fraction of *time*,
+see `outages`.
 """
 
 from __future__ import annotations
@@ -44,17 +44,17 @@ def error_rate(operations: Sequence[Operation]) -> Measurement:
 
 
 def throughput(operations: Sequence[Operation], intervals: Intervals) -> Measurement:
-    """Measure served operations per second of a window, each counted by when it was answered."""
+    """Measure served operations per second, counting each at the time of its response."""
     return _rate([o for o in operations if o.served], operations, intervals)
 
 
 def goodput(operations: Sequence[Operation], intervals: Intervals) -> Measurement:
-    """Measure operations per second that ended ok: work done, without refusals."""
+    """Measure successful operations per second. Refusals do not count."""
     return _rate([o for o in operations if o.succeeded], operations, intervals)
 
 
 def throughput_in_bytes(operations: Sequence[Operation], intervals: Intervals) -> Measurement:
-    """Measure what operations that ended ok wrote and read, in bytes per second of a window."""
+    """Measure the payload bytes per second of the successful operations in a window."""
     if not operations:
         return nothing("bytes/s", _NO_OPERATIONS)
     if intervals.duration <= 0:
@@ -86,15 +86,15 @@ def _rate(
 
 
 def _answered_in(intervals: Intervals, good: Sequence[Operation]) -> list[Operation]:
-    """Return what was answered in a window, which is moved by what an answer usually takes.
+    """Return the operations that completed in a window, shifted by the median latency.
 
-    What is usual is said by the answers that came while it was open: what an outage kept waiting is
-    not served in it.
+    The median is taken over the responses inside the window, so that requests which an outage
+    delayed do not count as served during it.
     """
     answered = [(o.completed, o) for o in good if o.completed is not None]
     seen = [done - o.intended for done, o in answered if intervals.contains(done)]
     usual = median(seen) if seen else 0.0
-    # Rounded, lest a sum of floats push what is on the edge out.
+    # Rounding keeps floating-point error from excluding an operation on the edge.
     return [o for done, o in answered if intervals.contains(round(done - usual, 6))]
 
 
@@ -111,7 +111,7 @@ def share_of_requests(operations: Sequence[Operation], node: str | None) -> Meas
 
 
 def _failures(unserved: Sequence[Operation]) -> list[str]:
-    """Return how often each error was met, the most frequent first, and examples."""
+    """Return the most frequent errors with their counts, followed by example operations."""
     reasons = Counter(o.error or f"outcome {o.outcome.value}" for o in unserved)
     lines = [f"{count:,} x {reason}" for reason, count in reasons.most_common(_EXAMPLES)]
     return lines + [describe(operation) for operation in unserved[:_EXAMPLES]]

@@ -1,4 +1,4 @@
-"""Which operations a measure counts, and which of them may not mean what they seem to mean."""
+"""Selection of the operations that a measure samples, and detection of misleading refusals."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ LATE = "not answered inside the window"
 _UNCONDITIONAL = frozenset({"read", "write", "add", "append", "increment", "enqueue", "push"})
 """Verbs that have no precondition. A healthy service may refuse every cas, but not every write."""
 _CONFLICTS = ("40001 ", "40P01 ", "1213 ")
-"""How the errors of a serialization failure and of a deadlock begin."""
+"""The error prefixes of serialization failures and deadlocks."""
 _LEAST_STREAK = 10
 """Consecutive refusals that are never suspicious by themselves."""
 

@@ -1,16 +1,15 @@
-"""Prometheus metrics over a window: increase, rate, and the extremes of what nodes showed.
+"""Measures of Prometheus metrics over a window: increase, rate, maximum, minimum and mean.
 
-A node is read again and again while the scenario runs. It counts itself, so nothing is lost between
-two readings; but its counters begin anew with every process. As Prometheus does, a value below the
-one before it is taken for such a beginning, and all of it has been counted since. A time series
-that appears between two readings (the first error makes `errors_total{code="500"}`) has risen from
-zero. One that is missing from a page and comes back continues from its last value, unless the node
-was restarted. NaN is no observation. A reading that failed is a gap and never a zero: `increase`
-looks across it, `rate` leaves its time out.
+The engine scrapes each node repeatedly during a scenario. Counters are cumulative, so nothing is
+lost between two scrapes, but they reset when the process restarts. As in Prometheus, a decrease is
+treated as a reset, and the new value counts in full. A series that first appears between two
+scrapes, such as `errors_total{code="500"}`, has risen from zero. A series that disappears and
+returns continues from its last value, unless the node was restarted. NaN is not an observation. A
+failed scrape is a gap and never a zero: `increase` spans it, and `rate` excludes its time.
 
-Nothing is extrapolated. The value at a window's edge is that of the first reading at or after it;
-the engine reads whenever a fault or a mark makes an edge, so that this is the edge but for the time
-that a reading takes. Behind a gap it is the last reading before the edge.
+Nothing is extrapolated. The value at a window's edge is the first scrape at or after the edge. The
+engine scrapes at every fault and mark, so the error is at most the duration of one scrape. After a
+gap, the last scrape before the edge is used instead.
 """
 
 from __future__ import annotations
@@ -29,26 +28,28 @@ from planc_runtime.interfaces.unit_formatting import show
 
 STATS = ("increase", "rate", "max", "min", "mean")
 _POINTS = 500
-"""Readings of one node that a verdict carries along for a picture."""
+"""The maximum number of points per node that a verdict stores for the chart."""
 _STEPS = 3
 
 
 @dataclass(frozen=True)
 class Scraped:
-    """What one node showed of one metric."""
+    """The scrapes of one metric on one node."""
 
     moments: Sequence[float]
-    """Of each reading that was answered, in order."""
+    """The time of each successful scrape, in order."""
     series: Sequence[Sequence[float | None]]
-    """One for each set of labels, beside `moments`; None where it was not on the page."""
+    """One series per label set, parallel to `moments`. An entry is None if the series was
+    absent.
+    """
     behind_gap: frozenset[int] = frozenset()
-    """The readings before which one, or more, had failed."""
+    """The indices of the scrapes that follow a failed scrape."""
     restarted: frozenset[int] = frozenset()
-    """The first readings after the node was started again."""
+    """The indices of the first scrapes after a restart of the node."""
 
     @cached_property
     def rises(self) -> list[float]:
-        """For each reading, by how much all series together rose since their last values."""
+        """The total increase of all series at each scrape."""
         rises = [0.0] * len(self.moments)
         for values in self.series:
             last = 0.0
@@ -62,23 +63,23 @@ class Scraped:
 
     @property
     def is_nan(self) -> bool:
-        """Say whether there were samples, and all of them were NaN."""
+        """Return whether there were samples, and all of them were NaN."""
         samples = [value for values in self.series for value in values if value is not None]
         return bool(samples) and all(map(math.isnan, samples))
 
     @property
     def is_infinite(self) -> bool:
-        """Say whether some sample was infinite, so that no difference can be taken."""
+        """Return whether some sample was infinite, so that no difference can be taken."""
         return any(math.isinf(value or 0.0) for values in self.series for value in values)
 
     def total(self, at: int) -> float | None:
-        """Return the sum of all series at a reading; None where there was none."""
+        """Return the sum of all series at a scrape, or None if it has no sample."""
         samples = (values[at] for values in self.series)
         shown = [value for value in samples if value is not None and not math.isnan(value)]
         return None if not shown or math.isnan(total := sum(shown)) else total
 
     def steps(self, start: float, end: float) -> Iterator[tuple[int, float]]:
-        """Yield each reading of a window but the first, with the rise since the one before it."""
+        """Yield the index of each scrape in a window except the first, with its increase."""
         first = bisect_left(self.moments, start)
         if first == len(self.moments) or (first and first in self.behind_gap):
             first -= 1
@@ -98,10 +99,10 @@ class Scraped:
 
 
 def of_metric(name: str, stat: str, nodes: Mapping[str, Scraped], spans: Intervals) -> Measurement:
-    """Measure one of STATS for each node, in the metric's base unit; the value is the greatest.
+    """Measure one of STATS per node, in the metric's base unit. The value is the greatest of them.
 
-    A node without a reading in the window is left out and named. Raises ValueError for another
-    stat.
+    A node without a scrape in the window is excluded and named in the evidence. Raises ValueError
+    for an unknown statistic.
     """
     unit = unit_of(name, stat)
     if stat in ("increase", "rate") and any(scraped.is_infinite for scraped in nodes.values()):
@@ -146,7 +147,7 @@ def _value(stat: str, scraped: Scraped, spans: Intervals) -> float | None:
             return min(values)
         case "mean":
             return sum(values) / len(values)
-    raise ValueError(f"there is no {stat!r} of a metric; there are {', '.join(STATS)}")
+    raise ValueError(f"a metric has no statistic {stat!r}; the statistics are {', '.join(STATS)}")
 
 
 def _rate(scraped: Scraped, spans: Intervals) -> float | None:
@@ -160,7 +161,7 @@ def _rate(scraped: Scraped, spans: Intervals) -> float | None:
 
 
 def _when(stat: str, scraped: Scraped, spans: Intervals) -> str:
-    """Say where a counter rose most."""
+    """Describe the largest increases of a counter."""
     if stat != "increase":
         return ""
     rises = [(rise, at) for a, b in spans.spans for at, rise in scraped.steps(a, b) if rise > 0]
@@ -171,7 +172,7 @@ def _when(stat: str, scraped: Scraped, spans: Intervals) -> str:
 
 
 def _thinned(scraped: Scraped) -> list[list[float | None]]:
-    """Return [moment, value] pairs for a picture, None in the middle of a gap; evenly thinned."""
+    """Return evenly thinned [time, value] points for a chart, with None in the middle of a gap."""
     points: list[list[float | None]] = []
     edges = [None, *scraped.moments]
     for at, (before, moment) in enumerate(pairwise(edges)):
@@ -184,7 +185,7 @@ def _thinned(scraped: Scraped) -> list[list[float | None]]:
 
 
 def unit_of(name: str, stat: str) -> str:
-    """Return the unit that a metric's name ends with, as Prometheus wants names to."""
+    """Return the unit from the suffix of a metric's name, following the Prometheus convention."""
     base = name.removesuffix("_total").rpartition("_")[2]
     unit = {"bytes": "bytes", "seconds": "s", "ratio": "ratio"}.get(base, "")
     if stat != "rate":

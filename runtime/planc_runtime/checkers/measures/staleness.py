@@ -1,4 +1,4 @@
-"""How old the value that a read returned was: for how long it had certainly been replaced.
+"""The staleness measure: how long the value that a read returned had definitely been overwritten.
 
 A value is replaced when another write has ended that began after the value's own write had ended:
 then there is no order in which the value is still the newest. A delete writes none. The initial
@@ -78,7 +78,7 @@ def staleness(
         reason = f"{plural(len(ages), 'read')} are too few for {stat} staleness"
         return nothing("s", f"{reason}, which needs {needed:,}", len(ages))
     worst = sorted((age for age in ages if age.low > 0), key=lambda age: -age.low)[:_WORST]
-    evidence = [f"replaced {show(age.low, 's')} before: {describe(age.read)}" for age in worst]
+    evidence = [f"overwritten {show(age.low, 's')} earlier: {describe(age.read)}" for age in worst]
     low, high = statistic([a.low for a in ages], stat), statistic([a.high for a in ages], stat)
     reason = max(ages, key=lambda age: age.high - age.low).reason
     if not any(age.follows_change for age in ages):
@@ -172,6 +172,6 @@ def _open_lasting(ages: Sequence[_Age], disturbed: Sequence[tuple[float, float]]
 
 
 def _healed(stale: _Age, newest: _Age, disturbed: Sequence[tuple[float, float]]) -> bool:
-    """Say whether a stale read fell into a fault, and the node's last read was fresh."""
+    """Return whether a stale read fell into a fault, and the node's last read was fresh."""
     in_fault = any(start <= stale.read.invoked <= end for start, end in disturbed)
     return in_fault and newest.high <= GRACE

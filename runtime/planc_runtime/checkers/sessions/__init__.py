@@ -1,1 +1,1 @@
-"""Session guarantees: what a client may rely on from one operation to its next."""
+"""Checkers for the session guarantees, which relate the successive operations of one client."""

@@ -1,4 +1,4 @@
-"""A history cut into sessions, with every read traced to the write whose version it returned."""
+"""Partitioning of a history into sessions, with each read traced to the write that it observed."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _READS = frozenset({"read", "final_read", "get"})
 _WRITES = frozenset({"write", "put", "set", "cas"})
 
 Version = Operation
-"""A version of a key is named by the operation that wrote it."""
+"""A version of a key is identified by the operation that wrote it."""
 
 
 @dataclass(slots=True)
@@ -23,21 +23,21 @@ class Access:
     """One version that a session read or wrote."""
 
     place: int
-    """In the session's own order."""
+    """The position in the session."""
     operation: Operation
     version: Version | None
-    """None: the state before all writes."""
+    """None denotes the initial state."""
     writes: bool
 
 
 @dataclass(slots=True)
 class Track:
-    """The accesses of one kind that a session made to one key, in its own order."""
+    """The reads or the writes of one key by one session, in session order."""
 
     places: list[int] = field(default_factory=list)
     accesses: list[Access] = field(default_factory=list)
     newest: list[Access] = field(default_factory=list)
-    """For each access the one up to it whose version was written last."""
+    """For each access, the access up to it whose version was written last."""
 
     def add(self, access: Access) -> None:
         self.places.append(access.place)
@@ -46,10 +46,10 @@ class Track:
         self.newest.append(access if _written(access) > _written(leading) else leading)
 
     def before(self, place: int) -> Sequence[Access]:
-        """Return the accesses before a place that demand most: the last, and the newest.
+        """Return the two strongest constraints before a position: the last access and the newest.
 
-        What falls behind any earlier one falls behind one of these: by real time behind the
-        newest, by the session's own order behind the last.
+        A read that is older than any earlier access is older than one of these: than the newest in
+        real time, or than the last in session order.
         """
         end = bisect_left(self.places, place)
         return (self.accesses[end - 1], self.newest[end - 1]) if end else ()
@@ -61,13 +61,13 @@ def _written(access: Access) -> Moment:
 
 @dataclass(slots=True)
 class Session:
-    """A process's accesses in its own order, and the same by key."""
+    """The accesses of one process, in session order and by key."""
 
     accesses: list[tuple[Hashable, Access]] = field(default_factory=list)
     reads: dict[Hashable, Track] = field(default_factory=lambda: defaultdict(Track))
     writes: dict[Hashable, Track] = field(default_factory=lambda: defaultdict(Track))
     first: dict[tuple[Hashable, int, bool], int] = field(default_factory=dict)
-    """Where it first accessed a version: by key, index of its writer, and whether it wrote it."""
+    """The position of the first access to each version, by key, writer index and access kind."""
 
     def add(
         self, key: Hashable, operation: Operation, version: Version | None, *, writes: bool
@@ -75,35 +75,35 @@ class Session:
         access = Access(len(self.accesses), operation, version, writes)
         self.accesses.append((key, access))
         if writes and operation.outcome is not Outcome.OK:
-            # It may take effect at any later time, or never: nobody has to see it yet.
+            # An indeterminate write may take effect later or never, so no read has to observe it.
             return
         self.track(key, writes=writes).add(access)
         if version is not None:
             self.first.setdefault((key, version.index, writes), access.place)
 
     def track(self, key: Hashable, *, writes: bool) -> Track:
-        """Return what it wrote to a key, or what it read of it."""
+        """Return the session's writes to a key, or its reads of that key."""
         return (self.writes if writes else self.reads)[key]
 
     def orders(self, key: Hashable, version: Version, place: int) -> bool:
-        """Say whether its accesses show a version to be older than the one at a place.
+        """Return whether this session shows a version to be older than the access at a position.
 
-        A read after an own write shows no order: it may be stale, which breaks read-your-writes
-        and no other guarantee.
+        A read after the session's own write shows no order. It may be stale, which violates only
+        read-your-writes.
         """
         kinds = (False, True) if self.accesses[place][1].writes else (False,)
         return any(self.first.get((key, version.index, kind), place) < place for kind in kinds)
 
 
 class Sessions:
-    """A history cut into sessions, with every read traced to the write that it saw."""
+    """The sessions of a history, with each read traced to the write that it observed."""
 
     def __init__(self, history: History) -> None:
         operations = [operation for operation in history if _is_access(operation)]
         writers = _writers(operations)
         self.by_process: dict[int, Session] = defaultdict(Session)
         self.place: dict[int, tuple[Session, int]] = {}
-        """Of a write, by its index: its session and its place there."""
+        """The session and position of each write, by operation index."""
         for operation in sorted(operations, key=invocation):
             self._enter(operation, writers)
 

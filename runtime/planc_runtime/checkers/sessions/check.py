@@ -1,17 +1,18 @@
-"""Session guarantees: read your writes, monotonic reads and writes, writes follow reads.
+"""Checkers for read-your-writes, monotonic reads, monotonic writes and writes-follow-reads.
 
-After Terry et al., "Session Guarantees for Weakly Consistent Replicated Data" (PDIS 1994). A
-session is a process. Each guarantee says which versions its later reads must not fall behind:
+The definitions are from Terry et al., "Session Guarantees for Weakly Consistent Replicated Data"
+(PDIS 1994). A session is a process. Each guarantee defines versions that the session's later reads
+must not be older than:
 
 - read-your-writes: the versions that the session wrote;
 - monotonic-reads: the versions that it read;
-- monotonic-writes: of a session whose write it read, everything that one had written before;
-- writes-follow-reads: of a session whose write it read, everything that one had read before.
+- monotonic-writes: the earlier writes of any session whose write it read;
+- writes-follow-reads: the earlier reads of any session whose write it read.
 
-A read falls behind a version when it returns an *older* one of the same key: the state before all
-writes, or one whose write was acknowledged before the other's began, or one that the session which
-set the demand had seen before it. Versions are told by their values; a read of a value that was
-written twice, and of anything in a key that was deleted from, says nothing.
+A version is *older* than another of the same key if it is the initial state, if its write was
+acknowledged before the other's was invoked, or if the session that imposes the requirement observed
+it first. Versions are identified by value. A read of a value that was written twice is ignored, and
+so is an empty read of a key that was deleted.
 """
 
 from __future__ import annotations
@@ -32,32 +33,32 @@ from planc_runtime.history import History, Operation, Verdict
 
 @dataclass(frozen=True, slots=True)
 class Demand:
-    """A version that a session's reads must not fall behind, and where that comes from."""
+    """A version that a session's reads must not be older than, and the reason."""
 
     version: Version
     source: Session
     place: int
-    """Where the session that sets the demand had it."""
+    """The position of the version in the session that imposes the requirement."""
     because: Sequence[Operation]
 
 
 def read_your_writes(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
-    """Judge that no read falls behind what its own session wrote before."""
+    """Check that no read is older than an earlier write of its own session."""
     return _judge(history, "read-your-writes", OwnAccesses(writes=True))
 
 
 def monotonic_reads(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
-    """Judge that no read falls behind what its own session read before."""
+    """Check that no read is older than an earlier read of its own session."""
     return _judge(history, "monotonic-reads", OwnAccesses(writes=False))
 
 
 def monotonic_writes(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
-    """Judge that who saw a write also sees what its session wrote before it."""
+    """Check that a session which observes a write also observes the writer's earlier writes."""
     return _judge(history, "monotonic-writes", SeenSessions(writes=True))
 
 
 def writes_follow_reads(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
-    """Judge that who saw a write also sees what its session had read before it."""
+    """Check that a session which observes a write also observes what the writer had read before."""
     return _judge(history, "writes-follow-reads", SeenSessions(writes=False))
 
 
@@ -65,15 +66,15 @@ class Rule(Protocol):
     def demands(
         self, sessions: Sessions, session: Session, key: Hashable, place: int
     ) -> Iterator[Demand]:
-        """Yield what a session's read of a key must not fall behind.
+        """Yield the versions that a session's read of a key must not be older than.
 
-        Asked of each session's reads in their order.
+        It must be called for the reads of each session in session order.
         """
 
 
 @dataclass(slots=True)
 class OwnAccesses:
-    """A session's reads must not fall behind its own writes, or its own reads."""
+    """The rule that reads must not be older than the session's own writes, or its own reads."""
 
     writes: bool
 
@@ -87,17 +88,19 @@ class OwnAccesses:
 
 @dataclass(slots=True)
 class _Sight:
-    """How far a session has seen into another one."""
+    """The prefix of another session that a session has observed."""
 
     other: Session
     reach: int
-    """The place of the latest of the other's writes that it read."""
+    """The position of the other session's latest write that was read."""
     read: Operation
 
 
 @dataclass(slots=True)
 class SeenSessions:
-    """A session's reads must not fall behind what came before any write that it has seen."""
+    """The rule that reads must not be older than what preceded any write that the session
+    observed.
+    """
 
     writes: bool
     _sights: dict[int, dict[int, _Sight]] = field(default_factory=lambda: defaultdict(dict))
@@ -138,12 +141,16 @@ def _judge(history: History, wanted: str, rule: Rule) -> Verdict:
                 if _behind(access, demand):
                     return _fallen_behind(wanted, access, demand)
     if not compared:
-        return inconclusive(wanted, "no read had to see anything, so nothing was tested")
-    return passed(wanted, f"{plural(compared, 'comparison')} of reads with what they had to see")
+        return inconclusive(
+            wanted, "no read was required to observe anything, so nothing was tested"
+        )
+    return passed(
+        wanted, f"{plural(compared, 'comparison')} found no read older than it was allowed to be"
+    )
 
 
 def _behind(access: Access, demand: Demand) -> bool:
-    """Say whether a read returned an older version than the one demanded."""
+    """Return whether a read returned an older version than the required one."""
     if access.version is demand.version:
         return False
     if access.version is None or precedes(access.version, demand.version):
@@ -160,7 +167,7 @@ _WHY = {
     "monotonic-writes": "it had seen a later write of the client that had written {} before that",
     "writes-follow-reads": "it had seen a write of a client that had read {} before it wrote",
 }
-"""What obliged a read to see something, by the guarantee."""
+"""The reason why a read had to observe a version, for each guarantee."""
 
 
 def _fallen_behind(wanted: str, access: Access, demand: Demand) -> Verdict:

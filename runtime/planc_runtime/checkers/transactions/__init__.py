@@ -1,5 +1,5 @@
-"""Isolation of transactions, judged from what clients saw, in the manner of Elle.
+"""Checkers for transaction isolation levels, in the style of Elle.
 
-Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental Observations" (VLDB
-2020); anomalies are named as in Adya, "Weak Consistency" (1999).
+See Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental Observations" (VLDB
+2020). Anomalies are named as in Adya, "Weak Consistency" (1999).
 """

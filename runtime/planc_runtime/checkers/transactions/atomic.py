@@ -1,9 +1,10 @@
-"""Whether transactions were seen whole: who was seen in one key is seen in all that were read.
+"""Detection of fractured reads, which violate read atomicity.
 
-Bailis et al., "Scalable Atomic Visibility with RAMP Transactions" (SIGMOD 2014): whoever reads
-something of a transaction reads, of whatever else that one wrote, its version or a later one. Of a
-list everybody is seen whose elements are in it. Of registers it follows who wrote first, from what
-was seen together; that must not go round in a circle, also with who read from whom.
+The definition is from Bailis et al., "Scalable Atomic Visibility with RAMP Transactions" (SIGMOD
+2014). A transaction that observes one write of another transaction must observe that version, or a
+later one, of every other key that the writer wrote. A read of a list observes all transactions
+whose elements it contains. For registers, the writes observed together imply a version order, which
+must be acyclic in combination with the write-read dependencies.
 """
 
 from __future__ import annotations
@@ -19,13 +20,13 @@ from planc_runtime.checkers.transactions.versions import unseen
 
 
 def fractured(found: Dependencies) -> Cycle | None:
-    """Return a cycle that shows a transaction seen in part; None where there is none."""
+    """Return a cycle that shows a fractured read, or None."""
     seers = _Seers(found)
     tangled = {node for nodes in found.graph.components() for node in nodes}
     graph = found.graph.copy()
     for reader, reads in seers.reads.items():
         if reader not in tangled and all(found.keys[key].is_list for key, _ in reads):
-            # Whoever misses a part of a list that it has otherwise seen is in a cycle.
+            # A fractured read of lists always puts the reader in a cycle.
             continue
         seen = seers.seen_by(reader)
         for number, version in reads:
@@ -56,7 +57,7 @@ def fractured(found: Dependencies) -> Cycle | None:
 
 
 class _Seers:
-    """What each committed transaction read, and of whom."""
+    """The reads of each committed transaction, and the transactions that they observed."""
 
     def __init__(self, found: Dependencies) -> None:
         self.keys = found.keys
@@ -69,7 +70,7 @@ class _Seers:
         self._writers: dict[int, Collection[int]] = {}
 
     def seen_by(self, reader: int) -> dict[int, int]:
-        """Return whom one saw, each with a key in which it did."""
+        """Return the transactions that a reader observed, each with a key through which it did."""
         seen: dict[int, int] = {}
         for number, version in self.reads[reader]:
             key = self.keys[number]
@@ -84,13 +85,13 @@ class _Seers:
         return seen
 
     def behind(self, number: int, version: Any) -> set[int]:
-        """Return who appended what a read of a list did not show."""
+        """Return the transactions whose appends a read of a list did not return."""
         key = self.keys[number]
         late = {key.writers[value] for value in unseen(key, self.happened)}
         return late.union(self.appended(number)[len(key.listed(version)) :])
 
     def appended(self, number: int) -> list[int]:
-        """Return who appended each element of a list."""
+        """Return the transaction that appended each element of a list."""
         if number not in self._appended:
             key = self.keys[number]
             self._appended[number] = [key.sole_writer(value) for value in key.chain]

@@ -1,8 +1,8 @@
-"""Isolation of transactions: no anomaly that a level forbids, in the manner of Elle.
+"""Entry points of the isolation checkers, which search for the anomalies that a level forbids.
 
-Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental Observations" (VLDB
-2020): what the reads show orders the versions of each key; that makes dependencies among
-transactions, and anomalies are values that nobody may see, and cycles.
+The method follows Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental
+Observations" (VLDB 2020). Reads reveal the version order of each key, which implies dependencies
+between transactions. An anomaly is either a read of a forbidden value or a dependency cycle.
 """
 
 from __future__ import annotations
@@ -32,12 +32,12 @@ if TYPE_CHECKING:
 def isolated(
     history: History, *, level: Level, options: Mapping[str, Any], budget: Budget
 ) -> Verdict:
-    """Judge whether transactions were isolated as a level promises.
+    """Check that the transactions satisfy an isolation level.
 
-    A transaction of unknown outcome counts once something that it wrote was read, and then from
-    its invocation on. The verdict names the worst anomaly, in `data["anomaly"]`; with "-session"
-    or "-realtime" behind it where only that order closes the cycle. `data["rules_out"]` are all
-    levels that this anomaly contradicts. Option `initial`: what registers hold before any write.
+    A transaction with an unknown outcome counts as committed if one of its writes was read.
+    `data["anomaly"]` names the most severe anomaly, with the suffix "-session" or "-realtime" if
+    the cycle needs such an edge. `data["rules_out"]` lists all levels that the anomaly violates.
+    The option `initial` is the initial value of registers.
     """
     txns = transactions(history, options.get("initial"))
     if not any(txn.committed for txn in txns):
@@ -69,12 +69,14 @@ def isolated(
         try:
             some = unordered(txns, found, level.extra, snapshots=level.snapshots, budget=budget)
         except OutOfBudget as gave_up:
-            return inconclusive(level.name, f"the order of some writes is open: {gave_up}")
+            return inconclusive(
+                level.name, f"the version order of some writes is undecided: {gave_up}"
+            )
         if some is not None:
             return without_order(level, some, budget)
     if aside is not None:
         what = f"{aside.changed_by!r} changes {value_text(aside.name)}"
-        reason = f"{what}: only reads, writes and appends are judged"
+        reason = f"{what}: only reads, writes and appends can be checked"
         return inconclusive(level.name, reason)
     if not any(key.reads for key in keys):
         return inconclusive(level.name, "no transaction read anything, so nothing was tested")
@@ -86,14 +88,14 @@ def isolated(
     counted = plural(committed, "transaction")
     measured = f"{counted} {shown} no anomaly that {level.name} forbids"
     if "G2-item" in level.forbidden and all(key.is_list for key in keys):
-        measured = f"{counted} can be put in one order"
+        measured = f"{counted} can be put in a serial order"
     return passed(level.name, measured, checked=committed, dependencies=edges)
 
 
 def serializable(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
-    """Judge whether transactions could have run one after the other.
+    """Check that the transactions are equivalent to some serial order.
 
-    Option `strict`: also in an order that real time permits, as "strict-serializable" does.
+    With the option `strict`, the order must also respect real time, as in "strict-serializable".
     """
     level = LEVELS["strict-serializable" if options.get("strict") else "serializable"]
     return isolated(history, level=level, options=options, budget=budget)
@@ -103,7 +105,7 @@ def _at(name: str) -> HistoryCheck:
     def check(history: History, /, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
         return isolated(history, level=LEVELS[name], options=options, budget=budget)
 
-    check.__doc__ = f"Judge that transactions show no anomaly that {name} forbids."
+    check.__doc__ = f"Check that the transactions show no anomaly that {name} forbids."
     return check
 
 
@@ -134,7 +136,7 @@ def _worst(graph: Graph, level: Level, order: Kind | None) -> tuple[str, Cycle] 
 
 
 def _beyond(level: Level) -> tuple[Kind, ...]:
-    """Return the kinds of edges of which a level forbids no cycle."""
+    """Return the edge kinds that occur in no cycle that the level forbids."""
     if "G-single" in level.forbidden:
         return ()
     return (Kind.RW,) if "G1c" in level.forbidden else (Kind.RW, Kind.WR)

@@ -1,7 +1,7 @@
-"""Cycles inside a component of the dependency graph: which kind, and a short one to show.
+"""Search for short cycles of a given kind within a component of the dependency graph.
 
-Whether a kind of cycle exists is always decided exactly. Which is the shortest is looked for as
-long as it costs little: in a component of many thousand transactions a short one has to do.
+The existence of a cycle is always decided exactly. The search for the shortest one has limited
+effort, so in a component of thousands of transactions the result may not be minimal.
 """
 
 from __future__ import annotations
@@ -15,9 +15,9 @@ from itertools import islice
 from planc_runtime.checkers.transactions.graph import Graph, Kind, components
 
 _TRIES = 300
-"""Edges through which a cycle is looked for."""
+"""The maximum number of starting edges for a cycle."""
 _EFFORT = 1_000_000
-"""Edges that may be looked at for one kind of cycle."""
+"""The maximum number of edge visits per kind of cycle."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,21 +33,24 @@ Cycle = list[Edge]
 
 @dataclass(slots=True)
 class Component:
-    """The part of a graph in which every node reaches every other one."""
+    """A strongly connected component of the dependency graph."""
 
     size: int
-    """How many nodes are transactions: waypoints have higher numbers."""
+    """The number of transactions in the graph. Nodes with higher numbers are waypoints."""
     nodes: list[int]
     leaving: dict[int, list[Edge]]
     _effort: int = field(default=_EFFORT)
 
     def cycle(self, through: Kind, back: Collection[Kind]) -> Cycle | None:
-        """Return a short cycle of one edge of kind `through` and a rest of the kinds `back`."""
+        """Return a short cycle with one edge of kind `through` and all other edges of the kinds
+        `back`.
+        """
         self._effort = _EFFORT
         for nodes in self._inner({through, *back}):
             inside = set(nodes)
             ways = [e for n in nodes for e in self.leaving[n] if e.kind is through]
-            # Transactions are numbered as they began: what leads far back closes a cycle.
+            # Transactions are numbered by invocation, so an edge far backwards likely closes a
+            # cycle.
             ways.sort(key=lambda edge: min(edge.target, self.size) - edge.source)
             best: Cycle | None = None
             for way in islice((w for w in ways if w.target in inside), _TRIES):
@@ -61,7 +64,7 @@ class Component:
         return None
 
     def _inner(self, kinds: Collection[Kind]) -> Iterator[list[int]]:
-        """Yield the components that are left with edges of some kinds only."""
+        """Yield the components of the subgraph with only the given edge kinds."""
         place = {node: position for position, node in enumerate(self.nodes)}
         sources, targets = array("i"), array("i")
         for edge in self._edges():
@@ -77,7 +80,7 @@ class Component:
     def _path(
         self, source: int, target: int, kinds: Collection[Kind], inside: Collection[int]
     ) -> Cycle | None:
-        """Return a path with the fewest transactions: steps out of waypoints cost nothing."""
+        """Return a path with the fewest transactions. Edges out of waypoints have no cost."""
         reached: dict[int, Edge | None] = {}
         queue: deque[tuple[int, Edge | None]] = deque([(source, None)])
         while queue and self._effort > 0:
@@ -98,11 +101,11 @@ class Component:
         return None
 
     def apart(self, others: Collection[Kind]) -> Cycle | None:
-        """Return a cycle in which no two rw edges follow each other; None if there is none.
+        """Return a cycle without two consecutive rw edges, or None.
 
-        Such cycles are what snapshot isolation forbids (Cerone and Gotsman, "Analysing Snapshot
-        Isolation", 2018). Each node is taken twice: as reached by an rw edge, from where no other
-        one may leave, or by any other edge.
+        Snapshot isolation forbids exactly these cycles (Cerone and Gotsman, "Analysing Snapshot
+        Isolation", 2018). Each node is split in two. One copy is entered by rw edges and has no
+        outgoing rw edge, and the other is entered by all other edges.
         """
         place = {node: 2 * position for position, node in enumerate(self.nodes)}
         sources, targets = array("i"), array("i")
@@ -120,7 +123,7 @@ class Component:
         return None
 
     def between_two(self, there: Kind, back: Kind) -> Cycle | None:
-        """Return two transactions, linked one way and the other by edges of two kinds."""
+        """Return a cycle of two transactions whose edges have the two given kinds."""
         found = {(e.source, e.target): e for e in self._direct() if e.kind is there}
         for edge in self._direct():
             if edge.kind is back and (edge.target, edge.source) in found:
@@ -128,7 +131,7 @@ class Component:
         return None
 
     def _direct(self) -> Iterator[Edge]:
-        """Yield the edges between transactions, those through one waypoint joined."""
+        """Yield the edges between transactions, contracting paths through a single waypoint."""
         for edge in self._edges():
             if edge.source >= self.size:
                 continue
@@ -140,7 +143,7 @@ class Component:
 
 
 def cut_out(graph: Graph, nodes: Sequence[Collection[int]]) -> list[Component]:
-    """Return components with the edges inside each of them."""
+    """Build a Component, with its internal edges, for each set of nodes."""
     where = {node: number for number, inside in enumerate(nodes) for node in inside}
     found = [Component(graph.size, sorted(each), {node: [] for node in each}) for each in nodes]
     columns = zip(graph.sources, graph.targets, graph.kinds, graph.keys, strict=True)
@@ -152,13 +155,13 @@ def cut_out(graph: Graph, nodes: Sequence[Collection[int]]) -> list[Component]:
 
 
 def joined(cycle: Sequence[Edge], size: int) -> Cycle:
-    """Return a cycle of transactions only: edges through waypoints become one."""
+    """Contract the waypoints of a cycle, so that only transactions remain."""
     start = next(place for place, edge in enumerate(cycle) if edge.source < size)
     return joined_path((*cycle[start:], *cycle[:start]), size)
 
 
 def joined_path(path: Sequence[Edge], size: int) -> Cycle:
-    """Return a path between transactions in the same way."""
+    """Contract the waypoints of a path between transactions."""
     found: Cycle = []
     for edge in path:
         if edge.source < size:
@@ -185,7 +188,7 @@ def _state_after(kind: Kind, after_rw: int, others: Collection[Kind]) -> int | N
 
 
 def _around(nodes: Sequence[int], steps: dict[int, list[tuple[int, Edge]]]) -> Cycle:
-    """Return a shortest closed walk from some nodes of a component back to themselves."""
+    """Return the shortest closed walk found from some start nodes of a component."""
     inside, effort = set(nodes), _EFFORT
     best: Cycle | None = None
     for start in islice(nodes, _TRIES):

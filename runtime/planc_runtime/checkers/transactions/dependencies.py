@@ -1,4 +1,6 @@
-"""From versions to dependencies among transactions, and the anomalies that need no cycle."""
+"""Construction of the dependency graph from version orders, and detection of G1b and lost
+updates.
+"""
 
 from __future__ import annotations
 
@@ -15,11 +17,11 @@ from planc_runtime.checkers.transactions.transaction import Transaction
 from planc_runtime.checkers.transactions.versions import Anomaly, Key, successions
 
 _EACH_WITH_EACH = 64
-"""Edges from readers of one version to writers of the next that are made one by one."""
+"""The maximum number of direct rw edges for one version. Above it, a waypoint is used."""
 
 
 class Dependencies:
-    """Everything that the reads of a history prove about who came before whom."""
+    """The dependencies between transactions that the reads of a history prove."""
 
     def __init__(
         self,
@@ -29,7 +31,9 @@ class Dependencies:
         *,
         updates: bool = True,
     ) -> None:
-        """With `updates`, nobody wrote between what one read of a key and what it wrote to it."""
+        """Build the graph. With `updates`, no write may fall between a transaction's read and write
+        of a key.
+        """
         self._updates = updates
         self.graph = Graph(len(txns))
         self.anomalies: list[Anomaly] = []
@@ -38,16 +42,17 @@ class Dependencies:
         self._committed = [txn.committed for txn in txns]
         self.happened = self._that_happened() if happened is None else happened
         self._readers: dict[tuple[int, Hashable], list[int]] = defaultdict(list)
-        """By key and value; made when it is needed."""
+        """The readers by key and value, built lazily."""
         for number, key in enumerate(keys):
             self.anomalies += strange(key)
             self._lost_updates(key)
             self._add_key(number, key)
 
     def _that_happened(self) -> Sequence[bool]:
-        """Return which transactions happened: committed ones, and those of which a read shows it.
+        """Return which transactions took effect: the committed ones, and those whose writes were
+        read.
 
-        An aborted one did not, whoever has read of it.
+        An aborted transaction never counts, even if its writes were read.
         """
         happened = list(self._committed)
         for key in self.keys:
@@ -59,7 +64,9 @@ class Dependencies:
         return happened
 
     def _lost_updates(self, key: Key) -> None:
-        """Note versions that two committed transactions both read, and both replaced."""
+        """Record a lost update for each version that two committed transactions read and
+        overwrote.
+        """
         if len(key.follows) < 2:
             return
         replaced: dict[Hashable, int] = {}
@@ -68,7 +75,7 @@ class Dependencies:
             known = key.sole_writer(version) >= 0 or (version is None and not key.deleted)
             other = replaced.setdefault(version, number) if known else number
             if other != number:
-                sentence = f"two transactions read {is_(key, version)} and both replaced it"
+                sentence = f"two transactions read {is_(key, version)} and both overwrote it"
                 found_lost = Anomaly("lost-update", sentence, (other, number), str(key.name))
                 self.anomalies.append(found_lost)
 
@@ -82,23 +89,23 @@ class Dependencies:
             if writer < 0 or not self.happened[writer] or writer == reader:
                 continue
             if version in key.overwritten:
-                sentence = f"{is_(key, version)} was read, an intermediate value"
+                sentence = f"{is_(key, version)} was read, but it is an intermediate value"
                 self.anomalies.append(Anomaly("G1b", sentence, (writer, reader)))
             add(writer, reader, Kind.WR, number)
         for earlier, values in successions(key, self.happened):
             later = [key.writers[value] for value in values]
             previous = key.sole_writer(earlier)
-            # That one read a register before it wrote says no more of writes than the read does.
+            # For a register, a read before a write adds no ww edge beyond the wr edge of that read.
             if key.is_list and previous >= 0 and self.happened[previous]:
                 for writer in later:
                     add(previous, writer, Kind.WW, number)
             self._overwritten(number, readers.get(earlier, ()), later)
 
     def _overwritten(self, key: int, readers: Sequence[int], later: Sequence[int]) -> None:
-        """Link the readers of a version with the writers of those that replaced it.
+        """Add edges from the readers of a version to the writers of its successors.
 
-        Of many and many only those that both read and wrote are linked one by one: through a
-        waypoint such a one would come before itself.
+        If there are many of both, the edges go through a waypoint. Transactions that both read and
+        wrote still get direct edges, because the waypoint would make them depend on themselves.
         """
         direct = readers
         if len(readers) * len(later) > _EACH_WITH_EACH and len(later) > 1:
@@ -115,7 +122,7 @@ class Dependencies:
                 self.graph.add(reader, writer, kind, key)
 
     def in_time(self) -> Dependencies:
-        """Return the same with all that sessions and real time add."""
+        """Return a copy with session and realtime edges added."""
         made = copy(self)
         made.graph = self.graph.copy()
         made.add_sessions()
@@ -123,9 +130,9 @@ class Dependencies:
         return made
 
     def add_sessions(self) -> None:
-        """Add that each process ran its transactions one after the other.
+        """Add session edges between the successive transactions of each process.
 
-        So a register that it wrote twice had the first value earlier.
+        They also order the versions of a register that one process wrote twice.
         """
         latest: dict[int, int] = {}
         for number, txn in enumerate(self._txns):
@@ -145,16 +152,16 @@ class Dependencies:
                 following[process] = writer
 
     def add_real_time(self) -> None:
-        """Add that what had ended before another began came first.
+        """Add realtime edges from each transaction to those invoked after its completion.
 
-        Every end is a waypoint on one line of time: who ends enters it, who begins leaves it at
-        the last end before. So a register that was written twice, one write after the other, had
-        the first value earlier.
+        Each completion is a waypoint in a single chain. A transaction enters the chain when it
+        completes, and is reached from the last completion before its invocation. Real time also
+        orders the versions of a register whose writes did not overlap.
         """
         for number, key in enumerate(self.keys):
             if not key.is_list:
                 self._add_replacements(number, key)
-        # Begins sort before ends: at equal moments that nobody ordered two count as concurrent.
+        # Invocations sort first, so events at equal moments count as concurrent.
         events = [(invocation(self._txns[n].operation), 0, n)
                   for n, happened in enumerate(self.happened) if happened]  # fmt: skip
         events += [(completion(self._txns[n].operation), 1, n)
@@ -172,13 +179,15 @@ class Dependencies:
             line = point
 
     def _writers(self, key: Key) -> list[tuple[int, Hashable]]:
-        """Return who wrote which value alone, if it happened, in the order of invocation."""
+        """Return (writer, value) for the unique values that took effect, in order of invocation."""
         found = ((key.sole_writer(value), value) for value in key.writers)
         sole = [(n, value) for n, value in found if n >= 0 and self.happened[n]]
         return sorted(sole, key=lambda each: invocation(self._txns[each[0]].operation))
 
     def _add_replacements(self, number: int, key: Key) -> None:
-        """Link who read a value to the first that ended of those who wrote after its writer."""
+        """Add an rw edge from each reader of a value to the first-completed write invoked after its
+        write.
+        """
         writers = self._writers(key)
         begun = [invocation(self._txns[writer].operation) for writer, _ in writers]
         soonest = list(accumulate(reversed([writer for writer, _ in writers]), self._ends_sooner))

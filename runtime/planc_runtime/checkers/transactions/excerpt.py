@@ -1,4 +1,4 @@
-"""Some transactions of a history, judged by themselves."""
+"""A subset of a history's transactions that is checked on its own."""
 
 from __future__ import annotations
 
@@ -17,7 +17,9 @@ from planc_runtime.checkers.transactions.versions import Key
 
 
 class Excerpt:
-    """Some transactions of a history, with all that the whole history shows of their order."""
+    """A subset of the transactions, with the ordering facts that the whole history implies for
+    them.
+    """
 
     def __init__(
         self,
@@ -42,16 +44,17 @@ class Excerpt:
     def refuted(
         self, orders: Sequence[Kind], *, snapshots: bool, budget: Budget, reasons: bool = False
     ) -> Refuted | None:
-        """Return why no order explains them; None where one does.
+        """Return a refutation if no version order explains the transactions, or else None.
 
-        Whoever is needed for more than that asks for `reasons`, which take time.
+        With `reasons`, the refutation records the support of each inference, which takes extra
+        time.
         """
         moments = self.moments(orders, snapshots=snapshots)
         moments.reasons = reasons
         return refuted(moments, budget)
 
     def moments(self, orders: Sequence[Kind], *, snapshots: bool) -> Moments:
-        """Return all that is known of their order, and all that is open."""
+        """Return the constraint graph of known edges and undecided write orders."""
         found = self.dependencies(orders)
         everybody = range(found.graph.size + found.graph.waypoints)
         open_orders = rivals(self.txns, found.keys, found.happened, snapshots=snapshots)
@@ -64,7 +67,7 @@ class Excerpt:
 
 
 def _cut(key: Key, place: Mapping[int, int]) -> Key:
-    """Return what some transactions did to a key; of lists, what they left in it."""
+    """Restrict a key to some transactions. Lists keep only the elements that those appended."""
     part = Key(key.name, key.initial, key.is_list, deleted=key.deleted, overwritten=key.overwritten)
     for value, writers in key.twice.items():
         if some := [place[writer] for writer in writers if writer in place]:

@@ -1,4 +1,4 @@
-"""Why one transaction came before another, in words, found again from what both did."""
+"""Explanations of dependency edges, and the common names of small cycles."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from planc_runtime.checkers.words import value_text
 
 
 def because(edge: Edge, keys: Sequence[Key]) -> str:
-    """Return what follows "T1 comes before T2: "."""
+    """Return the explanation that follows "T1 comes before T2: "."""
     match edge.kind:
         case Kind.SESSION:
             return "the same client ran it before the next one"
         case Kind.REALTIME:
-            return "it had ended when the next one began"
+            return "it had completed when the next one began"
     key = keys[edge.key]
     wrote = _written(edge.source, key)
     name = value_text(key.name)
@@ -28,7 +28,7 @@ def because(edge: Edge, keys: Sequence[Key]) -> str:
     before, after = f"{name} = {key.text(earlier)}", key.text(later)
     if edge.kind is Kind.WW:
         return f"it wrote {before}, before the next one wrote {after}"
-    return f"it read {before}, which the next one replaced with {after}"
+    return f"it read {before}, which the next one overwrote with {after}"
 
 
 def _written(number: int, key: Key) -> set[Hashable]:
@@ -37,14 +37,14 @@ def _written(number: int, key: Key) -> set[Hashable]:
 
 
 def _read(number: int, key: Key) -> Iterator[Hashable]:
-    """Yield the versions that one read, and what else stood in them."""
+    """Yield the versions that a transaction read, followed by the other elements of those lists."""
     found = [key.listed(each) for reader, each in key.reads if reader == number]
     yield from (seen[-1] if seen else None for seen in found)
     yield from (value for seen in found for value in reversed(seen))
 
 
 def _step(key: Key, had: set[Hashable], wrote: set[Hashable]) -> tuple[Hashable, Hashable]:
-    """Return the version that one had and the other's that came next."""
+    """Return a version in `had` and its successor in `wrote`."""
     for earlier, values in successions(key, _Always()):
         if earlier in had:
             for value in values:
@@ -54,7 +54,9 @@ def _step(key: Key, had: set[Hashable], wrote: set[Hashable]) -> tuple[Hashable,
 
 
 class _Always(Sequence[bool]):
-    """Stands for "all of them": which transactions happened has been settled before."""
+    """A sequence that is True at every index, for callers that have already filtered
+    transactions.
+    """
 
     def __getitem__(self, index: object) -> bool:  # type: ignore[override]
         return True
@@ -64,7 +66,7 @@ class _Always(Sequence[bool]):
 
 
 def special_case(cycle: Sequence[Edge]) -> str:
-    """Return the name that a small cycle is known by beyond its class; empty if it has none."""
+    """Return the common name of a small cycle, such as "write skew", or an empty string."""
     kinds = [edge.kind for edge in cycle]
     about = {edge.key for edge in cycle}
     if len(cycle) == 2 and kinds.count(Kind.RW) == 1:
@@ -79,7 +81,7 @@ def special_case(cycle: Sequence[Edge]) -> str:
 
 
 def also_known_as(cycle: Sequence[Edge]) -> str:
-    """Return what such a cycle is called by its dependencies, whatever it was found by."""
+    """Return the common name of a cycle based on its edges alone."""
     overtaken = sum(edge.kind is Kind.RW for edge in cycle)
     named = {0: "", 1: "read skew"}.get(overtaken, "") if cycle else ""
     return special_case(cycle) or named

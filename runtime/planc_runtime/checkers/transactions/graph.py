@@ -1,9 +1,9 @@
-"""Who depends on whom among transactions: a graph in columns, and where it has cycles.
+"""The transaction dependency graph in columnar form, and its strongly connected components.
 
-Edges are ww (wrote the next version), wr (read what was written), rw (read what was overwritten),
-session (the same process, later) and realtime (began after the other had ended). Nodes from `size`
-on are *waypoints*: they stand for no transaction, and spare the edges from each of many to each of
-many. What leads out of a waypoint is of the kind `via` and counts for nothing.
+The edge kinds are ww (write-write), wr (write-read), rw (anti-dependency), session (later in the
+same process) and realtime (invoked after the other completed). Nodes numbered `size` and above are
+*waypoints*. They represent no transaction and avoid a quadratic number of edges. An edge out of a
+waypoint has the kind `via` and is ignored when a cycle is classified.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from enum import IntEnum
 from typing import Any
 
 LARGE = 200_000
-"""Edges from which on it pays to import scipy, where it is installed."""
+"""The number of edges from which importing scipy pays off, if it is installed."""
 
 
 class Kind(IntEnum):
@@ -35,7 +35,7 @@ class Graph:
     targets: array[int] = field(default_factory=lambda: array("i"))
     kinds: array[int] = field(default_factory=lambda: array("b"))
     keys: array[int] = field(default_factory=lambda: array("i"))
-    """Which key an edge is about; -1 where none."""
+    """The key of each edge, or -1 if it has none."""
     waypoints: int = 0
 
     def add(self, source: int, target: int, kind: Kind, key: int = -1) -> None:
@@ -46,12 +46,12 @@ class Graph:
             self.keys.append(key)
 
     def copy(self) -> Graph:
-        """Return a graph of its own with the same edges."""
+        """Return an independent copy of the graph."""
         columns = (self.sources[:], self.targets[:], self.kinds[:], self.keys[:])
         return Graph(self.size, *columns, self.waypoints)
 
     def waypoint(self) -> int:
-        """Return a new node that stands for no transaction."""
+        """Add a waypoint and return its number."""
         self.waypoints += 1
         return self.size + self.waypoints - 1
 
@@ -68,14 +68,14 @@ class Graph:
 def components(size: int, sources: array[int], targets: array[int]) -> list[list[int]]:
     """Return the strongly connected components of more than one node, each sorted.
 
-    Large graphs go to scipy where that is installed: `pip install planc[fast]`.
+    Large graphs use scipy if it is installed (the `fast` extra).
     """
     found = by_scipy(size, sources, targets) if len(sources) >= LARGE else None
     return by_tarjan(size, sources, targets) if found is None else found
 
 
 def by_scipy(size: int, sources: array[int], targets: array[int]) -> list[list[int]] | None:
-    """Return the same by scipy's algorithm; None where scipy is not installed."""
+    """Compute the components with scipy. Return None if it is not installed."""
     try:
         import numpy
         from scipy.sparse import coo_array
@@ -94,7 +94,9 @@ def by_scipy(size: int, sources: array[int], targets: array[int]) -> list[list[i
 
 
 def by_tarjan(size: int, sources: array[int], targets: array[int]) -> list[list[int]]:
-    """Tarjan, "Depth-first search and linear graph algorithms" (1972), without recursion."""
+    """Compute the components iteratively (Tarjan, "Depth-first search and linear graph algorithms",
+    1972).
+    """
     following: list[list[int]] = [[] for _ in range(size)]
     for source, target in zip(sources, targets, strict=True):
         following[source].append(target)
@@ -132,7 +134,7 @@ def by_tarjan(size: int, sources: array[int], targets: array[int]) -> list[list[
 
 
 def _close(node: int, path: list[int], on_path: bytearray, found: list[list[int]]) -> None:
-    """Take the component whose first node is `node` off the path."""
+    """Pop the component whose root is `node` off the stack."""
     component: list[int] = []
     while not component or component[-1] != node:
         component.append(path.pop())

@@ -1,8 +1,9 @@
-"""Isolation levels, by the anomalies that each forbids.
+"""Isolation levels, defined by the anomalies that each forbids.
 
-After Adya, "Weak Consistency" (1999), and Cerone and Gotsman (2018) for snapshot isolation. No
-history here has predicates, so that repeatable read, which differs from serializability only in
-those, is the same. A level with sessions or real time also forbids the cycles that these close.
+The definitions follow Adya, "Weak Consistency" (1999), and Cerone and Gotsman (2018) for snapshot
+isolation. These histories have no predicate reads, so repeatable read is equivalent to
+serializability. A level with session or realtime order also forbids the cycles that those edges
+close.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ from dataclasses import dataclass
 from planc_runtime.checkers.transactions.graph import Kind
 
 CORRUPT = ("garbage-read", "duplicate-elements", "incompatible-order", "future-read")
-"""No isolation level explains these."""
+"""Anomalies that every isolation level forbids."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,7 +21,7 @@ class Level:
     name: str
     forbidden: frozenset[str]
     extra: tuple[Kind, ...] = ()
-    """Orders beside the dependencies: sessions, real time."""
+    """The additional edge kinds: session order and realtime order."""
 
     @property
     def snapshots(self) -> bool:
@@ -54,7 +55,7 @@ LEVELS: dict[str, Level] = {
         _level("strict-serializable", _REPEATABLE, extra=(Kind.SESSION, Kind.REALTIME)),
     )
 }
-"""Weakest first, as far as they can be compared."""
+"""The levels by name, weakest first as far as they are comparable."""
 
 ALSO_KNOWN_AS = {
     "G0": "dirty write",
@@ -66,9 +67,9 @@ ALSO_KNOWN_AS = {
 
 
 def broken_by(anomaly: str, order: Kind | None, at: Level | None = None) -> list[str]:
-    """Return the levels that an anomaly, closed by an order beside dependencies, rules out.
+    """Return the levels that an anomaly violates, given the additional edge kind that it needs.
 
-    That the writes of a key have no order says as much as the level it was found `at`.
+    A no-version-order anomaly violates only the level `at` which it was found and stronger ones.
     """
     return [
         level.name

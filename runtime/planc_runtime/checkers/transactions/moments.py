@@ -1,12 +1,12 @@
-"""Whether a few transactions can be put in an order, where that has to be searched for.
+"""Saturation of ordering constraints for transactions whose version order is unknown.
 
-Each transaction takes its snapshot at one moment and takes effect at another; where a level wants
-one order of all, the two are one. If r read what w wrote, nobody else wrote between them: whoever
-wrote the same and took effect before r's snapshot did so before w, and if it was after w, it was
-after r's snapshot too. With snapshots, of two that wrote the same one had taken effect before the
-other began. What follows is added until nothing new does (saturation: Biswas and Enea, "On the
-Complexity of Checking Transactional Consistency", OOPSLA 2019). What is open then is guessed, and
-where the guess closes a circle, tried both ways: deciding this is NP-complete (Papadimitriou 1979).
+Each transaction has two events, its snapshot and its commit. Under serializability the two
+coincide. If r read a version written by w, no other write of that key commits between them. So a
+writer that commits before r's snapshot commits before w, and one that commits after w commits after
+r's snapshot. Under snapshot isolation, two writers of the same key do not overlap. These inferences
+are applied until a fixed point is reached (Biswas and Enea, "On the Complexity of Checking
+Transactional Consistency", OOPSLA 2019). The remaining orders are guessed, and both alternatives
+are tried if a guess closes a cycle. The problem is NP-complete (Papadimitriou 1979).
 """
 
 from __future__ import annotations
@@ -21,14 +21,15 @@ from planc_runtime.checkers.transactions.graph import Kind
 from planc_runtime.checkers.transactions.rivals import Pair, Rivals
 
 Step = tuple[int, int]
-"""From one moment to a later one."""
+"""An edge from one event to a later one."""
 
 
 @dataclass(frozen=True, slots=True)
 class Conclusion:
-    """Why `other`, who wrote the same, is not between `writer` and `reader`.
+    """The inference that `other`, which wrote the same key, is not between `writer` and `reader`.
 
-    Where these two are one transaction: why `other` does not overlap with it.
+    If `writer` and `reader` are the same transaction, the inference is that `other` does not
+    overlap it.
     """
 
     key: int
@@ -36,11 +37,11 @@ class Conclusion:
     reader: int
     other: int
     support: Sequence[Step]
-    """What it rests on; nothing where it is only supposed."""
+    """The path that supports the inference. It is empty for an assumption."""
 
 
 class Moments:
-    """Transactions with what is known of their order, and what is open."""
+    """A graph of snapshot and commit events, with its known edges and undecided write orders."""
 
     def __init__(
         self, nodes: Sequence[int], size: int, rivals: Sequence[Rivals], *, snapshots: bool
@@ -50,18 +51,18 @@ class Moments:
         self.rivals = rivals
         self.snapshots = snapshots
         self.reasons = False
-        """Whether conclusions say what they rest on, which takes time."""
+        """Whether inferences record their support, which takes extra time."""
         self.place = {node: position for position, node in enumerate(nodes)}
         self.following: list[list[int]] = [[] for _ in range(len(nodes) * (1 + snapshots))]
         self.conclusions: dict[Step, Conclusion] = {}
         self.turns: dict[int, int] = {}
-        """By transaction, where an order was found: its place there."""
+        """The position of each transaction in the order that was found, if any."""
         self.after: list[int] = []
         self.before: list[int] = []
 
     @classmethod
     def of(cls, known: Component, rivals: Sequence[Rivals], *, snapshots: bool) -> Moments:
-        """Return the moments of a part of the graph."""
+        """Build the event graph for a component of the dependency graph."""
         made = cls(known.nodes, known.size, rivals, snapshots=snapshots)
         for node in known.nodes:
             if snapshots and node < known.size:
@@ -72,19 +73,19 @@ class Moments:
         return made
 
     def start(self, node: int) -> int:
-        """Return the moment of a transaction's snapshot."""
+        """Return the snapshot event of a transaction."""
         return self.place[node] * 2 if self.snapshots else self.place[node]
 
     def end(self, node: int) -> int:
-        """Return the moment at which a transaction took effect."""
+        """Return the commit event of a transaction."""
         return self.place[node] * 2 + 1 if self.snapshots else self.place[node]
 
     def node(self, moment: int) -> int:
-        """Return whose moment it is."""
+        """Return the transaction that an event belongs to."""
         return self.nodes[moment // 2 if self.snapshots else moment]
 
     def is_overtaking(self, step: Step) -> bool | None:
-        """Say whether one read before the other took effect; None where both are one moment."""
+        """Return whether a step leads from a snapshot to a commit, or None if the two coincide."""
         return (
             step == (self.start(self.node(step[0])), self.end(self.node(step[1])))
             if self.snapshots
@@ -92,7 +93,7 @@ class Moments:
         )
 
     def between(self, source: int, target: int, kind: Kind) -> Iterator[Step]:
-        """Yield what an edge says of moments; a waypoint passes on what it was reached by."""
+        """Yield the steps that a dependency implies. A waypoint preserves the kind of event."""
         if kind is Kind.RW:
             yield self.start(source), self.end(target)
         elif kind is Kind.VIA and self.snapshots:
@@ -102,7 +103,7 @@ class Moments:
             yield self.end(source), self.start(target)
 
     def suppose(self, overtaking: Iterable[Pair]) -> None:
-        """Add that some read before others took effect."""
+        """Add rw steps for (reader, later writer) pairs."""
         for reader, later in overtaking:
             self.following[self.start(reader)].append(self.end(later))
 
@@ -114,14 +115,15 @@ class Moments:
         return made
 
     def saturate(self, budget: Budget) -> list[Step]:
-        """Add all that follows; return a circle where there is one."""
+        """Add all inferable steps. Return a cycle if one arises."""
         while True:
-            # What a state of a search is to memory, some thousand bits of these masks are.
+            # About 4,096 bits of these masks take as much memory as one search state.
             budget.spend(1 + len(self.following) ** 2 // 4096)
             circle = self._close()
             if circle:
                 return circle
-            # Paths are looked for before anything of this round is added: none rests on itself.
+            # Support is computed before this round's steps are added, so no inference supports
+            # itself.
             news = {step: self._because(*reason) for step, reason in self._concluded()
                     if step not in self.conclusions}  # fmt: skip
             if not news:
@@ -142,7 +144,7 @@ class Moments:
     def _not_between(
         self, key: int, ends: int, writer: int, reader: int
     ) -> Iterator[tuple[Step, tuple[int, int, int, int, Step]]]:
-        """Yield what follows from one read: of those before the reader, the last ones do."""
+        """Yield the inferences from one read. Only the nearest writers on each side are needed."""
         begun, read = self.start(writer), self.start(reader)
         others = ends & ~(1 << self.end(writer) | 1 << self.end(reader))
         earlier = others & self.before[read] & ~self.before[begun]
@@ -157,9 +159,9 @@ class Moments:
     def _not_at_once(
         self, key: int, ends: int, writer: int
     ) -> Iterator[tuple[Step, tuple[int, int, int, int, Step]]]:
-        """Yield who began after a writer had taken effect, because they were not over before."""
+        """Yield steps from a writer's commit to the snapshots of writers that cannot precede it."""
         begun, over = self.start(writer), self.end(writer)
-        # The moment before the end of a transaction is its start.
+        # A transaction's snapshot event is numbered one below its commit event.
         later = ends & ~(1 << over) & self.after[begun] & ~(self.after[over] << 1)
         for other in _numbers(later):
             if not later & self.before[other]:
@@ -171,7 +173,7 @@ class Moments:
         return Conclusion(key, writer, reader, other, support)
 
     def _close(self) -> list[Step]:
-        """Find out what comes before what; returns a circle where there is one."""
+        """Compute the transitive closure. Return a cycle if there is one."""
         order, left = topological(self.following)
         if left:
             return circle_in(self.following, left)
@@ -205,7 +207,7 @@ class Moments:
 
 
 def topological(following: Sequence[Sequence[int]]) -> tuple[list[int], set[int]]:
-    """Return the moments in an order, and those that have none because they lie behind a circle."""
+    """Return a topological order, and the events left out of it because they follow a cycle."""
     waiting = [0] * len(following)
     for targets in following:
         for target in targets:
@@ -220,7 +222,7 @@ def topological(following: Sequence[Sequence[int]]) -> tuple[list[int], set[int]
 
 
 def circle_in(following: Sequence[Sequence[int]], left: Iterable[int]) -> list[Step]:
-    """Walk back from one to another until somebody is met again."""
+    """Return a cycle by following predecessors until an event repeats."""
     leading = {target: moment for moment in sorted(left) for target in following[moment]}
     moment = min(left)
     walked: dict[int, int] = {}

@@ -1,4 +1,4 @@
-"""In words: why the writes of a key have no order, step by step from what was seen."""
+"""Step-by-step explanation of why no version order exists for the writes of a key."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _MOST_LINES = 40
 
 
 class Told:
-    """A refutation as a cycle of dependencies, if one is enough, with the reasons of each."""
+    """A refutation rendered as text and, if it has no case split, as one dependency cycle."""
 
     def __init__(self, found: Dependencies, txns: Sequence[Transaction], why: Refuted) -> None:
         self.txns = txns
@@ -35,17 +35,19 @@ class Told:
 
     @property
     def about(self) -> int:
-        """The key whose versions find no place."""
+        """The key whose versions cannot be ordered."""
         if isinstance(self._why, Split):
             return self._why.key
         return next((edge for edge in self.cycle if edge in self._concluded), self.cycle[0]).key
 
     def reasons(self) -> list[str]:
-        """Return why each step of the cycle is one."""
+        """Return the explanation of each edge of the cycle."""
         return [self._reason(edge) for edge in self.cycle]
 
     def lines(self) -> list[str]:
-        """Return who is who, each step of the cycle, and what the concluded ones rest on."""
+        """Return the transactions, the edges of the cycle, and the support of the inferred
+        edges.
+        """
         steps = list(dict.fromkeys(self._told(self._why)))
         who = [f"{label}: {describe(self.txns[n].operation)}" for n, label in self._labels.items()]
         lines = [*who, *steps]
@@ -84,18 +86,23 @@ class Told:
         source, target = self._label(edge.source), self._label(edge.target)
         if not why.support:
             if edge.kind is Kind.WW:
-                return f"it wrote {name} first, as supposed"
-            return f"it read the {name} of {self._label(why.writer)}, which {target} replaced then"
+                return f"it wrote {name} first, by assumption"
+            return (
+                f"it read the version of {name} written by {self._label(why.writer)}, which "
+                f"{target} then overwrote"
+            )
         if why.reader == why.writer:
-            return f"both wrote {name}, so one was over when the other began"
+            return f"both wrote {name}, so one committed before the other began"
         if edge.kind is Kind.WW:
             reader = self._label(why.reader)
             return (
-                f"{reader} read the {name} of {target}, and comes after {source}, who wrote it too"
+                f"{reader} read the version of {name} written by {target}, and comes after "
+                f"{source}, which also wrote {name}"
             )
         writer = self._label(why.writer)
         return (
-            f"it read the {name} of {writer}, and {target}, who wrote it too, comes after that one"
+            f"it read the version of {name} written by {writer}, and {target}, which also wrote "
+            f"{name}, comes after {writer}"
         )
 
     def _label(self, number: int) -> str:
@@ -105,7 +112,7 @@ class Told:
         return joined(self._edges(why, why.steps), why.about.size)
 
     def _edges(self, why: Circle, steps: Sequence[Step]) -> list[Edge]:
-        """Return steps between moments as edges; from a transaction to itself there is none."""
+        """Convert steps between events to edges, omitting steps within one transaction."""
         found = []
         for step in steps:
             source, target = (why.about.node(moment) for moment in step)
@@ -121,7 +128,9 @@ class Told:
         return found
 
     def _seen(self, source: int, target: int, overtaking: bool | None) -> Edge | None:
-        """Return the dependency that was seen; `overtaking`: whether it must be of kind rw."""
+        """Return the observed dependency between two transactions. `overtaking` selects or excludes
+        rw.
+        """
         wanted = (False, True) if overtaking is None else (overtaking,)
         found = (self._known.get((source, target, each)) for each in wanted)
         return next((edge for edge in found if edge is not None), None)

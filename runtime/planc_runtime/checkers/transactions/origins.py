@@ -1,7 +1,7 @@
-"""Where what was read came from: nowhere, what was aborted, what was yet to come, or another order.
+"""Detection of read anomalies: garbage reads, aborted reads, future reads and incompatible orders.
 
-What an aborted transaction wrote is no version. It is taken out of what was read, so that the rest
-is judged by itself; where nothing has to be committed to be read, so is all that was not.
+A value written by an aborted transaction is not a version. It is removed from the reads, so that
+the rest can be checked independently. Under read uncommitted, all uncommitted values are removed.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from planc_runtime.checkers.words import value_text
 def take_out(
     txns: Sequence[Transaction], keys: Sequence[Key], *, uncommitted: bool
 ) -> Iterator[Anomaly]:
-    """Take what did not happen out of every read, and yield who read it."""
+    """Remove aborted writes from all reads, and yield a G1a anomaly for each such read."""
     left_out = [
         number
         for number, txn in enumerate(txns)
@@ -46,7 +46,7 @@ def _without(key: Key, gone: Collection[Hashable], left_out: Collection[int]) ->
         if dirty is None or len({*seen}) < len(seen):
             kept.append((number, found))
             continue
-        sentence = f"{is_(key, dirty)} was read, whose writer aborted"
+        sentence = f"{is_(key, dirty)} was read, but its writer aborted"
         yield Anomaly("G1a", sentence, (key.writers[dirty], number))
         if key.is_list:
             rest = [value for value in seen if value not in gone]
@@ -59,7 +59,7 @@ def _without(key: Key, gone: Collection[Hashable], left_out: Collection[int]) ->
 
 
 def foreseen(txns: Sequence[Transaction], keys: Sequence[Key]) -> Iterator[Anomaly]:
-    """Yield reads of what the same transaction wrote only later, wherever in a list it stood."""
+    """Yield reads of a value that the same transaction wrote later, at any position in a list."""
     named = {key.name: key for key in keys}
     for number, txn in enumerate(txns):
         seen: dict[Hashable, set[Hashable]] = {}
@@ -73,7 +73,7 @@ def foreseen(txns: Sequence[Transaction], keys: Sequence[Key]) -> Iterator[Anoma
 
 
 def strange(key: Key) -> Iterator[Anomaly]:
-    """Yield reads of values from nowhere, of elements twice, and orders that disagree."""
+    """Yield a key's garbage reads, duplicate elements and incompatible orders."""
     name = value_text(key.name)
     for number, seen in key.strays:
         sentence = f"two reads of {name} disagree: {_difference(seen, key.chain)}"
@@ -83,22 +83,22 @@ def strange(key: Key) -> Iterator[Anomaly]:
             yield Anomaly("duplicate-elements", f"{name} holds an element twice", (number,))
         for value in seen:
             if value not in key.writers:
-                sentence = f"{is_(key, value)} was read, which nobody wrote"
+                sentence = f"{is_(key, value)} was read, but no transaction wrote it"
                 yield Anomaly("garbage-read", sentence, (number,))
     if key.overwritten:
         yield from _out_of_turn(key)
 
 
 def _out_of_turn(key: Key) -> Iterator[Anomaly]:
-    """Yield elements that stand in a list without what their transaction had appended before."""
+    """Yield list elements that appear without their transaction's earlier append before them."""
     place = {value: position for position, value in enumerate(key.chain)}
     name = value_text(key.name)
     for before, after in key.overwritten.items() if key.is_list else ():
         writer = key.sole_writer(after)
         known = writer >= 0 and key.sole_writer(before) == writer
         if known and after in place and place.get(before, len(place)) > place[after]:
-            shown = f"{name} shows {value_text(after)}, but not before it"
-            sentence = f"{shown} the {value_text(before)} that the same transaction had appended"
+            shown = f"{name} contains {value_text(after)}, but it is not preceded by"
+            sentence = f"{shown} {value_text(before)}, which the same transaction appended first"
             yield Anomaly("incompatible-order", sentence, (writer, key.owner))
 
 
@@ -107,7 +107,7 @@ def is_(key: Key, value: Hashable) -> str:
 
 
 def _difference(one: Sequence[Hashable], other: Sequence[Hashable]) -> str:
-    """Return the first place where two lists differ, in words."""
+    """Describe the first position at which two lists differ."""
     place = next(n for n, (a, b) in enumerate(zip(one, other, strict=False), 1) if a != b)
     first, second = value_text(one[place - 1]), value_text(other[place - 1])
-    return f"number {place} is {first} in the one, {second} in the other"
+    return f"element {place} is {first} in one and {second} in the other"

@@ -1,10 +1,10 @@
-"""Transactions that wrote the same key in an order that no read shows.
+"""Write conflicts: transactions that wrote the same key in an order that no read reveals.
 
-Reads do not tell in which order a register was written, nor a list behind its longest read. Some
-order has to do. Mostly the one in which the writes must have been over does; it is tried first, on
-the whole history. Only where it closes a cycle are the transactions of that cycle looked at again,
-in every order (`moments`). That loses nothing: what stands in one order of all still does when some
-are left out; and what is in different cycles is ordered by the first attempt already.
+Reads do not reveal the version order of a register, or of a list beyond its longest read. A valid
+history needs only some order that works. The order of the writes' completion bounds usually does,
+so it is tried first on the whole history. If it closes a cycle, only the transactions of that cycle
+are searched in every order (see `saturation`). This is complete: an order of all transactions stays
+valid for a subset, and the first attempt already orders transactions in different cycles.
 """
 
 from __future__ import annotations
@@ -26,12 +26,14 @@ Pair = tuple[int, int]
 class Rivals:
     key: int
     writers: list[int]
-    """In the order that is tried."""
+    """The writers in the order that is currently tried."""
     readers: dict[int, list[int]]
-    """By writer: who else read what it wrote."""
+    """The other transactions that read each writer's version."""
 
     def among(self, some: Collection[int]) -> Rivals | None:
-        """Return the part of it that is about some transactions; None where nothing is open."""
+        """Restrict the conflict to some transactions. Return None if fewer than two writers
+        remain.
+        """
         writers = [writer for writer in self.writers if writer in some]
         if len(writers) < 2:
             return None
@@ -43,9 +45,10 @@ class Rivals:
         return Rivals(self.key, writers, readers)
 
     def from_outside(self, some: Collection[int]) -> Iterator[Pair]:
-        """Yield who read what an outsider wrote, with those inside who then replaced it.
+        """Yield (reader, writer) pairs inside `some` in which the reader read an outside writer's
+        version.
 
-        That is so if the outsider wrote before all of them.
+        Each pair is an rw edge, assuming that the outside writer precedes all writers inside.
         """
         inside = [writer for writer in self.writers if writer in some]
         for writer, readers in self.readers.items() if inside else ():
@@ -55,19 +58,19 @@ class Rivals:
                         yield from ((reader, later) for later in inside if later != reader)
 
     def follows(self) -> Iterator[tuple[int, int, Kind]]:
-        """Yield what follows from the order that is tried: (source, target, kind)."""
+        """Yield the edges (source, target, kind) that the current order implies."""
         for earlier, later in pairwise(self.writers):
             yield from self.if_first(earlier, later)
 
     def if_first(self, earlier: int, later: int) -> Iterator[tuple[int, int, Kind]]:
-        """Yield what follows if one writer came before another."""
+        """Yield the edges that follow if one writer precedes another."""
         yield earlier, later, Kind.WW
         for reader in self.readers.get(earlier, ()):
             if reader != later:
                 yield reader, later, Kind.RW
 
     def line_up(self, turn: Mapping[int, int]) -> None:
-        """Change the order of some writers, whose turns are known, among themselves."""
+        """Reorder the writers that have a position in `turn`, leaving the others in place."""
         known = iter(sorted((each for each in self.writers if each in turn), key=turn.__getitem__))
         self.writers = [next(known) if each in turn else each for each in self.writers]
 
@@ -75,7 +78,7 @@ class Rivals:
 def by_end(
     writers: Iterable[int], readers: Mapping[int, Sequence[int]], txns: Sequence[Transaction]
 ) -> list[int]:
-    """Return writers in the order in which their writes must have been over."""
+    """Sort writers by the time by which each write had definitely taken effect."""
 
     def over(writer: int) -> Moment:
         known = (writer, *readers.get(writer, ()))
@@ -87,10 +90,10 @@ def by_end(
 def rivals(
     txns: Sequence[Transaction], keys: Sequence[Key], happened: Sequence[bool], *, snapshots: bool
 ) -> list[Rivals]:
-    """Return who wrote what in an unknown order.
+    """Return the write conflicts whose order is unknown.
 
-    Nobody has read what stands behind the longest read of a list. So in which order it was written
-    matters only where those who write the same may not overlap: with snapshots.
+    No read has observed the elements beyond a list's longest read. Their order matters only with
+    snapshots, where writers of the same key may not overlap.
     """
     found = []
     for number, key in enumerate(keys):
@@ -119,7 +122,9 @@ def _readers(key: Key, happened: Sequence[bool]) -> dict[int, list[int]]:
 def by_lot(
     open_orders: Sequence[Rivals], lots: Sequence[Collection[int]]
 ) -> list[tuple[list[Rivals], list[Pair]]]:
-    """Return for each lot of transactions what is open among them, and what outsiders decide."""
+    """Return for each group of transactions its internal conflicts and the edges imposed from
+    outside.
+    """
     where = {node: number for number, lot in enumerate(lots) for node in lot}
     found: list[tuple[list[Rivals], list[Pair]]] = [([], []) for _ in lots]
     for each in open_orders:

@@ -1,4 +1,4 @@
-"""Looking for an order of a few transactions, both ways where one is as good as the other."""
+"""Backtracking search for a version order among a few transactions."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ from planc_runtime.checkers.transactions.moments import (
 from planc_runtime.checkers.transactions.rivals import Rivals
 
 _DEEPEST = 300
-"""Assumptions that may rest on each other."""
+"""The maximum depth of nested assumptions."""
 
 
 @dataclass(frozen=True, slots=True)
 class Circle:
-    """What follows goes round in a circle."""
+    """A refutation in which the constraints form a cycle."""
 
     about: Moments
     steps: Sequence[Step]
@@ -30,7 +30,7 @@ class Circle:
 
 @dataclass(frozen=True, slots=True)
 class Split:
-    """Whichever of two wrote a key first, what follows goes round in a circle."""
+    """A refutation by case split: either order of two writers of a key leads to a cycle."""
 
     about: Moments
     key: int
@@ -44,7 +44,9 @@ Refuted = Circle | Split
 
 
 def refuted(moments: Moments, budget: Budget, depth: int = 0) -> Refuted | None:
-    """Return why there is no order; None where there is one, which `moments.turns` holds then."""
+    """Return a refutation, or None if an order exists. In that case `moments.turns` holds the
+    order.
+    """
     circle = moments.saturate(budget)
     if circle:
         return Circle(moments, circle)
@@ -54,9 +56,9 @@ def refuted(moments: Moments, budget: Budget, depth: int = 0) -> Refuted | None:
         moments.turns = {moments.node(moment): turn for turn, moment in enumerate(order)}
         return None
     if depth > _DEEPEST:
-        raise OutOfBudget(f"gave up after {depth} assumptions that rest on each other")
+        raise OutOfBudget(f"gave up after {depth} nested assumptions")
     rival, one, other = next(guessed[step] for step in circle_in(guess, left) if step in guessed)
-    # The guess had `one` first and went wrong.
+    # The failed guess had `one` first, so the opposite order is tried first.
     other_first = _if_first(moments, rival, other, one, budget, depth + 1)
     if other_first is None:
         return None
@@ -80,7 +82,9 @@ def _if_first(
 
 
 def _guess(moments: Moments) -> tuple[list[list[int]], dict[Step, tuple[Rivals, int, int]]]:
-    """Order what is open as it comes; return what follows then, and from which guess."""
+    """Order undecided writers topologically. Return the graph and the guess behind each new
+    step.
+    """
     order, _ = topological(moments.following)
     turn = {moment: position for position, moment in enumerate(order)}
     guess = [list(targets) for targets in moments.following]

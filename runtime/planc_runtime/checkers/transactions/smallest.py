@@ -1,4 +1,4 @@
-"""The fewest transactions that still have no order: what is left out explains nothing."""
+"""Shrinking of a set of transactions that has no valid version order."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from planc_runtime.checkers.transactions.graph import Kind
 from planc_runtime.checkers.transactions.search import Refuted, Split
 
 _EFFORT = 200_000
-"""Of a budget's states, so many go into making evidence small."""
+"""The number of states that shrinking may spend."""
 
 
 def smallest(
     excerpt: Excerpt, orders: Sequence[Kind], *, snapshots: bool, budget: Budget
 ) -> Excerpt:
-    """Leave out whatever is not needed for there to be no order."""
+    """Remove every transaction that the refutation does not need."""
     trying = budget.part(_EFFORT)
     try:
         why = excerpt.refuted(orders, snapshots=snapshots, budget=trying, reasons=True)
@@ -34,7 +34,7 @@ def smallest(
 
 
 def _involved(why: Refuted) -> Iterator[int]:
-    """Yield the transactions that a refutation speaks of."""
+    """Yield the transactions that a refutation mentions."""
     if isinstance(why, Split):
         yield from (why.one, why.other)
         yield from _involved(why.one_first)

@@ -1,10 +1,10 @@
-"""Transactions as lists of micro-operations, whatever form a history has them in.
+"""Conversion of a history to transactions, which are lists of micro-operations.
 
-A transaction is an operation named txn with one argument, a list of [f, key, value], where f is
-"r", "w" (a register) or "append" (a list). An ok one returns the same list with what its reads
-found. Plain operations are transactions of one step: read, write, append, delete (which writes
-nothing), and cas, which reads and writes. So isolation can be judged of any key-value history. Only
-what an ok transaction read counts.
+A transaction is an operation named txn whose only argument is a list of [f, key, value], where f is
+"r", "w" (a register) or "append" (a list). An ok transaction returns the same list with the results
+of its reads. The operations read, write, append, delete (a write of None) and cas (a read and a
+write) each count as a transaction, so isolation can be checked on any key-value history. Only the
+reads of ok transactions count.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from planc_runtime.history import History, Operation, Outcome
 _READS = frozenset({"r", "read", "get", "final_read"})
 _WRITES = frozenset({"w", "write", "put", "set"})
 OTHER = "other"
-"""What neither reads, writes nor appends: it changes a key in a way that is not judged here."""
+"""A micro-operation other than read, write and append. A key that it changes is not checked."""
 
 
 class Step(NamedTuple):
@@ -28,7 +28,7 @@ class Step(NamedTuple):
     """"r", "w", "append", or OTHER."""
     key: Hashable
     value: Any
-    """What was written or appended, canonical; or what a read found, as it came back."""
+    """The canonical value that was written or appended, or the unconverted result of a read."""
 
 
 @dataclass(slots=True, eq=False)
@@ -46,9 +46,9 @@ class Transaction:
 
 
 def transactions(history: History, initial: Any = None) -> list[Transaction]:
-    """Return the transactions of a history; operations of other names or forms are left out.
+    """Return the transactions of a history, ignoring operations of other names or shapes.
 
-    `initial` is what registers hold before they are written: it stands for "nothing" then.
+    `initial` is the initial value of registers. It is replaced by None.
     """
     first = canonical(initial)
     found = []
@@ -107,6 +107,8 @@ def _of_txn(operation: Operation) -> list[Step]:
 
 
 def _found(answer: Any) -> Any:
-    """Return what a read found: the third of [f, key, value], or the answer itself."""
+    """Return the result of a read, which is the third field of [f, key, value] or the whole
+    response.
+    """
     whole = isinstance(answer, (list, tuple)) and len(answer) == 3 and answer[0] in _READS
     return answer[2] if whole else answer

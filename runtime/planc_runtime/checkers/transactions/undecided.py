@@ -1,9 +1,9 @@
-"""What the reads leave open: whether the writes of each key have any order that explains them.
+"""Search for a version order of each key that explains all reads.
 
-Mostly the order in which they must have been over does; it is tried first, on the whole history.
-Where it closes a cycle, the transactions of that cycle are put in another order that has none, with
-the rest as it was; where there is none, so is all that happened around them. What then has no order
-is a violation. The whole is tried again until no cycle is left.
+The order of the writes' completion bounds usually works, so it is tried first on the whole history.
+If it closes a cycle, the transactions of that cycle are reordered while the rest stays fixed. If
+that fails, the neighbouring transactions are reordered too. A subset without any valid order is a
+violation. The whole history is rechecked until no cycle remains.
 """
 
 from __future__ import annotations
@@ -23,9 +23,9 @@ from planc_runtime.checkers.transactions.transaction import Transaction
 
 _KNOWN = (Kind.WW, Kind.WR, Kind.SESSION, Kind.REALTIME)
 _ROUNDS = 12
-"""Attempts at an order of all, each of which mends the one before."""
+"""The maximum number of repair rounds."""
 _AROUND = 8
-"""Transactions before and after a cycle that are looked at with it; each round twice as many."""
+"""The number of neighbours on each side of a cycle that are reordered. It doubles each round."""
 
 
 def unordered(
@@ -36,10 +36,10 @@ def unordered(
     snapshots: bool,
     budget: Budget,
 ) -> Excerpt | None:
-    """Return transactions that no order explains; None where there is an order of all.
+    """Return transactions that no version order explains, or None if a valid order exists.
 
     The known dependencies must have no cycle that the level forbids. With `snapshots`, transactions
-    may overlap if they write different keys. Raises OutOfBudget where neither was found.
+    may overlap if they write different keys. Raises OutOfBudget if the search is undecided.
     """
     open_orders = rivals(txns, found.keys, found.happened, snapshots=snapshots)
     if not any(each.readers for each in open_orders) and not (
@@ -58,7 +58,7 @@ def _in_time(
     snapshots: bool,
     budget: Budget,
 ) -> bool:
-    """Say whether there is even an order that real time permits: it is found much sooner."""
+    """Return whether an order exists that also respects real time, which is much faster to find."""
     timed = found.in_time()
     tangled = timed.graph.components()
     if tangled and not snapshots:
@@ -74,7 +74,7 @@ def _in_time(
 
 
 class _Attempt:
-    """An order of the writes to each key that is mended until it explains everything."""
+    """A candidate version order for every key, repaired until it explains all reads."""
 
     def __init__(
         self,
@@ -92,7 +92,7 @@ class _Attempt:
         self.snapshots = snapshots
         self.budget = budget
         self._touched: dict[int, list[int]] = defaultdict(list)
-        """The keys of each transaction; made when it is needed."""
+        """The keys of each transaction, built lazily."""
 
     def unordered(self) -> Excerpt | None:
         around = _AROUND
@@ -109,7 +109,7 @@ class _Attempt:
         return self._around(0, len(self.txns))
 
     def _tangled(self) -> list[set[int]]:
-        """Return the transactions among which the order that is tried makes cycles, by cycles."""
+        """Return the groups of transactions in which the candidate order closes a cycle."""
         guess = self.found.graph.copy()
         for each in self.open_orders.values():
             for source, target, kind in each.follows():
@@ -118,7 +118,9 @@ class _Attempt:
         return [{*c.nodes} for c in tangled if not self.snapshots or c.apart(_KNOWN) is not None]
 
     def _stuck(self, lots: Sequence[set[int]]) -> list[set[int]]:
-        """Order each lot anew; return those that have no order as long as the rest keeps its."""
+        """Reorder each group. Return the groups that have no valid order while the rest stays
+        fixed.
+        """
         stuck = []
         parts = by_lot([*self.open_orders.values()], lots)
         for known, (some, decided) in zip(cut_out(self.found.graph, lots), parts, strict=True):
@@ -131,7 +133,7 @@ class _Attempt:
         return stuck
 
     def _around(self, first: int, last: int) -> Excerpt | None:
-        """Order what happened in a while anew; return it where there is no order."""
+        """Reorder a range of transactions. Return it if it has no valid order."""
         chosen = range(max(first, 0), min(last + 1, len(self.txns)))
         if not self._touched:
             for number, key in enumerate(self.found.keys):

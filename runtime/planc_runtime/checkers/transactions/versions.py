@@ -1,9 +1,9 @@
-"""Versions of each key, and the order among them that the reads prove.
+"""The versions of each key, and the version order that the reads prove.
 
-Lists show their order themselves: every read is a prefix of the longest one, and what was appended
-but is not in that came later. Of registers only this is known: the state before all writes comes
-first, and a transaction that read a version and then wrote one put its own after the other. What a
-transaction reads of its own writes shows what it wrote them on.
+A list reveals its order: every read is a prefix of the longest one, and appends missing from that
+read came later. For a register only two facts are known. The initial state comes first, and a
+transaction that reads a version and then writes creates its successor. A read of a transaction's
+own writes reveals the version that it wrote on top of.
 """
 
 from __future__ import annotations
@@ -23,46 +23,48 @@ class Anomaly:
     sentence: str
     transactions: Sequence[int]
     about: str = ""
-    """The key that a lost update is of."""
+    """The key of a lost update."""
 
 
 @dataclass(slots=True)
 class Key:
     name: Hashable
     initial: Any = None
-    """What a register held before it was written, which versions call None."""
+    """The initial value of a register, which versions represent as None."""
     is_list: bool = False
     changed_by: str = ""
-    """What has changed it that is neither a write nor an append: then it is not judged."""
+    """The name of an unsupported operation that changed the key. Such a key is not checked."""
     writers: dict[Hashable, int] = field(default_factory=dict)
-    """The first transaction that wrote or appended a value, by value."""
+    """The first transaction that wrote or appended each value."""
     twice: dict[Hashable, list[int]] = field(default_factory=dict)
-    """All writers of values that have several: nothing can be concluded from those."""
+    """All writers of each value that was written more than once. Such values imply no
+    dependencies.
+    """
     deleted: bool = False
-    """Whether "nothing" was written: it is no version then."""
+    """Whether None was written, so that None no longer identifies the initial version."""
     overwritten: dict[Hashable, Hashable] = field(default_factory=dict)
-    """What the same transaction wrote next, by value: nobody else may see such a value last."""
+    """The same transaction's next write after each intermediate value, which no other may read."""
     reads: list[tuple[int, Any]] = field(default_factory=list)
-    """(transaction, what it found), without what it had written itself."""
+    """Pairs of a transaction and its read result, without the transaction's own writes."""
     follows: list[tuple[Any, int]] = field(default_factory=list)
-    """(what was read, the committed transaction that wrote after having read it)."""
+    """Pairs of a read result and the committed transaction that wrote after reading it."""
     foreseen: list[tuple[Hashable, int]] = field(default_factory=list)
-    """(value, transaction) where one read a value that it wrote only later."""
+    """Pairs of a value and a transaction that read it before writing it."""
     last: dict[int, Hashable] = field(default_factory=dict)
-    """What those wrote last."""
+    """The last value written by each transaction that accessed the key more than once."""
     chain: list[Hashable] = field(default_factory=list)
-    """Of a list: its elements as the longest read shows them."""
+    """The elements of a list according to its longest read."""
     owner: int = -1
-    """The transaction that made that read."""
+    """The transaction that made the longest read."""
     strays: list[tuple[int, tuple[Hashable, ...]]] = field(default_factory=list)
-    """Of a list: reads that are no prefix of the longest."""
+    """The reads of a list that are not a prefix of the longest one."""
 
     def text(self, value: Hashable) -> str:
-        """Return a version in words."""
+        """Format a version for a message."""
         return value_text(self.initial if value is None else value)
 
     def listed(self, found: Any) -> tuple[Hashable, ...]:
-        """Return all values that what was found shows to have been written, in order."""
+        """Return the written values that a read result shows, in order."""
         if found is None:
             return ()
         if isinstance(found, (list, tuple)) and (self.is_list or not self.writers):
@@ -70,7 +72,9 @@ class Key:
         return (canonical(found),)
 
     def version(self, found: Any) -> Hashable:
-        """Return the value that stands for what was found: the last element of a list."""
+        """Return the value that identifies the version in a read result: for a list, its last
+        element.
+        """
         if found is None:
             return None
         if isinstance(found, (list, tuple)) and (self.is_list or not self.writers):
@@ -78,7 +82,9 @@ class Key:
         return canonical(found)
 
     def telling(self) -> Iterator[tuple[int, tuple[Hashable, ...]]]:
-        """Yield the reads that together show all values seen: not those within the longest."""
+        """Yield reads that together show all observed values, skipping prefixes of the longest
+        read.
+        """
         if not self.is_list:
             yield from ((number, self.listed(found)) for number, found in self.reads)
             return
@@ -90,11 +96,13 @@ class Key:
         return -1 if value is None or value in self.twice else self.writers.get(value, -1)
 
     def all_writers(self) -> set[int]:
-        """Return everybody who wrote it, whatever and however often."""
+        """Return all transactions that wrote the key."""
         return {*self.writers.values(), *(each for some in self.twice.values() for each in some)}
 
     def line_up(self) -> None:
-        """Find the order of a list's elements: the longest read, and the reads that deny it."""
+        """Determine a list's order from its longest read, and collect the reads that contradict
+        it.
+        """
         self.owner, self.strays = -1, []
         longest: Any = ()
         for number, found in self.reads:
@@ -105,7 +113,7 @@ class Key:
                 self.owner, longest = number, (found,)
         self.chain = [canonical(element) for element in longest]
         for number, found in self.reads:
-            # Comparing what came back as it is, before its canonical form, is many times quicker.
+            # Comparing raw results before canonicalizing them is many times faster.
             if found is None:
                 continue
             if isinstance(found, (list, tuple)) and found == longest[: len(found)]:
@@ -116,7 +124,7 @@ class Key:
 
 
 def collect(txns: Sequence[Transaction], initial: Any = None) -> tuple[list[Key], list[Anomaly]]:
-    """Return every key's versions, and where transactions contradict themselves."""
+    """Return the versions of every key, and the anomalies within single transactions."""
     keys: dict[Hashable, Key] = {}
     anomalies: list[Anomaly] = []
     for number, txn in enumerate(txns):
@@ -172,7 +180,9 @@ def _write(key: Key, number: int, step: Step, before: Sequence[Step]) -> None:
 
 
 def _read_again(key: Key, number: int, step: Step, before: Sequence[Step]) -> str:
-    """Note what a further read shows of others; return how it contradicts what came before it."""
+    """Record a repeated read. Return how it contradicts the transaction's earlier steps, if it
+    does.
+    """
     if key.changed_by:
         return ""
     seen = key.listed(step.value)
@@ -201,7 +211,7 @@ def _read_again(key: Key, number: int, step: Step, before: Sequence[Step]) -> st
 
 
 def _without_own(seen: Sequence[Hashable], own: Collection[Hashable]) -> int:
-    """Return how long a list was before a transaction appended to it."""
+    """Return the length of a list before the transaction's own appends."""
     length = len(seen)
     if len({*seen}) < length:
         return length
@@ -211,9 +221,9 @@ def _without_own(seen: Sequence[Hashable], own: Collection[Hashable]) -> int:
 
 
 def successions(key: Key, happened: Sequence[bool]) -> Iterator[tuple[Hashable, list[Hashable]]]:
-    """Yield versions, each with those of which it is known that they came later.
+    """Yield each version with the versions that are known to follow it.
 
-    A value that was written twice stands nowhere, and "nothing" is no version where it was deleted.
+    A value that was written twice is not a version, and neither is None in a key that was deleted.
     """
     if key.is_list:
         yield from _of_list(key, happened)
@@ -240,7 +250,7 @@ def _of_list(key: Key, happened: Sequence[bool]) -> Iterator[tuple[Hashable, lis
 
 
 def unseen(key: Key, happened: Sequence[bool]) -> list[Hashable]:
-    """Return what was appended and is in no read of a list."""
+    """Return the appended values that no read of the list returned."""
     inside = set(key.chain)
     return [
         value

@@ -1,4 +1,4 @@
-"""Violations of isolation as verdicts: what it is called, who takes part, and why."""
+"""Conversion of isolation anomalies to failed verdicts, with names and explanations."""
 
 from __future__ import annotations
 
@@ -21,13 +21,13 @@ from planc_runtime.checkers.words import describe, plural, value_text
 from planc_runtime.history import Operation, Verdict
 
 CYCLES = {
-    "G0": "a cycle of writes",
-    "G1c": "a cycle of writes and reads of what they wrote",
-    "G-single": "one read of what had been overwritten closes a cycle",
-    "G-nonadjacent": "reads of what had been overwritten, apart from each other, close a cycle",
-    "G2-item": "reads of what was overwritten form a cycle",
+    "G0": "write-write dependencies form a cycle",
+    "G1c": "write-write and write-read dependencies form a cycle",
+    "G-single": "one anti-dependency (a read of an overwritten version) closes a cycle",
+    "G-nonadjacent": "non-adjacent anti-dependencies (reads of overwritten versions) close a cycle",
+    "G2-item": "anti-dependencies (reads of overwritten versions) close a cycle",
 }
-"""In words; what is worse comes first."""
+"""The description of each kind of cycle, most severe first."""
 
 
 def direct(level: Level, txns: Sequence[Transaction], anomalies: Sequence[Anomaly]) -> Verdict:
@@ -45,9 +45,9 @@ def direct(level: Level, txns: Sequence[Transaction], anomalies: Sequence[Anomal
 
 
 def _both_first(operations: Sequence[Operation], lost: Anomaly) -> list[Dependency]:
-    """Return a lost update as what it is: each must have read before the other replaced it."""
+    """Express a lost update as a cycle of two rw edges."""
     one, other = operations
-    reason = f"it read the {lost.about} that the other one replaced"
+    reason = f"it read the version of {lost.about} that the other one overwrote"
     return [
         Dependency(one, other, "rw", reason, lost.about),
         Dependency(other, one, "rw", reason, lost.about),
@@ -83,7 +83,7 @@ def cyclic(
 
 
 def without_order(level: Level, excerpt: Excerpt, budget: Budget) -> Verdict:
-    """Return what some transactions show that no order of their writes explains."""
+    """Return the verdict for transactions that no version order explains."""
     orders: tuple[Kind, ...] = level.extra
     for fewer in range(len(level.extra)):
         weaker = level.extra[:fewer]

@@ -1,4 +1,4 @@
-"""Histories as other tools write them: Jepsen, Knossos, Elle and elle-cli, Porcupine."""
+"""Importers for the history formats of Jepsen, Knossos, Elle, elle-cli and Porcupine."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Expands Jepsen's `:drain`, which empties a queue, into the dequeues that it consists of.
+"""Expansion of Jepsen's `:drain`, which empties a queue, into individual dequeues.
 
 A drain that ran alone dequeued its elements one after the other. One that overlapped other
 operations did so at unknown moments, so each of its dequeues spans the whole drain.
@@ -71,7 +71,7 @@ def _unseen(operations: Sequence[Operation]) -> Counter[str]:
 
 
 def _count(drain: Operation, unseen: Counter[str]) -> int:
-    """Return how many dequeues stand for a drain."""
+    """Return the number of dequeues that represent a drain."""
     if drain.outcome is Outcome.OK:
         return len(_elements(drain)) + 1  # The last one finds the queue empty.
     if drain.outcome is Outcome.FAIL:
@@ -110,7 +110,7 @@ class _Queues:
             moments.sort()
 
     def ran_alone(self, drain: Operation) -> bool:
-        """Say whether a drain succeeded and no other operation can have overlapped it."""
+        """Return whether a drain succeeded and no other operation can have overlapped it."""
         begun = bisect_left(self._began[_queue(drain)], drain.ended)
         over = bisect_left(self._ended[_queue(drain)], drain.began)
         return drain.outcome is Outcome.OK and begun - over == 1

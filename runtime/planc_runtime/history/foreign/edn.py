@@ -1,8 +1,8 @@
-"""EDN, the notation that Clojure programs write their data in, as far as histories go.
+"""Parser for the subset of EDN, Clojure's data notation, that histories use.
 
-Keywords and symbols become texts, vectors and lists become lists, sets become sorted lists, and a
-tagged element (`#jepsen.history.Op{...}`) is the element. The libraries there are take a minute for
-a history that is read here in seconds, and refuse tags that they do not know.
+Keywords and symbols become strings, vectors and lists become lists, sets become sorted lists, and
+tags such as `#jepsen.history.Op` are ignored. The available libraries take a minute for a history
+that this parser reads in seconds, and they reject unknown tags.
 """
 
 from __future__ import annotations
@@ -37,11 +37,11 @@ class EdnSet(list[Any]):
 
 
 def forms(text: str) -> Iterator[Any]:
-    """Yield the elements of a text, one after the other; raises ValueError with the line."""
+    """Yield the top-level elements of a document. Raises ValueError with the line number."""
     around: list[tuple[str, list[Any]]] = []
     within: list[Any] = []
     dropping = 0
-    """Elements that are to be left out, of those that follow."""
+    """The number of following elements to discard."""
     drops: list[int] = []
     position = 0
     match = _TOKEN.match
@@ -56,7 +56,7 @@ def forms(text: str) -> Iterator[Any]:
             continue
         elif kind == "close":
             if not around or _CLOSING[around[-1][0]] != token["close"]:
-                raise ValueError(f"line {_line(text, position)} closes what was not opened")
+                raise ValueError(f"line {_line(text, position)} has an unmatched closing bracket")
             opening, outer = around.pop()
             element, within, dropping = _collected(opening, within), outer, drops.pop()
         elif kind == "text":
@@ -72,7 +72,7 @@ def forms(text: str) -> Iterator[Any]:
         elif kind == "end":
             break
         else:
-            raise ValueError(f"line {_line(text, position)} cannot be read as EDN")
+            raise ValueError(f"line {_line(text, position)} is not valid EDN")
         if dropping:
             dropping -= 1
         elif around:
@@ -80,7 +80,7 @@ def forms(text: str) -> Iterator[Any]:
         else:
             yield element
     if around:
-        raise ValueError(f"it ends within a `{around[-1][0]}`: it was cut, perhaps")
+        raise ValueError(f"it ends inside a `{around[-1][0]}`, so it may be truncated")
 
 
 def _line(text: str, position: int) -> int:
@@ -119,12 +119,12 @@ def _collected(opening: str, elements: list[Any]) -> Any:
 
 
 def _rank(element: Any) -> tuple[int, Any]:
-    """Return the place of an element in a set: numbers come first, by size."""
+    """Return the sort key of a set element. Numbers come first, in numeric order."""
     return (0, element) if type(element) in (int, float) else (1, text_of(element))
 
 
 def text_of(element: Any) -> str:
-    """Return a text for an element that does not depend on the order of its maps."""
+    """Format an element as a string that does not depend on the order of map entries."""
     if isinstance(element, dict):
         entries = sorted(f"{key!r}: {text_of(value)}" for key, value in element.items())
         return f"{{{', '.join(entries)}}}"

@@ -1,8 +1,8 @@
-"""From events, an invocation and a completion each, to operations.
+"""Pairing of Jepsen's invocation and completion events into operations.
 
-Jepsen's tools record when an operation began and when it ended as two maps of `type`, `f`, `value`
-and `process`. What is `info` may have happened; so may what never ended. The order of the events is
-that of the file, whatever their times say.
+Jepsen records an operation as two maps with `type`, `f`, `value` and `process`. An operation that
+completes as `info`, or never completes, is indeterminate. The order of the events in the file takes
+precedence over their timestamps.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ _ENDINGS = {"ok": Outcome.OK, "fail": Outcome.FAIL, "info": Outcome.UNKNOWN}
 TYPES = ("invoke", *_ENDINGS)
 _NANOSECONDS = 1e9
 _STEP = 0.001
-"""Seconds between two events that have no times."""
+"""The interval in seconds between events that have no timestamps."""
 _NAMED = 5
 
 
@@ -35,7 +35,7 @@ class Import:
     ignored: Collection[str] = ()
     """Names of operations to leave out."""
     verbatim: bool = False
-    """Whether drains stay single operations, as a model of the user's own expects them."""
+    """Whether drains stay single operations, as a custom model expects."""
     notes: list[str] = field(default_factory=list)
 
 
@@ -52,7 +52,7 @@ class Event:
     value: Any = None
     process: Any = None
     key: Any = None
-    """Where it is told apart from the value, as Porcupine's files do."""
+    """The key, in formats that store it separately from the value, as Porcupine's does."""
     time: float | None = None
     error: Any = None
     node: Any = None
@@ -85,16 +85,16 @@ class _Pair:
 def history_of(
     events: Iterable[Event], *, keyed: bool | None = None, importing: Import | None = None
 ) -> History:
-    """Return the history that events tell of; those of a nemesis are left out.
+    """Build a history from events, omitting those of the nemesis.
 
-    `keyed` says whether values are pairs of a key and a value, as those of `jepsen.independent`.
-    Raises ValueError where that has to be said.
+    `keyed` states whether values are pairs of a key and a value, as in `jepsen.independent`. Raises
+    ValueError if it is None and cannot be inferred.
     """
     importing = importing or Import()
     kept = _kept(events, importing)
     pairs = _paired(kept, _numbers(kept, importing.notes))
     if not pairs:
-        raise ValueError("there is no operation in it")
+        raise ValueError("it contains no operations")
     spelling = spelling_of([(pair.invoked, pair.completed) for pair in pairs], keyed)
     if keyed is None and spelling.keyed:
         importing.notes.append(
@@ -123,7 +123,7 @@ def _kept(events: Iterable[Event], importing: Import) -> list[Event]:
 
 
 def _numbers(events: Sequence[Event], notes: list[str]) -> dict[Any, int]:
-    """Return a number for each process: its own where it has one."""
+    """Return a number for each process, keeping its own number if it has one."""
     names = dict.fromkeys(event.process for event in events if event.process is not None)
     numbers: dict[Any, int] = {name: name for name in names if type(name) is int}
     for name in names:
@@ -138,10 +138,12 @@ def _numbers(events: Sequence[Event], notes: list[str]) -> dict[Any, int]:
 
 
 def _paired(events: Iterable[Event], numbers: Mapping[Any, int]) -> list[_Pair]:
-    """Join each completion to the invocation before it; one without any may have begun at once."""
+    """Pair each completion with its invocation. One without an invocation starts at the first
+    event.
+    """
     pairs: list[_Pair] = []
     open_: dict[Any, _Pair] = {}
-    # An operation without a process is a client of its own.
+    # An operation without a process gets a client of its own.
     spare = count(max(numbers.values(), default=-1) + 1)
     for place, event in enumerate(events):
         pair = None if event.type == "invoke" else open_.pop(event.process, None)
@@ -157,7 +159,7 @@ def _paired(events: Iterable[Event], numbers: Mapping[Any, int]) -> list[_Pair]:
 
 
 def _moments(events: list[Event]) -> list[float]:
-    """Return when each event was, in seconds that never go back."""
+    """Return the time of each event in seconds, made monotonic."""
     if any(event.time is None for event in events):
         return [place * _STEP for place in range(len(events))]
     moments, latest = [], 0.0

@@ -1,4 +1,4 @@
-"""What kind of file a history is, told by how it begins, and the events that stand in it."""
+"""Detection of an imported history's file format, and parsing of its events."""
 
 from __future__ import annotations
 
@@ -14,21 +14,21 @@ _LOGGED = re.compile(
     r"^(?:.*?\s)??:?(?P<process>\d+|nemesis)\s+:(?P<type>invoke|ok|fail|info)\s+:(?P<f>\S+)"
     r"(?:\s+(?P<rest>.*\S))?\s*$"
 )
-"""A line of Jepsen's log or of its history.txt: process, type, operation, value, an error."""
+"""A line of Jepsen's log or history.txt: process, type, operation, value and an optional error."""
 _EVENT = re.compile(r"\t:(invoke|ok|fail|info)\t")
 _WHITE = re.compile(r"\s*")
 _LOOKED_AT = 100
-"""Lines at the beginning of a log of which one must be an operation."""
+"""A log is recognized if one of this many initial lines is an operation."""
 
 
 def is_foreign(head: str) -> bool:
-    """Say whether a text that begins so holds the events of another tool."""
+    """Return whether a file that starts with `head` holds the events of another tool."""
     begins = head.lstrip()
     return _is_json(begins) or _is_edn(begins) or _is_log(begins)
 
 
 def events_in(text: str) -> Iterator[Event]:
-    """Return the events of a text that is foreign; raises ValueError while they are read."""
+    """Return the events of an imported file. Iteration raises ValueError for malformed input."""
     begins = text.lstrip()
     if _is_json(begins):
         return _of_rows(_json(begins))
@@ -36,7 +36,7 @@ def events_in(text: str) -> Iterator[Event]:
 
 
 def _is_json(begins: str) -> bool:
-    """Say whether it is JSON with events, which have a `type`, and no history of planc's own."""
+    """Return whether the text is JSON with events, which have a `type`, and not a planc history."""
     if not re.match(r'(\[\s*)?\{\s*"', begins):
         return False
     try:
@@ -62,18 +62,20 @@ def _json(text: str) -> Iterator[Any]:
 
 
 def _of_rows(elements: Iterator[Any]) -> Iterator[Event]:
-    """Yield events that stand one after the other, or all of them in one list."""
+    """Yield events from a sequence of maps, or from a single list of maps."""
     number = 0
     for element in elements:
         for row in element if isinstance(element, list) else (element,):
             number += 1
             if not isinstance(row, dict) or row.get("type") not in TYPES:
-                raise ValueError(f"entry {number} is no operation: it has no `type` of {TYPES}")
+                raise ValueError(
+                    f"entry {number} is not an operation: its `type` is not one of {TYPES}"
+                )
             yield Event.of_row(row)
 
 
 def _logged(text: str) -> Iterator[Event]:
-    """Yield what a log tells of operations; other lines are none of ours."""
+    """Yield the events in a Jepsen log, skipping all other lines."""
     for number, line in enumerate(text.split("\n"), start=1):
         if (found := _LOGGED.match(line)) is None:
             if _EVENT.search(line):

@@ -1,9 +1,9 @@
-"""What Jepsen's `f` and `value` mean in the words of the judges.
+"""Decoding of Jepsen's `f` and `value` fields into planc's operation names and arguments.
 
-One field holds everything: what is written, what was read, and perhaps the key. What the clients
-wrote it for is told by all operations together: `[3 nil]` in the invocation of every read is a key
-and a place for its value, and `add 5` counts where reads return a number, and is an element where
-they return a collection.
+The single `value` field holds what is written, what was read, and possibly the key. Its meaning is
+inferred from all operations together. If every read is invoked with a pair such as `[3 nil]`,
+values are pairs of a key and a value. `add 5` is an increment if reads return a number, and inserts
+an element if they return a collection.
 """
 
 from __future__ import annotations
@@ -19,15 +19,15 @@ if TYPE_CHECKING:
     from planc_runtime.history.foreign.events import Event
 
 _RETURNS = frozenset({"read", "dequeue", "pop", "acquire", "release", "read_all", "watch", "drain"})
-"""Verbs whose completion says what was found."""
+"""Verbs whose completion carries a result."""
 _COUNTS = frozenset({"increment", "decrement"})
 _STEPS = ("r", "w", "append", "read", "write")
 _LEAST, _MOST = 2, 3
-"""Parts of a step of a transaction: what is done, the key, the value."""
+"""The length of a transaction step: the function, the key and an optional value."""
 
 
 class Undecided(ValueError):
-    """A history can be read in two ways, and only its owner knows which is right."""
+    """The history has two possible interpretations, and the user must choose one."""
 
 
 @dataclass(slots=True)
@@ -39,21 +39,21 @@ class Said:
 
 @dataclass(frozen=True, slots=True)
 class Spelling:
-    """How one history writes its operations."""
+    """The conventions by which one history encodes its operations."""
 
     keyed: bool
-    """Values are pairs of a key and a value."""
+    """Whether values are pairs of a key and a value."""
     counts: bool
-    """To add is to count."""
+    """Whether `add` is an increment."""
     lists_are_messages: bool = False
-    """A list that comes out of a queue is one message, and not a batch of them."""
+    """Whether a dequeued list is one message and not a batch."""
 
     def read(self, event: Event, ok: Event | None) -> Said:
-        """Return what an event asks for, and what its ok completion answered."""
+        """Decode an invocation and its ok completion, if it has one."""
         asked, found = event.value, None if ok is None else ok.value
         if is_transaction(asked) or is_transaction(found):
             steps = _steps(asked or found)
-            # A completion without a value confirms the writes, and says nothing of the reads.
+            # A completion without a value confirms the writes but gives no read results.
             written = [step for step in steps if step[0] != "r"] if is_transaction(steps) else []
             return Said("txn", (steps,), None if ok is None else _steps(found or written))
         key: tuple[Any, ...] = () if event.key is None else (event.key,)
@@ -61,7 +61,7 @@ class Spelling:
             key, asked = _parted(asked)
             found = None if ok is None else _parted(found)[1]
         if self.counts and not key:
-            # An amount comes second: what is counted has to have a name.
+            # The amount is the second argument, so the counter needs a key.
             key = ("counter",)
         return self._said(event.f, key, asked, found)
 
@@ -90,7 +90,7 @@ class Spelling:
 
 
 def _messages(verb: str, asked: Any, found: Any) -> tuple[Any, Any]:
-    """Replace the messages that are lists by their texts."""
+    """Replace messages that are lists with their string form."""
 
     def message(value: Any) -> Any:
         return text_of(value) if isinstance(value, list) else value
@@ -101,7 +101,7 @@ def _messages(verb: str, asked: Any, found: Any) -> tuple[Any, Any]:
 
 
 def spelling_of(pairs: Sequence[tuple[Event | None, Event | None]], keyed: bool | None) -> Spelling:
-    """Return how a history writes its operations; raises ValueError where it could be either."""
+    """Infer a history's conventions. Raises ValueError if they are ambiguous."""
     events = [event for pair in pairs for event in pair if event is not None]
     found = [each.value for each in events if each.type == "ok" and verb_called(each.f) == "read"]
     if keyed is None:
@@ -123,7 +123,7 @@ def spelling_of(pairs: Sequence[tuple[Event | None, Event | None]], keyed: bool 
 
 
 def _has_steps(message: list[Any]) -> bool:
-    """Say whether a message is really a list of steps, as in the kafka workload."""
+    """Return whether a message is really a list of steps, as in the kafka workload."""
     return any(isinstance(step, list) and step[:1] in (["send"], ["poll"]) for step in message)
 
 
@@ -132,7 +132,7 @@ def _is_pair(value: Any) -> bool:
 
 
 def _keyed(invoked: Iterable[Event]) -> bool:
-    """Say whether all values are pairs of a key and a value."""
+    """Return whether all values are pairs of a key and a value."""
     values = [(verb_called(event.f), event.value) for event in invoked]
     if not values or not all(_is_pair(value) for _, value in values):
         return False
@@ -150,14 +150,14 @@ def _keyed(invoked: Iterable[Event]) -> bool:
 
 
 def _parted(value: Any) -> tuple[tuple[Any, ...], Any]:
-    """Return the key of a pair, and its value."""
+    """Split a pair into its key and its value."""
     if _is_pair(value):
         return (value[0],), value[1]
     return (), value
 
 
 def is_transaction(value: Any) -> bool:
-    """Say whether a value is a list of steps such as `[r x nil]`."""
+    """Return whether a value is a list of steps such as `[r x nil]`."""
     return isinstance(value, list) and bool(value) and all(map(_is_step, value))
 
 
@@ -166,7 +166,7 @@ def _is_step(step: Any) -> bool:
 
 
 def _steps(value: Any) -> Any:
-    """Return the steps of a transaction in one form; anything else stays as it is."""
+    """Normalize the steps of a transaction. Any other value is returned unchanged."""
     names = {"read": "r", "write": "w"}
     if not is_transaction(value):
         return value

@@ -1,4 +1,4 @@
-"""Recognizes imported workloads that no checker understands, so that they are refused by name."""
+"""Detection of imported workloads that no checker supports, so that they are rejected by name."""
 
 from __future__ import annotations
 

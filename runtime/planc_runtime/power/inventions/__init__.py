@@ -1,1 +1,1 @@
-"""Violations of each kind that real systems produce, and where in a history they can be put."""
+"""Generators of realistic anomalies, grouped by the kind of object."""

@@ -1,7 +1,7 @@
-"""Answers of which any of a kind may be another one's: ids, balances, replicas, and unknown models.
+"""Anomalies that substitute one operation's response for another's.
 
-No rule says beforehand that another answer is wrong. The check does, and only what it notices
-counts.
+They cover IDs, balances, replicas and custom models. No rule guarantees that the substituted
+response is invalid, so only those that the checker detects are counted.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from planc_runtime.power.stretches import ended, until
 
 
 def repeated_ids(recorded: Recorded) -> Iterator[Invention]:
-    """Let an operation return what an earlier one had returned."""
+    """Make an operation return the same value as another."""
     made = [o for o in recorded.operations if o.outcome is Outcome.OK and o.value is not None]
 
     def of(alike: Sequence[Operation]) -> Iterator[Invention]:
@@ -33,7 +33,7 @@ def repeated_ids(recorded: Recorded) -> Iterator[Invention]:
 
 
 def half_transfers(recorded: Recorded) -> Iterator[Invention]:
-    """Let a read of all accounts find one of them as another read had found it."""
+    """Make a read of all accounts return one balance from a different read."""
     reads = [o for o in recorded.operations if o.outcome is Outcome.OK and _balances(o)]
     for read in shuffled(reads, recorded.rng):
         other = recorded.rng.choice(reads)
@@ -65,7 +65,7 @@ def _with(read: Operation, name: Any, balance: Any) -> Any:
 
 
 def replicas_behind(recorded: Recorded) -> Iterator[Invention]:
-    """Let one node lack what was written to a key last."""
+    """Make one node miss the last write to a key."""
     finals = [o for o in recorded.operations if o.f == "final_read" and o.node is not None]
 
     def of(reads: Sequence[Operation]) -> Iterator[Invention]:
@@ -82,7 +82,7 @@ def replicas_behind(recorded: Recorded) -> Iterator[Invention]:
 
 
 def exchanged_answers(recorded: Recorded) -> Iterator[Invention]:
-    """Let two operations of one name have each other's answers."""
+    """Swap the responses of two operations with the same name."""
     answered = [same for same in _by_name(recorded) if len({repr(o.value) for o in same}) > 1]
     for _ in recorded.operations if answered else ():
         one, other = recorded.rng.sample(recorded.rng.choice(answered), 2)
@@ -92,10 +92,10 @@ def exchanged_answers(recorded: Recorded) -> Iterator[Invention]:
 
 
 def exchanged_on_one_object(recorded: Recorded) -> Iterator[Invention]:
-    """Let two operations on one object have each other's answers.
+    """Swap the responses of two operations on the same object.
 
-    Where values come again and outcomes are unknown, hardly any read is wrong by its making; what
-    order forbids is then found by asking.
+    With repeated values and unknown outcomes, hardly any read is invalid by construction, so the
+    checker has to decide.
     """
 
     def of(operations: Sequence[Operation]) -> Iterator[Invention]:
@@ -105,7 +105,7 @@ def exchanged_on_one_object(recorded: Recorded) -> Iterator[Invention]:
 
 
 def accepted_refusals(recorded: Recorded) -> Iterator[Invention]:
-    """Let an operation that was refused have succeeded, as others of its name did."""
+    """Make a refused operation succeed, with the result of another operation of the same name."""
     done = {same[0].f: same for same in _by_name(recorded)}
     refused = [o for o in recorded.operations if o.outcome is Outcome.FAIL and o.f in done]
     for operation in shuffled(
@@ -122,6 +122,6 @@ def _by_name(recorded: Recorded) -> list[list[Operation]]:
 
 
 def _up_to(recorded: Recorded, changed: Sequence[Operation], kind: str) -> Invention:
-    """Put changed operations into what had happened by the time they were answered."""
+    """Combine modified operations with the prefix of the history up to their completion."""
     known = until(recorded.operations, max(map(ended, changed)))
     return Invention(kind, [*known, *changed], certain=False)

@@ -1,6 +1,6 @@
-"""Reads of a counter that lack an amount which was acknowledged, or count one twice.
+"""Counter anomalies: reads that miss an acknowledged amount or count it twice.
 
-What had been counted before a read began is put into one operation, so that little is judged.
+All changes before a read are merged into one operation, which keeps the checked history small.
 """
 
 from __future__ import annotations
@@ -31,18 +31,18 @@ class _Counter:
         self.reads = [o for o in operations if o.f in READS and o.outcome is Outcome.OK]
 
     def before(self, read: Operation) -> int:
-        """Return how many changes had certainly been counted when a read began."""
+        """Return the number of changes that had completed when a read was invoked."""
         return bisect_left(self.moments, invocation(read))
 
 
 def lost_counts(recorded: Recorded) -> Iterator[Invention]:
-    """Let a final read miss an acknowledged change."""
+    """Make a final read miss an acknowledged change."""
     deciding = [o for o in recorded.operations if o.f != "read"]
     return wrong_counts(replace(recorded, operations=deciding), doubles=False)
 
 
 def wrong_counts(recorded: Recorded, *, doubles: bool = True) -> Iterator[Invention]:
-    """Let a read miss an acknowledged change, or count it twice, by turns."""
+    """Make reads alternately miss an acknowledged change and count one twice."""
     initial = number(canonical(recorded.options.get("initial", 0)))
     counted = [o for o in recorded.operations if o.f in _CHANGES or o.f in READS]
     if not any(o.f in _CHANGES for o in counted):
@@ -77,7 +77,7 @@ def _amount(operation: Operation) -> float:
 
 
 def _change(changes: Sequence[Operation], total: float) -> Operation:
-    """Return one change that stands for all, as certain and as early as they were."""
+    """Merge changes into one that spans them and has the outcome of the last."""
     first, last = min(changes, key=invocation), changes[-1]
     return replace(
         first, f="increment", args=(*_named(first), _plain(total)), value=None,
@@ -86,7 +86,7 @@ def _change(changes: Sequence[Operation], total: float) -> Operation:
 
 
 def _named(operation: Operation) -> tuple[Any, ...]:
-    """Return the name of a counter; amounts can only be given to one that has one."""
+    """Return the counter's key, or a placeholder, because an amount can only follow a key."""
     return operation.args[:1] or ("the counter",)
 
 

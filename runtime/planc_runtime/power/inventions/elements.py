@@ -1,7 +1,7 @@
-"""Elements of a set or a list that are missing where they were read, though nobody took them away.
+"""Set and list anomalies: a read misses an element that was never removed.
 
-What is judged speaks of one element alone: a lawful history stays lawful if all others are taken
-out of it, from what was done and from what was read.
+Each checked history concerns a single element. A valid history stays valid when all other elements
+are removed from its writes and reads.
 """
 
 from __future__ import annotations
@@ -23,17 +23,17 @@ _CHANGES = ADDS | {"remove"}
 
 
 def missing_elements(recorded: Recorded) -> Iterator[Invention]:
-    """Let a read, or a look for one element, miss what was acknowledged before it."""
+    """Make a read or a contains miss an element that was acknowledged before it."""
     return _missing(recorded, READS | {"contains"})
 
 
 def missing_at_the_end(recorded: Recorded) -> Iterator[Invention]:
-    """Let a final read miss what was acknowledged."""
+    """Make a final read miss an acknowledged element."""
     return _missing(recorded, frozenset({"final_read"}))
 
 
 def missing_in_last_reads(recorded: Recorded) -> Iterator[Invention]:
-    """Like `missing_at_the_end`; without final reads it uses the last read of each set."""
+    """Make a final read miss an element or, without final reads, the last read of each set."""
     if any(o.f == "final_read" for o in recorded.operations):
         return missing_at_the_end(recorded)
     return _missing(recorded, frozenset({"read"}), only_last=True)
@@ -62,7 +62,7 @@ def _missing(
 
 
 _OF_ONE = 3
-"""Elements that one read misses, one after the other."""
+"""The maximum number of anomalies per read."""
 
 
 def _element(operation: Operation) -> Any:
@@ -70,7 +70,7 @@ def _element(operation: Operation) -> Any:
 
 
 def _must_be_there(changes: Sequence[Operation], read: Operation) -> bool:
-    """Say whether an add was acknowledged before a read, and nobody can have removed it since."""
+    """Return whether an add was acknowledged before a read and no remove can have followed it."""
     removes = [o for o in changes if o.f == "remove" and o.outcome is not Outcome.FAIL]
     return any(
         add.f in ADDS and precedes(add, read) and all(precedes(remove, add) for remove in removes)

@@ -1,4 +1,4 @@
-"""Locks that are given to a second owner while the first one has them, and tokens that go back."""
+"""Lock anomalies: a second owner acquires a held lock, or a fencing token goes backwards."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ from planc_runtime.power.stretches import ended
 
 _HOLDS = frozenset({"acquire", "release", "renew"})
 _TRIED = 8
-"""Holders before it that an attempt is tried against: most are long gone."""
+"""The number of most recent holders that each acquire is tried against."""
 
 
 def two_owners(recorded: Recorded) -> Iterator[Invention]:
-    """Let an owner get a lock at once that it had asked for while another one had it."""
+    """Make an acquire succeed immediately although another owner held the lock."""
 
     def of(operations: Sequence[Operation]) -> Iterator[Invention]:
         granted = [o for o in operations if o.f == "acquire" and _granted(o)]
@@ -43,7 +43,7 @@ def _granted(operation: Operation) -> bool:
 
 
 def _was_served(operation: Operation) -> bool:
-    """Say whether the service can have decided on a request: it cannot grant one it never got."""
+    """Return whether a request can have reached the service, which could otherwise not grant it."""
     return operation.outcome is not Outcome.FAIL or was_refused(operation)
 
 
@@ -52,7 +52,7 @@ def _owner(operation: Operation) -> Hashable:
 
 
 def _holding(acquire: Operation, own: Sequence[Operation]) -> list[Operation]:
-    """Return an acquire with what its owner did until it gave the lock back."""
+    """Return an acquire with its owner's operations up to the release."""
     kept = [acquire]
     for operation in own:
         if operation.f != "acquire" and ended(operation) > invocation(acquire):
@@ -63,7 +63,7 @@ def _holding(acquire: Operation, own: Sequence[Operation]) -> list[Operation]:
 
 
 def _at_once(attempt: Operation, like: Operation) -> Operation:
-    """Return an attempt that was granted as soon as it was made, with an answer like another's."""
+    """Return a copy of an acquire that succeeds at its invocation, with the result of `like`."""
     return replace(
         attempt, outcome=Outcome.OK, value=like.value, error=None,
         completed=attempt.invoked, ended=attempt.began,
@@ -71,7 +71,7 @@ def _at_once(attempt: Operation, like: Operation) -> Operation:
 
 
 def repeated_tokens(recorded: Recorded) -> Iterator[Invention]:
-    """Let a later grant come with the token of an earlier one."""
+    """Make a later grant return the token of an earlier one."""
     granted = [o for o in recorded.operations if o.f == "acquire" and _granted(o)]
     for one, other in _pairs(granted, recorded):
         wrong = replace(other, value=one.value)
@@ -79,7 +79,7 @@ def repeated_tokens(recorded: Recorded) -> Iterator[Invention]:
 
 
 def late_writes(recorded: Recorded) -> Iterator[Invention]:
-    """Let a write with a stale token, which was really sent and refused, be accepted."""
+    """Make a refused write with a stale token succeed."""
     for newer, stale in shuffled(list(refused_stale_writes(recorded.operations)), recorded.rng):
         accepted = replace(stale, outcome=Outcome.OK, value=newer.value, error=None)
         yield Invention("writes under an old token", [newer, accepted])

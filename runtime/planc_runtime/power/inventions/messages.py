@@ -1,6 +1,6 @@
-"""Messages that never come out, come out again, or overtake those that were sent before them.
+"""Message anomalies: lost, duplicated and reordered deliveries.
 
-What is judged speaks of one message, or of two, as if no others had been sent.
+Each checked history contains only the one or two messages involved.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ PUTS = frozenset({"enqueue", "append", "add"})
 
 
 class _Traffic:
-    """Who put each message into one queue or log, and who got it out."""
+    """The sends and deliveries of one queue or log."""
 
     def __init__(self, operations: Sequence[Operation]) -> None:
         self.puts: dict[Hashable, list[Operation]] = defaultdict(list)
@@ -33,7 +33,7 @@ class _Traffic:
                 self.takes.append(operation)
 
     def put_of(self, message: Hashable) -> Operation | None:
-        """Return the only attempt to put a message in, if that was acknowledged."""
+        """Return a message's send, if it is the only one and was acknowledged."""
         puts = self.puts.get(message, ())
         return puts[0] if len(puts) == 1 and puts[0].outcome is Outcome.OK else None
 
@@ -48,7 +48,7 @@ def _traffic(recorded: Recorded) -> Iterator[_Traffic]:
 
 
 def lost_messages(recorded: Recorded) -> Iterator[Invention]:
-    """Let the one who got a message find nothing instead."""
+    """Make a delivery return nothing."""
 
     def of(traffic: _Traffic) -> Iterator[Invention]:
         for take in shuffled(traffic.takes, recorded.rng):
@@ -61,7 +61,7 @@ def lost_messages(recorded: Recorded) -> Iterator[Invention]:
 
 
 def repeated_messages(recorded: Recorded) -> Iterator[Invention]:
-    """Let a message come out once more, where another one did."""
+    """Deliver a message a second time in place of another."""
 
     def of(traffic: _Traffic) -> Iterator[Invention]:
         for take in shuffled(traffic.takes, recorded.rng):
@@ -81,7 +81,7 @@ def repeated_messages(recorded: Recorded) -> Iterator[Invention]:
 
 
 def overtaking_messages(recorded: Recorded) -> Iterator[Invention]:
-    """Let a consumer get two messages of one sender in the opposite order."""
+    """Make a consumer receive two messages of one sender in the opposite order."""
 
     def of(traffic: _Traffic) -> Iterator[Invention]:
         consumers = by(
@@ -112,7 +112,7 @@ def _overtaken(first: Operation, one: Operation, second: Operation, other: Opera
 
 
 def _like(take: Operation, messages: list[Any]) -> Any:
-    """Return messages in the form in which an operation hands them out."""
+    """Return messages in the form that `take` returns them: as a list or as a single value."""
     if isinstance(take.value, (list, tuple)):
         return messages
     return messages[0] if messages else None

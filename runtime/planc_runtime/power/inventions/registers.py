@@ -1,7 +1,7 @@
-"""Wrong reads of a value that is written over: the old one again, though a newer was acknowledged.
+"""Register anomalies: a read returns an old value although a newer write was acknowledged.
 
-A read is wrong beyond doubt if a write was acknowledged before it began, and whoever wrote the
-value that it returns had been answered before that write began.
+Such a read is definitely invalid if a write was acknowledged before its invocation, and every write
+of the returned value completed before that write was invoked.
 """
 
 from __future__ import annotations
@@ -21,9 +21,11 @@ from planc_runtime.power.objects import in_turn, objects, shuffled
 
 WRITES = frozenset({"write", "cas", "delete"})
 _REACH = 50
-"""How many writes back an older value is looked for."""
+"""The number of earlier writes that are searched for an older value."""
 _TOGETHER = 8
-"""Reads that miss one lost write, and writers of one value, that are judged with the others."""
+"""The maximum number of reads of a lost write, and of writers of one value, in a checked
+history.
+"""
 REGISTER = {"model": "register"}
 
 
@@ -31,17 +33,17 @@ REGISTER = {"model": "register"}
 class Written:
     operation: Operation
     value: Any
-    """As it was written; None where it was deleted."""
+    """The value as it was written, or None for a delete."""
 
 
 @dataclass(slots=True)
 class Writers:
-    """Who may have written one value, in the order in which they began."""
+    """The possible writes of one value, in order of invocation."""
 
     writes: list[Written] = field(default_factory=list)
     began: list[Moment] = field(default_factory=list)
     done: list[Moment] = field(default_factory=list)
-    """When the last of those up to each had certainly ended."""
+    """The running maximum of the completion times."""
 
     def add(self, write: Written) -> None:
         ended = completion(write.operation)
@@ -58,7 +60,7 @@ class Writers:
 
 
 class Register:
-    """What was done to one key: writes that may have happened, and what reads returned."""
+    """The possible writes and the ok reads of one key."""
 
     def __init__(self, operations: Sequence[Operation]) -> None:
         done = [o for o in operations if o.outcome is not Outcome.FAIL and not changed_nothing(o)]
@@ -70,13 +72,13 @@ class Register:
             self.by_value.setdefault(canonical(write.value), Writers()).add(write)
 
     def latest_before(self, read: Operation) -> Written | None:
-        """Return the write that began last of those acknowledged before a read began."""
+        """Return the last-invoked write among those acknowledged before a read was invoked."""
         return next(self._acknowledged_before(read), None)
 
     def replaced_by(self, write: Written, read: Operation) -> Written | None:
-        """Return a value from before a write, which a later read cannot return any more.
+        """Return a value from before a write that a later read can no longer return.
 
-        That is nothing where there was nothing before.
+        The value is None if the register was empty before the write.
         """
         candidates = [*islice(self._acknowledged_before(write.operation), _TOGETHER)]
         candidates.append(Written(write.operation, None))
@@ -95,7 +97,7 @@ class Register:
         return writers.writes[0] if writers and len(writers.writes) == 1 else None
 
     def never_again(self, value: Any, newer: Any) -> bool:
-        """Say whether a value that was replaced by a newer one can never have come back."""
+        """Return whether a value that `newer` overwrote can never have been written again."""
         writers = self.by_value.get(canonical(value))
         once = len(writers.writes) == 1 if writers else value is None
         return once and canonical(value) != canonical(newer)
@@ -108,7 +110,7 @@ class Register:
                 yield write
 
     def writers_of(self, *values: Any, until: Moment) -> Iterator[Operation]:
-        """Yield who wrote some values, as plain writes: what they replaced is left open."""
+        """Yield the writers of some values, with each cas converted to a plain write."""
         for value in {canonical(value): None for value in values}:
             writers = self.by_value.get(value)
             for write in writers.until(until)[-_TOGETHER:] if writers else ():
@@ -129,7 +131,7 @@ def _plain(write: Written) -> Operation:
 
 
 def wrong_reads(recorded: Recorded) -> Iterator[Invention]:
-    """Yield stale reads and lost writes by turns."""
+    """Yield stale reads and lost writes alternately."""
     inventions = {_stale: False, _lost: False}
     for register, read in _reads(recorded, READS):
         for invent in sorted(inventions, key=inventions.__getitem__):
@@ -141,7 +143,7 @@ def wrong_reads(recorded: Recorded) -> Iterator[Invention]:
 
 
 def lost_at_the_end(recorded: Recorded) -> Iterator[Invention]:
-    """Let a final read return what was there before a write that a fault could have lost."""
+    """Make a final read return the value from before a write that a fault could have lost."""
     for register, read in _reads(recorded, frozenset({"final_read"})):
         latest, invention = register.latest_before(read), _stale(register, read)
         if latest and invention and recorded.was_exposed(latest.operation):
@@ -149,7 +151,7 @@ def lost_at_the_end(recorded: Recorded) -> Iterator[Invention]:
 
 
 def _stale(register: Register, read: Operation) -> Invention | None:
-    """Let a read return what was there before the latest acknowledged write."""
+    """Make a read return the value from before the latest acknowledged write."""
     latest = register.latest_before(read)
     older = register.replaced_by(latest, read) if latest is not None else None
     if latest is None or older is None:
@@ -160,7 +162,7 @@ def _stale(register: Register, read: Operation) -> Invention | None:
 
 
 def _lost(register: Register, read: Operation) -> Invention | None:
-    """Let the write that a read saw never take effect: all who saw it see the value before."""
+    """Undo the write that a read observed, so that all its readers return the previous value."""
     lost = register.sole_writer(read)
     if lost is None or not completion(lost.operation) < invocation(read):
         return None
@@ -176,7 +178,7 @@ def _lost(register: Register, read: Operation) -> Invention | None:
 
 
 def _reads(recorded: Recorded, names: frozenset[str]) -> Iterator[tuple[Register, Operation]]:
-    """Yield reads at random places, changing the key with each where there are several."""
+    """Yield reads in random order, alternating between keys."""
 
     def of(operations: Sequence[Operation]) -> Iterator[tuple[Register, Operation]]:
         register = Register(operations)

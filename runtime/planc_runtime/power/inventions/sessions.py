@@ -1,7 +1,7 @@
-"""Reads that fall behind what their client had to see: its own writes and reads, or others'.
+"""Session anomalies: a read returns a version older than its session requires.
 
-What a read had to see the checks of sessions say themselves; older than that is what had been
-replaced before.
+The session checkers' own rules supply the required version. The injected result is a value that
+this version had overwritten.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ def _behind(rule: Callable[[], Rule], recorded: Recorded) -> Iterator[Invention]
 
 
 def _demands(sessions: Sessions, rule: Rule) -> list[tuple[Operation, Demand]]:
-    """Return what each read had to see; a rule is asked of each session in its own order."""
+    """Return the required versions of each read, querying the rule in session order."""
     return [
         (access.operation, demand)
         for session in sessions.by_process.values()
@@ -59,10 +59,10 @@ earlier_reads_unseen: Inventor = partial(_behind, partial(SeenSessions, writes=F
 
 
 def reads_that_go_back(recorded: Recorded) -> Iterator[Invention]:
-    """Let a client read a value again that it had already seen replaced.
+    """Make a client read a value that it had already seen overwritten.
 
-    That is wrong in every order of all operations that keeps each client's own, if the value was
-    written only once.
+    If the value was written only once, this is invalid in every order that respects the client's
+    own.
     """
 
     def of(operations: Sequence[Operation]) -> Iterator[Invention]:
@@ -86,6 +86,6 @@ def reads_that_go_back(recorded: Recorded) -> Iterator[Invention]:
 
 
 def _before(seen: Sequence[Any], place: int) -> int | None:
-    """Return where a client had last seen another value than at a place."""
+    """Return the last position before `place` at which the client saw a different value."""
     value = canonical(seen[place])
     return next((p for p in range(place - 1, -1, -1) if canonical(seen[p]) != value), None)

@@ -1,8 +1,8 @@
-"""Transactions that read an older version than they must, what was rolled back, or what never was.
+"""Transaction anomalies: stale reads, aborted reads and garbage reads.
 
-What is judged are the transactions around one of them, as if they had done nothing else than what
-concerns its keys. To leave steps out makes no lawful history unlawful, as long as who wrote what is
-still read stays: of lists those elements are taken out whose writers are not there.
+Each checked history contains one transaction and its neighbours, restricted to that transaction's
+keys. Removing steps keeps a valid history valid as long as the writers of all remaining reads stay.
+List elements whose writers were removed are removed too.
 """
 
 from __future__ import annotations
@@ -19,12 +19,12 @@ from planc_runtime.power.invention import Invention, Recorded
 from planc_runtime.power.objects import shuffled
 
 _AROUND = 20
-"""Transactions before and after one that are judged with it."""
+"""The number of neighbouring transactions on each side that are checked with the modified one."""
 _NOWHERE = "what nobody wrote"
 
 
 class _Log:
-    """Transactions in the order of their invocation, and who wrote each value."""
+    """The transactions in order of invocation, and the writers of each value."""
 
     def __init__(self, recorded: Recorded) -> None:
         self.all = transactions(History(list(recorded.operations)))
@@ -38,7 +38,7 @@ class _Log:
                     self.lists.add(step.key)
 
     def reads(self, recorded: Recorded) -> Iterator[tuple[int, int]]:
-        """Yield the places of reads, one of each transaction, at random."""
+        """Yield (transaction, step) for one random read of each transaction, in random order."""
         for place in shuffled(range(len(self.all)), recorded.rng):
             transaction = self.all[place]
             reads = [n for n, step in enumerate(transaction.steps) if step.f == "r"]
@@ -46,7 +46,7 @@ class _Log:
                 yield place, recorded.rng.choice(reads)
 
     def around(self, place: int, wrong: Step, at: int) -> list[Operation]:
-        """Return a transaction with one step changed, among its neighbours."""
+        """Return a transaction with one step replaced, together with its neighbours."""
         near = self.all[max(0, place - _AROUND) : place + _AROUND + 1]
         keys = {step.key for step in self.all[place].steps}
         inside = {id(transaction) for transaction in near}
@@ -63,7 +63,7 @@ class _Log:
         return [copy for copy in copies.values() if copy.args[0]]
 
     def _seen(self, step: Step, inside: set[int]) -> Step:
-        """Return a read of a list without the elements whose writers are not there."""
+        """Return a read of a list without the elements whose writers are not included."""
         if step.f != "r" or step.key not in self.lists or not isinstance(step.value, (list, tuple)):
             return step
         return step._replace(
@@ -71,7 +71,9 @@ class _Log:
         )
 
     def _there(self, key: Hashable, element: Any, inside: set[int]) -> bool:
-        """Say whether who appended an element is among the neighbours, or nobody did."""
+        """Return whether an element's writer is among the neighbours, or the element has no
+        writer.
+        """
         writers = self.writers.get((key, canonical(element)), ())
         return not writers or any(id(writer) in inside for writer in writers)
 
@@ -89,7 +91,7 @@ def _operation(operation: Operation, steps: Sequence[Step]) -> Operation:
 
 
 def stale_snapshots(recorded: Recorded) -> Iterator[Invention]:
-    """Let a transaction read what was there before the version that it had read."""
+    """Make a transaction read the predecessor of the version that it read."""
     log = _Log(recorded)
     for place, at in log.reads(recorded):
         step = log.all[place].steps[at]
@@ -100,7 +102,7 @@ def stale_snapshots(recorded: Recorded) -> Iterator[Invention]:
 
 
 def _older(log: _Log, step: Step) -> Any:
-    """Return the version before one: of a register what its writer had read, or else nothing."""
+    """Return the previous version. For a register it is what the writer had read, or else None."""
     if isinstance(step.value, (list, tuple)):
         return list(step.value[:-1])
     for writer in log.writers.get((step.key, canonical(step.value)), ()):
@@ -111,7 +113,7 @@ def _older(log: _Log, step: Step) -> Any:
 
 
 def dirty_reads(recorded: Recorded) -> Iterator[Invention]:
-    """Let a transaction whose writes were read have been rolled back."""
+    """Abort a transaction whose write was read."""
     log = _Log(recorded)
     for place, at in log.reads(recorded):
         step = log.all[place].steps[at]
@@ -127,7 +129,7 @@ def dirty_reads(recorded: Recorded) -> Iterator[Invention]:
 
 
 def reads_from_nowhere(recorded: Recorded) -> Iterator[Invention]:
-    """Let a transaction read what was never written to that key."""
+    """Make a transaction read a value that was never written to that key."""
     log = _Log(recorded)
     for place, at in log.reads(recorded):
         step = log.all[place].steps[at]

@@ -1,4 +1,4 @@
-"""Events that a watcher is told in the wrong order, twice, or not at all."""
+"""Watch anomalies: events that are reordered, duplicated or missing."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ WRITES = frozenset({"write", "append", "add", "cas", "delete"})
 @dataclass(frozen=True, slots=True)
 class _Told:
     event: Any
-    """As the watcher got it."""
+    """The event as the watcher received it."""
     look: Operation
 
     @property
@@ -33,7 +33,7 @@ class _Told:
 
 
 def disordered_events(recorded: Recorded) -> Iterator[Invention]:
-    """Let a watcher be told of two changes the other way round, or of one twice, by turns."""
+    """Make a watcher alternately receive two events in reverse order and one event twice."""
     for number, (writes, told) in enumerate(_runs(recorded, 2)):
         one, other = told
         if number % 2:
@@ -43,13 +43,13 @@ def disordered_events(recorded: Recorded) -> Iterator[Invention]:
 
 
 def missing_events(recorded: Recorded) -> Iterator[Invention]:
-    """Let a watcher not be told of what came between two other changes."""
+    """Make a watcher miss the event between two others."""
     for writes, (first, _, last) in _runs(recorded, 3):
         yield Invention("missing events", [*writes, _look([first, last])], certain=False)
 
 
 def _runs(recorded: Recorded, length: int) -> Iterator[tuple[list[Operation], Sequence[_Told]]]:
-    """Yield what a watcher was told of one key one after the other, with the writes of it."""
+    """Yield runs of consecutive events of one watcher and key, with their writes."""
     written = by(
         (o for o in recorded.operations if o.f in WRITES and o.args),
         lambda o: (canonical(o.key), None if o.f == "delete" else canonical(o.args[-1])),
@@ -75,6 +75,6 @@ def _events(look: Operation) -> Iterator[_Told]:
 
 
 def _look(told: Sequence[_Told]) -> Operation:
-    """Return one look that was told all of it, as late as the last of them."""
+    """Return a single poll that delivers the given events, at the time of the last of them."""
     last = max((each.look for each in told), key=invocation)
     return replace(last, value=[each.event for each in told])

@@ -1,4 +1,4 @@
-// From the word in the page back to columns: base64, deflate where it is much, JSON, differences.
+// Decoder for the page's embedded data: base64, optional deflate, JSON, and delta-encoded columns.
 
 const MICRO = 1e6;
 const OUTCOMES = ["ok", "fail", "unknown"];
@@ -9,7 +9,7 @@ function bytesOf(word) {
   return Uint8Array.from(atob(word.trim()), (letter) => letter.charCodeAt(0));
 }
 
-// What is not deflated can be had at once; null for the rest.
+// Decode data that is not deflated synchronously. Return null for deflated data.
 function unpackNow(word) {
   const bytes = bytesOf(word);
   return bytes[0] === BRACE ? JSON.parse(new TextDecoder().decode(bytes)) : null;
@@ -50,7 +50,7 @@ function operationsOf(packed) {
   return operations;
 }
 
-// The first place whose time is not before `time`: the columns are in order of time.
+// Return the first index whose time is not before `time`. The columns are sorted by time.
 function firstAt(times, time) {
   let low = 0;
   let high = times.length;

@@ -1,5 +1,5 @@
-// Colours as the style sheet has them, canvases as sharp as the screen, and the patterns that tell
-// states apart without colour.
+// Drawing helpers: colours from the style sheet, high-resolution canvases, and hatch patterns that
+// distinguish states without colour.
 
 function palette() {
   const style = getComputedStyle(document.documentElement);

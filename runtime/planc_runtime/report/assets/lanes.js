@@ -1,4 +1,4 @@
-// The upper half of the time line: axis, what the plan did, fault windows, a lane per node.
+// Upper half of the timeline: the axis, the plan's steps, the faults, and one lane per node.
 
 const AXIS = 24;
 const STEPS = 20;
@@ -6,7 +6,7 @@ const FAULT = 21;
 const LANE = 26;
 const FAMILIES = ["process", "network", "clock", "disk", "resource", "honesty"];
 
-// Faults that do not overlap share a row; the words beside a short one count as part of it.
+// Faults that do not overlap share a row. The label next to a short fault counts as part of it.
 function packFaults(faults, length, width) {
   const rows = [];
   const last = [];
@@ -17,7 +17,7 @@ function packFaults(faults, length, width) {
     let row = rows.findIndex((until) => until <= fault.start);
     if (row < 0) row = rows.push(0) - 1;
     rows[row] = reach;
-    // Where the words beside it must end, however narrow the picture becomes.
+    // The time at which the label must end, however narrow the chart becomes.
     fault.next = Infinity;
     if (last[row]) last[row].next = fault.start;
     last[row] = fault;
@@ -74,7 +74,7 @@ class Lanes {
       }),
       svg("text", {
         x: view.x(time), y: AXIS - 9, class: "tick",
-        // What stands at an edge begins or ends there: half of it would be cut off.
+        // A label at an edge is aligned to it, because half of a centred label would be clipped.
         "text-anchor": view.x(time) < view.left + 8 ? "start"
           : view.x(time) > view.left + view.width - 8 ? "end" : "middle",
       }, text),
@@ -141,16 +141,16 @@ class Lanes {
       }));
       const text = shorten(role, right - left - 10);
       if (text && kind !== "unknown") {
-        const said = svg("text", { x: left + 6, y: y + 15, class: `role ${kind}` }, text);
-        found.push(said);
+        const label = svg("text", { x: left + 6, y: y + 15, class: `role ${kind}` }, text);
+        found.push(label);
       }
     }
-    return [...found, ...this.troubles(view, colours, lane, y)];
+    return [...found, ...this.faultMarks(view, colours, lane, y)];
   }
 
-  // A line under a lane for what troubles the node and leaves its role alone; a clock that is off
-  // is a state of the node, and is said in words as well.
-  troubles(view, colours, lane, y) {
+  // Underline a lane for each fault that affects the node without changing its role. A skewed clock
+  // is a state of the node, so it also gets a label.
+  faultMarks(view, colours, lane, y) {
     const found = [];
     for (const fault of this.data.faults) {
       if (fault.family === "process" || !fault.targets.includes(lane.node)) continue;
@@ -158,20 +158,20 @@ class Lanes {
       const right = Math.min(view.x(fault.until), view.left + view.width);
       if (right < view.left || left > view.left + view.width) continue;
       found.push(svg("rect", {
-        x: left, y: y + LANE - 6, fill: colours[fault.family], class: `trouble ${fault.family}`,
+        x: left, y: y + LANE - 6, fill: colours[fault.family], class: `fault-mark ${fault.family}`,
         width: Math.max(right - left, 2), height: 3, rx: 1.5,
       }));
       if (fault.family !== "clock" || fault.hold !== "installed") continue;
       found.push(svg("rect", {
         x: left, y: y + 3, width: Math.max(right - left, 2), height: LANE - 10, class: "clock-off",
       }));
-      const text = shorten("clock off", right - left - 10);
+      const text = shorten("clock skewed", right - left - 10);
       if (text) found.push(svg("text", { x: left + 6, y: y + 15, class: "role clock-off" }, text));
     }
     return found;
   }
 
-  // What lies under a point: a fault, a node in a role, or a moment of the plan.
+  // Return the item at a point: a fault, a node's role segment, or a step of the plan.
   under(view, x, y) {
     const time = view.time(x);
     if (y < this.faultTop) {

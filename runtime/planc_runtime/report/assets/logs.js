@@ -1,5 +1,5 @@
-// The nodes' logs beside the time line. Only the lines in view are in the document, so that a log of
-// thousands of lines costs no more than one of fifty.
+// Log viewer next to the timeline. Only the visible lines are in the document, so a log with
+// thousands of lines costs no more than one with fifty.
 
 const LINE = 19;
 const SPARE = 8;
@@ -25,7 +25,7 @@ class Logs {
     this.rows = html("div", { class: "rows" });
     this.box = html("div", {
       class: "lines", tabindex: "0", role: "log", "aria-live": "off",
-      "aria-label": "log lines; arrow up and down choose one, Enter turns the time line to it",
+      "aria-label": "log lines; arrow up and down choose one, Enter moves the timeline to it",
     }, this.rows);
     host.replaceChildren(html("div", { class: "log-bar" }, html("h4", {}, "Logs"), this.node, this.find, this.found), this.box);
     this.node.addEventListener("change", () => this.filter());
@@ -65,7 +65,7 @@ class Logs {
     else this.jump(this.time);
   }
 
-  // Scroll to the first line that had arrived at a moment or after it.
+  // Scroll to the first line at or after a time.
   jump(time) {
     this.time = time;
     const next = this.shown.findIndex((line) => line.time !== null && line.time >= time);
@@ -77,7 +77,7 @@ class Logs {
     const last = Math.min(this.shown.length, Math.ceil((this.box.scrollTop + this.box.clientHeight) / LINE) + SPARE);
     const made = [];
     for (let n = first; n < last; n++) made.push(this.row(this.shown[n], n));
-    if (!this.shown.length) made.push(html("div", { class: "line soft" }, "no such line"));
+    if (!this.shown.length) made.push(html("div", { class: "line soft" }, "no matching line"));
     this.rows.replaceChildren(...made);
   }
 
@@ -94,15 +94,14 @@ class Logs {
   }
 }
 
-// All lines of all nodes in the order of their arrival; a line without a time stays behind the one
-// before it.
+// Merge the lines of all nodes by time. A line without a time stays after its predecessor.
 function merged(logs) {
   const lines = [];
   logs.forEach((log, node) => {
     let before = 0;
     log.lines.forEach((text, n) => {
       if (n === log.gap) {
-        lines.push({ node, text: `… ${count(log.left_out)} bytes are left out here; the whole log is in its file`, time: null, order: before, gap: true });
+        lines.push({ node, text: `… ${count(log.left_out)} bytes are omitted here; the log file is complete`, time: null, order: before, gap: true });
       }
       before = log.times[n] ?? before;
       lines.push({ node, text, time: log.times[n], order: before, gap: false });

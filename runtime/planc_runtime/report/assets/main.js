@@ -1,4 +1,4 @@
-// The page as a whole: scenarios open on demand, addresses lead to them, paper gets what it needs.
+// Entry point of the page: lazy rendering of scenarios, navigation by URL fragment, and printing.
 
 const scenarios = new Map(
   Array.from(document.querySelectorAll("details.scenario"), (element) => [element, new Scenario(element)]),
@@ -6,7 +6,7 @@ const scenarios = new Map(
 
 function openAddressed() {
   let id = location.hash.slice(1);
-  try { id = decodeURIComponent(id); } catch { /* an address is text of anybody's making */ }
+  try { id = decodeURIComponent(id); } catch { /* a malformed fragment is used as it is */ }
   const target = id && (document.getElementById(id) || document.getElementById(location.hash.slice(1)));
   const scenario = target && target.closest("details.scenario");
   if (scenario) {
@@ -15,8 +15,8 @@ function openAddressed() {
   }
 }
 
-// Paper is light, and nobody can open anything on it.
-function preparePaper() {
+// Switch to the light theme and expand all sections for printing.
+function preparePrint() {
   const theme = document.documentElement.dataset.theme;
   const closed = [...document.querySelectorAll("details:not([open])")];
   document.documentElement.dataset.theme = "light";
@@ -33,7 +33,7 @@ function preparePaper() {
   }, { once: true });
 }
 
-// What is closed is unpacked when nothing else is to be done: a printer does not wait for it.
+// Render closed scenarios while the browser is idle, because printing does not wait for them.
 async function prepareClosed() {
   for (const [element, scenario] of scenarios) {
     if (element.open) continue;
@@ -49,6 +49,6 @@ for (const [element, scenario] of scenarios) {
   if (element.open) scenario.open();
 }
 addEventListener("hashchange", openAddressed);
-addEventListener("beforeprint", preparePaper);
+addEventListener("beforeprint", preparePrint);
 addEventListener("load", prepareClosed);
 openAddressed();

@@ -1,5 +1,5 @@
-// Who said what to whom, around a moment: a column for each node, a row for each message, and a
-// cross where one did not arrive.
+// Sequence diagram of the messages around a time: one column per node, one row per message, and a
+// cross for each lost message.
 
 const ROWS = 24;
 const ROW = 26;
@@ -10,8 +10,8 @@ class Messages {
   constructor(host, packed, nodes) {
     this.all = packed;
     this.sent = packed.sent.map((time) => time / MICRO);
-    const speaking = new Set([...packed.source, ...packed.target].map((n) => packed.words[n]));
-    this.nodes = nodes.filter((node) => speaking.has(node));
+    const active = new Set([...packed.source, ...packed.target].map((n) => packed.words[n]));
+    this.nodes = nodes.filter((node) => active.has(node));
     this.first = 0;
     this.moment = 0;
     this.build(host);
@@ -25,14 +25,14 @@ class Messages {
       made.addEventListener("click", () => this.show(this.first + step));
       return made;
     };
-    this.said = html("span", { class: "soft" });
+    this.status = html("span", { class: "soft" });
     this.before = button("↑ earlier", "earlier messages", -ROWS);
     this.after = button("↓ later", "later messages", ROWS);
     this.frame = html("div", { class: "scroll exchange" });
-    host.replaceChildren(html("div", { class: "log-bar" }, this.before, this.after, this.said), this.frame);
+    host.replaceChildren(html("div", { class: "log-bar" }, this.before, this.after, this.status), this.frame);
   }
 
-  // Show what was said at a moment, and a little of what led to it.
+  // Show the messages at a time, with a few earlier ones for context.
   jump(time) {
     this.moment = time;
     this.show(firstAt(this.sent, time) - Math.floor(ROWS / 4));
@@ -56,7 +56,7 @@ class Messages {
     ]);
     for (let i = this.first; i < last; i++) parts.push(this.row(i, TOP + (i - this.first) * ROW, x, gap));
     this.frame.replaceChildren(svg("svg", { width, height, role: "img", "aria-label": this.summary(last) }, ...parts));
-    this.said.textContent = this.summary(last);
+    this.status.textContent = this.summary(last);
     this.before.disabled = this.first === 0;
     this.after.disabled = last === this.sent.length;
   }
@@ -68,12 +68,12 @@ class Messages {
     const way = Math.sign(to - from);
     const [left, room] = [Math.min(from, to), Math.abs(to - from)];
     const end = to - way * 2;
-    // Between two columns, so that it is nobody else's.
+    // The cross is drawn between two columns, so that it cannot be attributed to another node.
     const cross = to - way * gap * 0.15;
     const line = y + 18;
-    const told = `${word("source")} → ${word("target")} at ${this.sent[i].toFixed(6)} s: ${word("text")} (${lost ? "lost" : `arrived ${words(this.all.took[i] / MICRO)} later`})`;
+    const title = `${word("source")} → ${word("target")} at ${this.sent[i].toFixed(6)} s: ${word("text")} (${lost ? "lost" : `arrived ${words(this.all.took[i] / MICRO)} later`})`;
     return svg("g", { class: `message${lost ? " lost" : ""}${this.sent[i] >= this.moment ? "" : " before"}` },
-      svg("title", {}, told),
+      svg("title", {}, title),
       svg("text", { class: "at", x: TIMES - 14, y: line + 3, "text-anchor": "end" }, this.sent[i].toFixed(4)),
       svg("line", { x1: from, x2: end, y1: line, y2: line }),
       lost
@@ -85,6 +85,6 @@ class Messages {
   summary(last) {
     const left = this.all.total - this.sent.length;
     return `${count(this.first + 1)} to ${count(last)} of ${count(this.sent.length)} messages between nodes`
-      + (left ? `; ${count(left)} more, far from faults and findings, are in messages.jsonl` : "");
+      + (left ? `; ${count(left)} more, far from faults and failures, are in messages.jsonl` : "");
   }
 }

@@ -1,7 +1,8 @@
-// The lower half: throughput and errors as bands, every operation as a point of its latency.
+// Lower half of the timeline: throughput and errors as bands, and each operation's latency as a
+// point.
 //
-// Points are found by halving (the columns are in order) and drawn once per pixel: what it costs
-// depends on what is in view and on the size of the picture, not on the history.
+// Points are found by binary search in the sorted columns and drawn once per pixel, so the cost
+// depends on the visible range and the chart's size, and not on the length of the history.
 
 const BANDS = 76;
 const BETWEEN = 18;
@@ -74,8 +75,8 @@ class Operations {
     context.restore();
   }
 
-  // Operations per second, by outcome, in slices of four pixels or as wide as ten operations are
-  // apart: thinner ones show the beat of the generator instead of the throughput.
+  // Count operations per second by outcome. A slice is at least four pixels or ten operations wide,
+  // because thinner slices show the generator's rhythm instead of the throughput.
   slices(view) {
     const [from, to] = this.range(view);
     const seen = (to - from) * (this.all.total / Math.max(1, this.all.size));
@@ -140,7 +141,7 @@ class Operations {
       context.fillText(words(10 ** power).replace(/\.0+ /, " "), view.left - 10, y + 4);
     }
     context.fillText("latency", view.left - 10, this.top + POINTS + 10);
-    if (this.silent) context.fillText(view.left < 80 ? "none" : "no answer", view.left - 10, this.top + 10);
+    if (this.silent) context.fillText(view.left < 80 ? "none" : "no response", view.left - 10, this.top + 10);
   }
 
   drawPoints(context, view, colours) {
@@ -148,7 +149,7 @@ class Operations {
     if (last - first > DENSE) this.drawDense(context, view, colours, first, last);
     const sparse = last - first <= DENSE;
     const signs = OUTCOMES.map(() => []);
-    // Of signs that would lie over each other one is enough.
+    // Only one of several overlapping markers is drawn.
     const across = Math.ceil((view.left + view.width) / APART) + 2;
     const taken = new Uint8Array(sparse ? 0 : OUTCOMES.length * across * (Math.ceil(this.height / APART) + 2));
     for (let i = first; i < last; i++) {
@@ -194,8 +195,8 @@ class Operations {
     context.drawImage(this.layer, view.left, this.top, width / ratio, height / ratio);
   }
 
-  // Shapes differ too: a dot is ok, a cross failed, a triangle nobody knows. Each is drawn once and
-  // copied: to copy a picture costs a tenth of drawing its lines again.
+  // A dot is ok, a cross is failed, and a triangle is unknown. Each marker is rendered once and
+  // copied, which costs a tenth of drawing it again.
   drawSigns(context, colours, outcome, places) {
     const sign = this.sign(outcome, colours[OUTCOMES[outcome]]);
     for (let at = 0; at < places.length; at += 2) {
@@ -299,7 +300,7 @@ class Operations {
     context.lineWidth = 1;
   }
 
-  // The operation whose point is nearest, if one is near enough; evidence wins.
+  // Return the nearest operation within reach, preferring those in a counterexample.
   near(view, x, y, reach = 14) {
     const first = firstAt(this.all.due, view.time(x - reach));
     const last = firstAt(this.all.due, view.time(x + reach));
@@ -314,7 +315,7 @@ class Operations {
     return best;
   }
 
-  // The next operation, in one direction, that was not ok or is evidence.
+  // Return the next operation in a direction that was not ok or is in a counterexample.
   notable(from, step) {
     for (let i = from + step; i >= 0 && i < this.all.size; i += step) {
       if (this.all.outcome[i] !== 0 || this.evidence.has(this.all.index[i])) return i;

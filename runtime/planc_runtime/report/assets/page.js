@@ -1,5 +1,5 @@
-// What every part needs: elements, words for numbers, and the page's own buttons.
-// Text from plans and nodes reaches the document as text nodes only, never as markup.
+// Shared helpers: element construction, number formatting, the theme button and the copy buttons.
+// Text from plans and nodes enters the document only as text nodes, never as markup.
 
 const SVG = "http://www.w3.org/2000/svg";
 
@@ -35,7 +35,7 @@ function count(number) {
   return Math.round(number).toLocaleString("en-US");
 }
 
-// --- the theme: as the system has it, until somebody chooses -------------------------------------
+// --- theme: follows the system until the user selects one ---
 
 const THEMES = ["auto", "light", "dark"];
 const redrawn = new Set();
@@ -59,7 +59,7 @@ function setTheme(theme) {
 }
 
 function remembered(key, value) {
-  // Pages opened from disk may be refused a memory; they then start anew.
+  // A page opened from disk may be denied local storage. It then starts with the default.
   try {
     if (value === undefined) return localStorage.getItem(key);
     localStorage.setItem(key, value);
@@ -91,7 +91,7 @@ async function copy(text) {
       await navigator.clipboard.writeText(text);
       return true;
     } catch {
-      // The page may not be trusted with it; the old way still works.
+      // The page may lack clipboard permission, so fall back to execCommand.
     }
   }
   const area = html("textarea", { class: "offscreen" });

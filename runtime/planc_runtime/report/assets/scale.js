@@ -1,4 +1,4 @@
-// The one time axis that everything shares: what is in view, and where a time lies.
+// The shared time axis: the visible range, and conversion between times and pixels.
 
 const SHORTEST = 20e-6;
 
@@ -36,7 +36,7 @@ class TimeView {
   }
 }
 
-// Round times, at most one in `room` pixels.
+// Return round tick times, at most one per `room` pixels.
 function ticks(view, room = 86) {
   const least = (view.span * room) / view.width;
   const power = 10 ** Math.floor(Math.log10(least));

@@ -1,4 +1,4 @@
-// One scenario of the page: made when it is opened, its parts bound to each other.
+// One scenario on the page. It is rendered when first opened, and it links its views to each other.
 
 class Scenario {
   constructor(element) {
@@ -18,7 +18,7 @@ class Scenario {
     try {
       this.data = unpackNow(word.textContent) || await unpack(word.textContent);
     } catch {
-      host.textContent = "This browser cannot unpack the time line's data; the tables below hold the verdict.";
+      host.textContent = "This browser cannot unpack the timeline's data; the tables below show the verdict.";
       return;
     }
     this.inspector = this.element.querySelector(".inspector");
@@ -38,7 +38,7 @@ class Scenario {
     this.bind();
   }
 
-  // They begin where the eye goes first: at what was not met, else at the first fault.
+  // The messages start at the failed expectation or, without one, at the first fault.
   showMessages() {
     if (!this.data.messages) return;
     const section = this.element.querySelector(".messages");
@@ -52,13 +52,13 @@ class Scenario {
     this.inspector.replaceChildren(
       html("h4", {}, `At ${time.toFixed(3)} s`),
       ...found,
-      ...(found.length ? [] : [html("p", { class: "soft" }, "nothing lies under this moment")]),
+      ...(found.length ? [] : [html("p", { class: "soft" }, "nothing is selected at this time")]),
       ...this.meanwhile(time));
     if (this.logs) this.logs.jump(time);
     if (this.messages) this.messages.jump(time);
   }
 
-  // What every node was at that moment, in words.
+  // List the active faults and each node's role at a time.
   meanwhile(time) {
     const lanes = this.data.lanes.flatMap((lane) => {
       const segment = lane.segments.find(([start, end]) => start <= time && time <= end);
@@ -66,11 +66,11 @@ class Scenario {
     });
     const faults = this.data.faults
       .filter((fault) => fault.start <= time && time <= fault.until)
-      .map((fault) => html("div", { class: "row" }, html("span", {}, "in force"), html("span", {}, fault.name)));
-    return lanes.length || faults.length ? [html("h5", {}, "meanwhile"), ...faults, ...lanes] : [];
+      .map((fault) => html("div", { class: "row" }, html("span", {}, "active fault"), html("span", {}, fault.name)));
+    return lanes.length || faults.length ? [html("h5", {}, "at this time"), ...faults, ...lanes] : [];
   }
 
-  // A picture that is wider than the window shows first what it is about.
+  // Scroll a diagram that is wider than the window to its culprit.
   showCulprits() {
     for (const frame of this.element.querySelectorAll(".frame")) {
       const culprit = frame.querySelector(".culprit rect");

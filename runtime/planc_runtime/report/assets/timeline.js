@@ -1,4 +1,4 @@
-// The time line: one view of time for axis, lanes, bands and points; zoom, pan, hover, select.
+// The interactive timeline: one time range for all charts, with zoom, pan, hover and selection.
 
 const OVERVIEW = 40;
 const EDGE = 14;
@@ -28,42 +28,42 @@ class Timeline {
     this.buttons = html("div", { class: "zoom" },
       button("−", "zoom out (-)", () => this.view.zoom(2)),
       button("+", "zoom in (+)", () => this.view.zoom(0.5)),
-      button("all", "show all of it (0)", () => this.view.show(0, this.data.length)));
-    this.overview = html("canvas", { class: "overview", title: "drag to choose what is in view" });
+      button("all", "show the whole run (0)", () => this.view.show(0, this.data.length)));
+    this.overview = html("canvas", { class: "overview", title: "drag to select the visible range" });
     this.tip = html("div", { class: "tip", hidden: "" });
     this.hover = html("div", { class: "cursor", hidden: "" });
     this.pin = html("div", { class: "cursor pin", hidden: "" });
     this.plot = html("div", {
-      class: "plot", tabindex: "0", role: "group", "aria-roledescription": "time line",
+      class: "plot", tabindex: "0", role: "group", "aria-roledescription": "timeline",
       "aria-label": `${this.data.alternative} Arrow keys move, plus and minus zoom, 0 shows all, `
         + "n and p go to the next and previous operation that was not ok.",
     }, this.lanes.element, this.operations.canvas, this.hover, this.pin, this.tip);
-    this.said = html("p", { class: "said", "aria-live": "polite" });
+    this.status = html("p", { class: "said", "aria-live": "polite" });
     this.hint = html("p", { class: "hint" }, this.hintText());
     host.replaceChildren(
       html("div", { class: "controls" }, this.legend(), this.buttons),
-      this.overview, this.plot, html("div", { class: "below" }, this.hint, this.said));
+      this.overview, this.plot, html("div", { class: "below" }, this.hint, this.status));
   }
 
   hintText() {
     const left = this.operations.all.total - this.operations.all.size;
     const shown = left ? `${count(this.operations.all.size)} of ${count(this.operations.all.total)} `
-      + "operations are shown one by one: those that were not ok, evidence, the slowest, and evenly "
-      + "chosen others; the bands count all. " : "";
-    return `${shown}Ctrl + wheel zooms, dragging moves, a click pins a moment.`;
+      + "operations are shown individually: those that were not ok, those in counterexamples, the slowest, "
+      + "and an even sample of the rest. The bands count all operations. " : "";
+    return `${shown}Ctrl + wheel zooms, dragging pans, and a click pins a time.`;
   }
 
   legend() {
     const item = (kind, text) => html("span", { class: "item" }, html("i", { class: `sign ${kind}` }), text);
     const roles = new Set(this.data.lanes.flatMap((lane) => lane.segments.map(([, , role]) => role)));
     const found = [...roles].sort().map((role) => item(`role-${roleClass(role)}`, role));
-    const TROUBLES = {
-      clock: "clock off", network: "links troubled", disk: "disk troubled",
-      resource: "resources short", honesty: "dishonest",
+    const FAULT_LABELS = {
+      clock: "clock skewed", network: "network fault", disk: "disk fault",
+      resource: "resource fault", honesty: "Byzantine fault",
     };
-    for (const [family, text] of Object.entries(TROUBLES)) {
+    for (const [family, text] of Object.entries(FAULT_LABELS)) {
       const there = this.data.faults.some((fault) => fault.family === family && fault.targets.length);
-      if (there) found.push(item(`trouble-${family}`, text));
+      if (there) found.push(item(`fault-mark-${family}`, text));
     }
     if (this.operations.height) {
       found.push(item("ok", "ok"), item("fail", "fail"), item("unknown", "unknown outcome"),
@@ -132,7 +132,7 @@ class Timeline {
     context.strokeRect(x(this.view.from), 0.75, x(this.view.to) - x(this.view.from), OVERVIEW - 1.5);
   }
 
-  // --- what people do -----------------------------------------------------------------------------
+  // --- input handling ---
 
   listen() {
     this.plot.addEventListener("wheel", (event) => this.wheel(event), { passive: false });
@@ -186,24 +186,24 @@ class Timeline {
       ? firstAt(this.operations.all.due, this.view.from) - 1
       : firstAt(this.operations.all.due, this.view.to));
     const next = this.operations.notable(from, direction);
-    if (next === null) this.said.textContent = "there is no other";
+    if (next === null) this.status.textContent = "there are no more such operations";
     else this.chooseOperation(next);
   }
 
   forget() {
     this.chosen = this.pinned = null;
-    this.said.textContent = "";
+    this.status.textContent = "";
   }
 
   chooseOperation(place) {
     this.chosen = place;
     const operation = operationText(this.operations.all, place);
     this.view.bringIn(operation.due);
-    this.said.textContent = `${operation.call}: ${operation.outcome}, at ${operation.due.toFixed(3)} s`;
+    this.status.textContent = `${operation.call}: ${operation.outcome}, at ${operation.due.toFixed(3)} s`;
     this.pinAt(operation.due, { operation });
   }
 
-  // Called from outside: by a picture's bar, a fault's row, or a line of the plan.
+  // Called when the user selects a bar in a counterexample.
   showOperation(index) {
     const place = this.operations.all.places.get(index);
     if (place === undefined) return;
@@ -257,7 +257,7 @@ class Timeline {
     this.plot.addEventListener("pointercancel", release);
   }
 
-  // Two fingers: what lay between them stays between them.
+  // Pinch zoom keeps the time range between the two fingers.
   pinch(other, before, now, id) {
     const box = this.plot.getBoundingClientRect();
     const old = Math.max(20, Math.abs(before - other));
@@ -280,7 +280,7 @@ class Timeline {
   }
 
   under(x, y) {
-    // The picture may be shown smaller than it was drawn.
+    // The chart may be displayed smaller than it was drawn.
     const scale = this.lanes.element.getBoundingClientRect().height / this.lanes.height || 1;
     if (y / scale < this.lanes.height) return this.lanes.under(this.view, x, y / scale);
     const place = this.operations.near(this.view, x, y / scale - this.lanes.height);
@@ -337,19 +337,19 @@ class Timeline {
   }
 }
 
-// What is known of a thing, as lines of text for the tip and for the inspector.
+// Return the details of an item as rows for the tooltip and the inspector.
 function details({ operation, fault, lane, segment, moment }) {
   const row = (name, text, kind = "") => html("div", { class: `row ${kind}` }, html("span", {}, name), html("span", {}, text));
   if (operation) {
     return [
       html("div", { class: `head ${operation.outcome}` }, operation.call),
       row("outcome", operation.outcome, operation.outcome),
-      row(operation.outcome === "ok" ? "answer" : "because", operation.answer),
+      row(operation.outcome === "ok" ? "result" : "error", operation.answer),
       row("client", operation.who),
-      row("latency", operation.took === null ? "no answer" : words(operation.took)),
+      row("latency", operation.took === null ? "no response" : words(operation.took)),
       ...(operation.lag > 1e-6 ? [row("sent late", words(operation.lag))] : []),
       row("due", `${operation.due.toFixed(6)} s`),
-      row("number", `${operation.index}${operation.workload ? ` of ${operation.workload}` : ""}`),
+      row("index", `${operation.index}${operation.workload ? ` of ${operation.workload}` : ""}`),
     ];
   }
   if (fault) {
@@ -358,7 +358,7 @@ function details({ operation, fault, lane, segment, moment }) {
       row("on", fault.targets.join(", ") || "links"),
       row("from, to", `${fault.start.toFixed(3)} s, ${fault.end === null ? "the end" : `${fault.end.toFixed(3)} s`}`),
       row(fault.hold, fault.proof, fault.hold === "installed" ? "" : "unknown"),
-      ...(fault.effect ? [row(fault.met ? "met it" : "met by nothing", fault.effect)] : []),
+      ...(fault.effect ? [row(fault.met ? "effect" : "no effect", fault.effect)] : []),
       ...(fault.healed ? [row("healed", fault.healed)] : []),
       ...(fault.line ? [row("line", fault.line)] : []),
     ];
@@ -368,7 +368,7 @@ function details({ operation, fault, lane, segment, moment }) {
     return [
       html("div", { class: "head" }, `${lane.node}: ${role}`),
       row("from, to", `${start.toFixed(3)} s, ${end.toFixed(3)} s (${words(end - start)})`),
-      ...(detail ? [row("known", detail)] : []),
+      ...(detail ? [row("detail", detail)] : []),
     ];
   }
   if (moment) {

@@ -63,9 +63,13 @@ def test_a_read_of_nothing_contradicts_a_first_value_in_plain_words() -> None:
 @pytest.mark.parametrize(
     ("operation", "first", "why"),
     [
-        (op(0, "acquire", "l", at=(0, 1)), "me", "a lock takes no first value"),
-        (op(0, "add", "s", 1, at=(0, 1)), 1, "a set begins with a list"),
-        (op(0, "increment", "c", at=(0, 1)), "many", "a counter begins with a number"),
+        (op(0, "acquire", "l", at=(0, 1)), "me", "a lock takes no initial value"),
+        (op(0, "add", "s", 1, at=(0, 1)), 1, "the initial value of a set must be a list"),
+        (
+            op(0, "increment", "c", at=(0, 1)),
+            "many",
+            "the initial value of a counter must be a number",
+        ),
     ],
 )
 def test_one_that_cannot_be_is_refused(operation: Operation, first: Any, why: str) -> None:

@@ -97,7 +97,7 @@ ADDED_A, ADDED_B = (op(1, "add", "s", "a", at=(0, 1)), op(1, "add", "s", "b", at
                 op(2, "read", "s", at=(4, 5), value=["a"]),
                 op(3, "read", "s", at=(4, 5), value=["b"]),
             ],
-            "of two reads of s one found a but not b, the other one the reverse",
+            "two reads of s disagree: one found a but not b, and the other the reverse",
             2,
         ),
         (
@@ -111,7 +111,7 @@ ADDED_A, ADDED_B = (op(1, "add", "s", "a", at=(0, 1)), op(1, "add", "s", "b", at
         ),
         (
             [ADDED_A, op(3, "contains", "s", "a", at=(6, 7), value=False)],
-            "a had been added to s and nobody removed it, but it was not there later",
+            "a had been added to s and was never removed, but it was missing later",
             2,
         ),
         (
@@ -129,7 +129,7 @@ ADDED_A, ADDED_B = (op(1, "add", "s", "a", at=(0, 1)), op(1, "add", "s", "b", at
                 op(1, "append", "l", "b", at=(2, 3)),
                 op(2, "read", "l", at=(4, 5), value=["b", "a"]),
             ],
-            "a was added to l before b, but a read found them the other way round",
+            "a was added to l before b, but a read found them in the opposite order",
             3,
         ),
     ],

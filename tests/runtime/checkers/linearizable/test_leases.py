@@ -72,7 +72,7 @@ def test_who_asks_again_in_the_same_words_gets_another_lease() -> None:
 
 def test_a_lock_without_a_time_to_live_stays_a_lock() -> None:
     locked = [op(n, "acquire", "l", at=(n, n + 0.5)) for n in (1, 2)]
-    assert judge(locked[0]).measured.endswith("1 operation on 1 lock can be ordered in any case")
+    assert judge(locked[0]).measured.endswith("1 operation on 1 lock can be ordered trivially")
     assert judge(*locked).result is Result.FAILED
 
 

@@ -90,7 +90,7 @@ def test_a_short_proof_holds_whatever_the_register_held_before(seed: int) -> Non
     rng = random.Random(seed)
     made = busy(rng, rng.randrange(20, 50))
     verdict = judge(made)
-    if verdict.result is not Result.FAILED or "whatever it held" not in verdict.measured:
+    if verdict.result is not Result.FAILED or "whatever the state was" not in verdict.measured:
         return
     shown = {int(index) for index in verdict.data["operations"]}
     last = max(made[index].completed or 0 for index in shown)

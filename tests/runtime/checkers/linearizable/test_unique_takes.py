@@ -109,7 +109,7 @@ def test_a_stack_that_holds_a_value_on_top_does_not_give_what_lies_below() -> No
         op(2, "pop", "s", at=(4, 5), value="a"),
     )
     assert verdict.result is Result.FAILED
-    assert "a was popped although b, which never was" in verdict.measured
+    assert "a was popped although b, which was never popped" in verdict.measured
 
 
 def test_three_values_of_which_each_two_could_be_nested_but_not_all_three() -> None:
@@ -128,7 +128,7 @@ def test_three_values_of_which_each_two_could_be_nested_but_not_all_three() -> N
     ]
     verdict = judge(*operations)
     assert verdict.result is Result.FAILED
-    assert verdict.measured.startswith("a, b and c were in s, always one of them at least")
+    assert verdict.measured.startswith("s always held at least one of a, b and c")
     for absent in "abc":
         rest = [o for o in operations if absent not in (o.value, *o.args)]
         assert judge(*rest).result is Result.PASSED
@@ -149,8 +149,8 @@ def test_a_lost_pop_may_have_taken_what_was_on_top_but_only_if_it_had_begun(
     assert verdict.result is expected
     if expected is Result.FAILED:
         assert verdict.measured.startswith(
-            "b never came out of s, but what had been pushed before did, "
-            "and nobody else had asked for one by then"
+            "b never came out of s, but values pushed earlier did, "
+            "and no other client had tried to remove a value by then"
         )
 
 
@@ -169,8 +169,8 @@ def test_a_lost_dequeue_may_have_taken_what_was_overtaken_but_only_if_it_had_beg
     assert verdict.result is expected
     if expected is Result.FAILED:
         assert verdict.measured.startswith(
-            "a never came out of q, but b did, which was put in later, "
-            "and nobody else had asked for one by then"
+            "a never came out of q, but b did, which was enqueued later, "
+            "and no other client had tried to remove a value by then"
         )
 
 

@@ -1,1 +1,1 @@
-"""Told in one pass over the history: objects in order beyond doubt, no call made of them."""
+"""Single-pass fast paths that prove objects linearizable without creating Call objects."""

@@ -1,9 +1,8 @@
-"""A history of registers as columns of numbers, for judging it with numpy.
+"""Columnar numpy representation of a register history.
 
-Of each operation half a dozen objects are looked at, and what takes time is waiting for them to
-come from memory. So a history is read in blocks that stay in the processor's cache while one
-attribute after the other is read of all operations of the block. Imported only for histories long
-enough to pay for importing numpy.
+Each operation refers to about six Python objects, so memory latency dominates the run time. The
+history is therefore read in blocks that stay in the CPU cache while one attribute after another is
+extracted. The module is imported only for histories long enough to repay the import of numpy.
 """
 
 from __future__ import annotations
@@ -31,46 +30,45 @@ from planc_runtime.checkers.values import canonical
 from planc_runtime.history import Operation, Outcome
 
 NEVER = 1 << 60
-"""The end of an operation that may still take effect at any later time."""
+"""The end time of an operation that may still take effect at any later time."""
 BLOCK = 4096
-"""Operations that are read together: what they refer to fits in a cache of a megabyte or two."""
+"""The number of operations per block, chosen so that their objects fit in a cache of 1 to 2 MB."""
 
 
 @dataclass(frozen=True, slots=True)
 class Columns:
-    """What certainly happened, and changes that may have: a row each, in order of invocation."""
+    """One row per ok operation or indeterminate write, in order of invocation."""
 
     kind: NDArray[np.int8]
     key: Numbers
-    """Place of the key in `keys`."""
+    """The index of the key in `keys`."""
     old: Numbers
-    """Number of the value that a cas wants to find."""
+    """The ID of the value that a cas expects."""
     value: Numbers
-    """Number of the value that was read, or that a change leaves; equal for equal values."""
+    """The ID of the value that was read or written. Equal values have equal IDs."""
     start: Numbers
     end: Numbers
-    """Ordinals of events, or ranks of times: only their order has a meaning."""
+    """Event ordinals or time ranks. Only their order is meaningful."""
     certain: NDArray[np.bool_]
     values: int
-    """All numbers of values are less."""
+    """An exclusive upper bound on value IDs."""
     keys: list[Hashable]
     operations: list[Operation]
-    """In the order of the history."""
+    """The operations in history order."""
     place: Numbers
-    """Of each row, where its operation stands among these."""
+    """The index in `operations` of each row."""
     silent: list[Operation]
-    """What has no row, as it can say nothing: reads of which nobody knows what they found."""
+    """Indeterminate reads, which constrain nothing and have no row."""
 
     def on_keys(self, chosen: NDArray[np.bool_]) -> list[Operation]:
-        """Return what was done to some keys, in the order of the history."""
+        """Return the operations on the chosen keys, in history order."""
         places = np.sort(self.place[chosen[self.key]])
         return [self.operations[place] for place in places.tolist()]
 
 
 def columns_of(operations: Sequence[Operation]) -> Columns:
-    """Return the columns of a history; raises Unfit where it is not one of named registers alone.
-
-    Changes are writes, cas and deletes of keys.
+    """Convert a history to columns. Raises NotApplicable unless it contains only keyed
+    registers.
     """
     try:
         return _columns(operations, Integers())
@@ -110,7 +108,7 @@ def _columns(operations: Sequence[Operation], values: Values) -> Columns:
 
 @dataclass(frozen=True, slots=True)
 class _Block:
-    """Columns of a few operations, with values as they are numbered before all are known."""
+    """The columns of one block of operations, with provisional value IDs."""
 
     operations: Sequence[Operation]
     kind: NDArray[np.int8]
@@ -121,11 +119,11 @@ class _Block:
     end: Numbers
     certain: NDArray[np.bool_]
     silent: Sequence[Operation]
-    """What can say nothing."""
+    """Indeterminate reads."""
 
     @classmethod
     def read(cls, operations: Sequence[Operation], keys: Numbering, values: Values) -> _Block:
-        """Read operations; those that failed are left out."""
+        """Convert a block of operations, omitting those that failed."""
         outcomes = [operation.outcome for operation in operations]
         certain = np.ones(len(operations), np.bool_)
         if outcomes.count(Outcome.OK) != len(outcomes):
@@ -157,10 +155,9 @@ def _kinds(operations: Sequence[Operation]) -> NDArray[np.int8]:
 def _arguments(
     operations: Sequence[Operation], kind: NDArray[np.int8], keys: Numbering, values: Values
 ) -> tuple[Numbers, Numbers, Numbers]:
-    """Return the number of each operation's key and those of its values, the one it leaves last.
+    """Return the IDs of each operation's key, expected value, and read or written value.
 
-    Refused cas calls are marked as such among the kinds.
-    Unpacking tells that each operation has as many arguments as it takes.
+    Mismatched cas calls are marked REFUSED in `kind`. Unpacking the arguments verifies their count.
     """
     key = np.zeros(len(operations), np.int64)
     old, value = (np.full(len(operations), values.nothing) for _ in range(2))
@@ -188,9 +185,9 @@ def _arguments(
 
 
 def _refused(tries: Iterable[Operation]) -> list[int]:
-    """Tell the cas calls that answered that they found another value from the others."""
+    """Return REFUSED for each cas that reported a mismatch, and CAS for the others."""
     said = [operation.value if operation.outcome is Outcome.OK else None for operation in tries]
-    # What most of them say is told without making text of it.
+    # The common results are recognized without a conversion to a string.
     return [
         CAS if value is None or value is True or canonical(value) != "false" else REFUSED
         for value in said
@@ -198,7 +195,7 @@ def _refused(tries: Iterable[Operation]) -> list[int]:
 
 
 def _ranks(operations: Sequence[Operation], certain: NDArray[np.bool_]) -> tuple[Numbers, Numbers]:
-    """Return times that nobody numbered as numbers; equal times stay equal."""
+    """Rank the times of a history that has no event ordinals. Equal times get equal ranks."""
     size = len(operations)
     ends = [
         operation.completed if sure and operation.completed is not None else float("inf")

@@ -1,7 +1,7 @@
-"""Elements of sets that are in order beyond doubt, told in one pass over the history.
+"""Fast path that proves individual set elements linearizable in one pass.
 
-The rules are those of `elements`; here they need a few moments of each element, and no object for
-an operation. What this pass cannot vouch for is judged call by call.
+It applies the rules of `unique_values.set_element` to a few timestamps per element and allocates
+nothing per operation. Elements that it cannot prove are checked call by call.
 """
 
 from __future__ import annotations
@@ -23,16 +23,18 @@ _VERBS = frozenset({"add", "remove", "contains"})
 class _Element:
     adds: int = 0
     add_start: float = inf
-    """The earliest."""
+    """The earliest invocation of an add."""
     shown: float = inf
-    """By when it must have been inside: the earliest end of an addition, or of a look at it."""
+    """The time by which the element was present: the earliest completion of an add or a true
+    contains.
+    """
     removes: int = 0
     remove_start: float = inf
     remove_end: float = inf
     found_end: float = inf
-    """The earliest end of a look that found it."""
+    """The earliest completion of a contains that returned true."""
     found_start: float = -inf
-    """The latest beginning of one."""
+    """The latest invocation of a contains that returned true."""
     missed: list[tuple[float, float]] = field(default_factory=list)
     certain: int = 0
 
@@ -48,14 +50,14 @@ class _Element:
 
 
 def elements_in_order(operations: Sequence[Operation]) -> Told:
-    """Tell of each element, as (set, element), whether it is in order.
+    """Determine which elements, keyed by (set, element), are provably linearizable.
 
-    Raises Unfit where there is anything but additions, removals and looks for an element.
+    Raises NotApplicable for any operation other than add, remove and contains.
     """
     possible = attempted(operations, _VERBS)
     elements: dict[Hashable, _Element] = {}
     starts, ends = moments(possible)
-    # One loop and few calls: this is where the time goes.
+    # This is the hot loop, so it avoids function calls.
     for operation, start, end in zip(possible, starts, ends, strict=True):
         f, args = operation.f, operation.args
         if f not in _VERBS or not 1 <= len(args) <= 2:

@@ -1,8 +1,7 @@
-"""Values that are integers, as integers where they are written and often as text where they come
-back.
+"""Vectorized parsing of integer values, which clients often read back as strings.
 
-Such texts are read all at once, as the digits of one long text, which is several times as fast as
-looking up one value after the other.
+All strings are joined and parsed as one array of digits. That is several times faster than looking
+up each value in a dictionary.
 """
 
 from __future__ import annotations
@@ -18,28 +17,28 @@ from planc_runtime.checkers.values import canonical
 
 Numbers = NDArray[np.int64]
 NOTHING = 0
-"""The number of the value of a key that was never written."""
+"""The value ID of a key that was never written."""
 BLANK = -(1 << 63)
-"""Stands for nothing among integers."""
+"""The sentinel for None in an integer column."""
 _DIGITS = 18
-"""So many always fit in a column."""
+"""The number of decimal digits that always fit in 64 bits."""
 _TENS = np.append(10 ** np.arange(_DIGITS, dtype=np.int64), 0)
-"""What a digit is worth at each place; the last one is that of the comma behind a number."""
+"""The weight of each digit position. The last entry is the weight of the separating comma."""
 
 
 class NotIntegers(Exception):
-    """Some values are neither integers nor written just as those are."""
+    """Some value is neither an integer nor the canonical decimal form of one."""
 
 
 def column(numbers: Sequence[int]) -> Numbers:
-    """Return integers as a column, three times as fast as numpy does; raises struct.error."""
+    """Convert integers to a column, three times faster than numpy does. Raises struct.error."""
     return np.frombuffer(struct.pack(f"{len(numbers)}q", *numbers), np.int64)
 
 
 def integers(values: Sequence[Any]) -> Numbers:
-    """Return the integers that values stand for, and BLANK where there is none.
+    """Return the values as integers, with BLANK for None.
 
-    Raises NotIntegers where a value differs from all integers.
+    Raises NotIntegers if a value is not equal to any integer.
     """
     try:
         if values and type(values[0]) is int:
@@ -63,9 +62,9 @@ def _of_integers(values: Sequence[Any]) -> Numbers:
 
 
 def _of_digits(values: Sequence[Any]) -> Numbers:
-    """Return the integers that texts stand for; each must be written just as its integer is.
+    """Parse strings that are canonical decimal integers.
 
-    Raises TypeError where there is anything but text and nothing.
+    Raises TypeError if a value is neither a string nor None.
     """
     if not values:
         return np.zeros(0, np.int64)
@@ -85,7 +84,7 @@ def _of_digits(values: Sequence[Any]) -> Numbers:
     digits[ends] = 0
     if lengths.max() > _DIGITS or int(digits.max()) > 9 or bool(zeros.any()):
         raise NotIntegers
-    # The place of each digit, counted from the end of its own text; a comma counts as nothing.
+    # The position of each digit, counted from the end of its string. A comma has weight zero.
     places = np.repeat(ends, lengths + 1) - np.arange(len(digits)) - 1
     numbers = np.add.reduceat(digits * _TENS[places], starts)
     numbers[blank] = BLANK
@@ -93,7 +92,7 @@ def _of_digits(values: Sequence[Any]) -> Numbers:
 
 
 def dense(columns: Sequence[Numbers]) -> tuple[list[Numbers], int]:
-    """Return numbers that are no larger than they must be, NOTHING for BLANK, and a bound."""
+    """Map integers to compact IDs, and BLANK to NOTHING. Also return an upper bound on the IDs."""
     told = np.concatenate(columns)
     blank = told == BLANK
     known = told[~blank]

@@ -1,8 +1,8 @@
-"""Small numbers for the keys and values of a history, equal exactly where a checker sees no
-difference.
+"""Assignment of small integer IDs to the keys and values of a history.
 
-Names are looked up one by one. Values are mostly integers, which need no looking up (see
-`integers`): only where some are not are all of them names as well.
+Two values get the same ID exactly when a checker considers them equal. Keys are looked up in a
+dictionary. Values are usually integers, which need no lookup (see `integer_parsing`). If any value
+is not an integer, all values are looked up.
 """
 
 from __future__ import annotations
@@ -26,42 +26,42 @@ from planc_runtime.checkers.values import canonical
 
 
 class Numbering:
-    """Numbers for names, in the order in which they come up."""
+    """Sequential IDs for hashable values, in order of first appearance."""
 
     def __init__(self) -> None:
         self.numbers: defaultdict[Any, int] = defaultdict(count().__next__)
 
     def of_names(self, names: Sequence[Any]) -> Numbers:
-        """Return the numbers of keys; raises Unfit where they are not texts or integers alone."""
+        """Return the IDs of keys. Raises NotApplicable unless all keys are strings or integers."""
         numbers = self.of(names)
         if {name.__class__ for name in self.numbers} != {str} and not {
             name.__class__ for name in names
         } <= {str, int}:
-            # Looked at one by one: True and 1 are one name to a dictionary.
+            # The types are checked per key because a dictionary treats True and 1 as equal.
             raise Unfit
         return numbers
 
     def of(self, names: Sequence[Any]) -> Numbers:
         if len(names) < 2:
             return column([self.numbers[name] for name in names])
-        # Twice as fast as asking for one name after the other.
+        # This is twice as fast as looking up each name separately.
         return column(itemgetter(*names)(self.numbers))
 
 
 class Values(Protocol):
-    """A way to number values, part by part, that ends with numbers no larger than they must be."""
+    """A scheme that assigns provisional value IDs block by block and compacts them at the end."""
 
     nothing: int
-    """What stands for the value of nothing until then; NOTHING in the end."""
+    """The provisional ID of None. Its final ID is NOTHING."""
 
     def of(self, values: Sequence[Any]) -> Numbers: ...
 
     def settle(self, columns: Sequence[Numbers]) -> tuple[list[Numbers], int]:
-        """Return columns made of such numbers with their final ones, and a bound of these."""
+        """Replace provisional IDs with final ones, and return an upper bound on them."""
 
 
 class Integers:
-    """Integers, or values written like those; `of` raises NotIntegers where some are not."""
+    """IDs for integers and their decimal strings. `of` raises NotIntegers for any other value."""
 
     nothing = BLANK
 
@@ -73,7 +73,7 @@ class Integers:
 
 
 class Names:
-    """Values of any kind."""
+    """IDs for values of any type."""
 
     nothing = NOTHING
 

@@ -1,10 +1,10 @@
-"""Registers whose values repeat, told with numpy: all moments at once at which a key is quiet.
+"""Numpy version of the `quiescence` fast path, for registers whose values repeat.
 
-Says what `walk` says, which goes from one such moment to the next. An operation that meets no other
-one on its key mostly leaves a value that is known whatever went before it: what was written, or was
-read. Such an operation is called an *anchor*. What comes between two anchors of a key depends on
-the first of them alone, so that all these pieces are judged apart from each other. Where nothing in
-a piece meets anything else, one comparison of columns tells; only the other pieces are walked.
+An operation that overlaps no other on its key usually determines the register's value, whatever
+came before: it is the value that was written or read. Such an operation is an *anchor*. The
+operations between two anchors of a key depend only on the first anchor, so these pieces are checked
+independently. A piece without overlapping operations needs one column comparison. Only the other
+pieces are enumerated.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ _Rows = NDArray[np.bool_]
 
 @dataclass(frozen=True, slots=True)
 class _Walk:
-    """Operations that certainly happened, key after key, each key's by their start."""
+    """The ok operations, sorted by key and then by invocation."""
 
     key: Numbers
     kind: NDArray[np.int8]
@@ -34,16 +34,16 @@ class _Walk:
     start: Numbers
     end: Numbers
     meeting: Numbers
-    """Which operations meet: from the first to the last of equal numbers the key is never quiet."""
+    """The concurrency group of each operation. The key is never quiescent within a group."""
     alone: _Rows
     piece: Numbers
-    """Equal from behind an anchor to the next one, this included; unequal for different keys."""
+    """The piece of each operation. A piece ends with an anchor and never spans two keys."""
     before: Numbers
     """The value that the anchor before the piece left."""
 
     @classmethod
     def along(cls, columns: Columns, rows: Numbers) -> _Walk:
-        """Lay out some rows of a history, which come key after key."""
+        """Build the layout for rows that are sorted by key."""
         key, start, end = columns.key[rows], columns.start[rows], columns.end[rows]
         kind, value = columns.kind[rows], columns.value[rows]
         opening = _opening(key, start, end)
@@ -60,9 +60,9 @@ class _Walk:
 
 
 def walks_at_once(columns: Columns, rows: Numbers, fine: NDArray[np.bool_]) -> None:
-    """Say of each key whether its operations are in order beyond doubt.
+    """Set `fine` for each key whose operations are provably linearizable.
 
-    They come key after key, each key's by their start, and all of them certainly happened.
+    The rows must be ok operations, sorted by key and then by invocation.
     """
     if not len(rows):
         return
@@ -80,9 +80,9 @@ def walks_at_once(columns: Columns, rows: Numbers, fine: NDArray[np.bool_]) -> N
 
 
 def _opening(key: Numbers, start: Numbers, end: Numbers) -> _Rows:
-    """Say of each operation whether all that began before it on its key had ended."""
+    """Return for each operation whether all earlier operations on its key had completed."""
     width = int(start.max()) + 2
-    # Keys one behind the other on one axis; no end matters that is later than all starts.
+    # Place the keys one after another on one axis. An end after all starts can be clamped.
     shift = np.cumsum(np.append(0, key[1:] != key[:-1])) * width
     latest = np.maximum.accumulate(np.minimum(end, width - 1) + shift)
     quiet: _Rows = (start + shift)[1:] > latest[:-1]
@@ -90,7 +90,7 @@ def _opening(key: Numbers, start: Numbers, end: Numbers) -> _Rows:
 
 
 def _allowed(walk: _Walk) -> _Rows:
-    """Say of each operation whether it may find what the anchor before it left."""
+    """Return for each operation whether it is valid in the state that the preceding anchor left."""
     kind = walk.kind
     wrong = (kind == READ) & (walk.value != walk.before)
     wrong |= (kind == CAS) & (walk.old != walk.before)
@@ -100,7 +100,7 @@ def _allowed(walk: _Walk) -> _Rows:
 
 
 def _stuck(walk: _Walk, rows: Numbers) -> Iterator[int]:
-    """Yield the keys of pieces, whole ones given by rows, whose operations cannot be ordered."""
+    """Yield the keys of the pieces that cannot be linearized. `rows` must cover whole pieces."""
     told = (walk.kind, walk.old, walk.value, walk.start, walk.end)
     steps: list[Step] = list(zip(*(column[rows].tolist() for column in told), strict=True))
     first = np.flatnonzero(np.diff(walk.meeting[rows], prepend=-1))

@@ -1,9 +1,9 @@
-"""Registers that are surely in order, told in one pass over the history.
+"""Fast path that proves registers linearizable in one pass.
 
-Most keys of most histories are: read and written only, each value once, and nothing wrong. For
-those the zones of Gibbons and Korach (see `register`) need four numbers per value, and no object
-per operation. What this pass cannot vouch for is left to the exact methods, which also find the
-words and the evidence. A million operations take about a second.
+Most keys have only reads and writes, unique values and no violation. For those, the zone test of
+Gibbons and Korach (see `unique_values.register`) needs a few numbers per value and no object per
+operation. Keys that it cannot prove go to the exact algorithms, which also produce the
+counterexample. A million operations take about one second.
 """
 
 from __future__ import annotations
@@ -31,24 +31,25 @@ from planc_runtime.checkers.values import canonical
 from planc_runtime.history import Operation, Outcome
 
 END, START, WROTE = range(3)
-"""What a cluster is made of: its earliest end, its latest start, and the start of its write; None
-as long as nobody wrote it. A write that may not have happened, and that nobody saw, has no end and
-is in nobody's way."""
+"""The fields of a cluster: its earliest end, its latest start, and the start of its write, which is
+None until a write is seen. An indeterminate write that was never read has no end and constrains
+nothing.
+"""
 
 _Cluster = list[Any]
 _Clusters = dict[Hashable, _Cluster]
 
 
 LARGE = 100_000
-"""Operations from which on a history is worth importing numpy for."""
+"""The history size from which importing numpy pays off."""
 SMALL = 3_000
-"""Operations up to which columns are no faster, even if numpy is there."""
+"""The history size below which columns are no faster, even if numpy is already imported."""
 
 
 def in_order(operations: Sequence[Operation]) -> Told:
-    """Tell of each key whether its register is in order.
+    """Determine which registers are provably linearizable.
 
-    Raises Unfit where there is anything but reads, writes, cas and deletes of keys.
+    Raises NotApplicable for any operation other than a keyed read, write, cas or delete.
     """
     if len(operations) >= (SMALL if "numpy" in sys.modules else LARGE):
         found = by_columns(operations)
@@ -58,9 +59,9 @@ def in_order(operations: Sequence[Operation]) -> Told:
 
 
 def register_of(operation: Operation) -> Hashable:
-    """Return the key; raises Unfit if there is none, which a pass may not have looked at.
+    """Return an operation's key. Raises NotApplicable if it has none.
 
-    It looks at no read of unknown outcome: whatever that would have seen.
+    The passes skip indeterminate reads, so the key of such a read has not been validated yet.
     """
     args = operation.args
     if not args or args[0].__class__ not in (str, int):
@@ -70,7 +71,7 @@ def register_of(operation: Operation) -> Hashable:
 
 
 def by_columns(operations: Sequence[Operation]) -> Told | None:
-    """Tell the same by numpy; None where it is not installed (`pip install planc[fast]`)."""
+    """Run the fast path with numpy. Return None if numpy (the `fast` extra) is not installed."""
     try:
         from planc_runtime.checkers.linearizable.passes.columns import columns_of
         from planc_runtime.checkers.linearizable.passes.zones import certain_per_key, zones_in_order
@@ -87,13 +88,13 @@ def by_columns(operations: Sequence[Operation]) -> Told | None:
 
 
 def one_by_one(operations: Sequence[Operation]) -> Told:
-    """Tell the same in plain Python."""
+    """Run the fast path in plain Python."""
     keys: dict[Hashable, _Clusters] = {}
     counts: dict[Hashable, int] = {}
     doubtful: set[Hashable] = set()
     certain, failed = Outcome.OK, Outcome.FAIL
     recorded: bool | None = None
-    # One loop and no calls: this is where the time goes.
+    # This is the hot loop, so it avoids function calls.
     for operation in operations:
         outcome = operation.outcome
         kind = CODES.get(operation.f)
@@ -159,7 +160,7 @@ def one_by_one(operations: Sequence[Operation]) -> Told:
 def _walked(
     operations: Iterable[Operation], keys: Collection[Hashable], numbered: bool
 ) -> set[Hashable]:
-    """Return those of some keys that a walk vouches for."""
+    """Return those of the keys that the quiescence walk proves linearizable."""
     steps: dict[Hashable, list[Step]] = {key: [] for key in keys}
     certain, failed = Outcome.OK, Outcome.FAIL
     for operation in operations if steps else ():
@@ -196,7 +197,7 @@ def _step(operation: Operation, kind: int, args: tuple[Any, ...], numbered: bool
 
 
 def _orderly(clusters: Iterable[_Cluster]) -> bool:
-    """Say whether no zone comes both before and after another one."""
+    """Return whether no two zones must each precede the other."""
     forward: list[tuple[float, float]] = []
     backward: list[tuple[float, float]] = []
     for end, start, wrote in clusters:
@@ -211,9 +212,9 @@ def _orderly(clusters: Iterable[_Cluster]) -> bool:
 
 
 def _all_outside(forward: list[tuple[float, float]], backward: list[tuple[float, float]]) -> bool:
-    """Say whether none of some zones, from start to end, lies within a forward one.
+    """Return whether no backward zone is contained in a forward zone.
 
-    Forward zones are sorted and do not overlap.
+    The forward zones must be sorted and disjoint.
     """
     backward.sort(key=itemgetter(1))
     place, count = 0, len(forward)

@@ -1,8 +1,8 @@
-"""Queues and stacks that are in order beyond doubt, told in one pass over the history.
+"""Fast path that proves queues and stacks linearizable in one pass.
 
-Most histories have nothing wrong. For those it is enough to know the four moments of each value's
-stay, and no object is made for an operation. What is wrong, or is outside of what the near-linear
-methods can decide, is left to be judged call by call, which also finds the words and the evidence.
+A valid history needs only the four timestamps of each value's lifetime and no object per operation.
+Containers that are invalid, or that the near-linear algorithms cannot decide, are checked call by
+call, which also produces the counterexample.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ from planc_runtime.history import Operation, Outcome
 
 _WORDS = {"queue": ("enqueue", "dequeue"), "stack": ("push", "pop")}
 _NOBODY = -1.0
-"""Stands for the beginning of a put that nobody attempted."""
+"""The start time of a put that was never invoked."""
 
 
 @dataclass(slots=True)
@@ -42,15 +42,15 @@ class _Container:
 
 
 def takes_in_order(operations: Sequence[Operation], kind: str) -> Told:
-    """Tell of each container whether it is in order.
+    """Determine which containers are provably linearizable.
 
-    `kind` is "queue" or "stack". Raises Unfit where there is anything else.
+    `kind` is "queue" or "stack". Raises NotApplicable for an operation of any other kind of object.
     """
     possible = attempted(operations, _WORDS[kind])
     containers: dict[Hashable, _Container] = {}
     put_verb, take_verb = _WORDS[kind]
     starts, ends = moments(possible)
-    # One loop and few calls: this is where the time goes.
+    # This is the hot loop, so it avoids function calls.
     for operation, start, end in zip(possible, starts, ends, strict=True):
         f, args = operation.f, operation.args
         is_put = f == put_verb
@@ -92,11 +92,13 @@ def takes_in_order(operations: Sequence[Operation], kind: str) -> Told:
 
 
 def key_of(args: tuple[object, ...], valued: bool) -> Hashable:
-    """Return the name of the object, None if it has none; a value comes last."""
+    """Return the object's key, or None if it has none. If `valued`, the last argument is a
+    value.
+    """
     named = len(args) - valued
     if named == 0:
         return None
-    # With too few arguments there is no value, and with too many no name that we could know.
+    # Too few arguments leave no value, and too many make the key ambiguous.
     if named == 1 and isinstance(args[0], (str, int)) and not isinstance(args[0], bool):
         return args[0]
     raise Unfit
@@ -107,9 +109,9 @@ def container_of(operation: Operation) -> Hashable:
 
 
 def moments(operations: Sequence[Operation]) -> tuple[Sequence[float], Sequence[float]]:
-    """Return when operations began and had certainly taken effect, as numbers to be compared.
+    """Return comparable start and end times of the operations.
 
-    Raises Unfit where events are numbered in part only, or an ok operation has no end.
+    Raises NotApplicable if only some events have ordinals, or if an ok operation has no end.
     """
     certain = Outcome.OK
     starts: list[float] = [operation.began for operation in operations]
@@ -146,7 +148,7 @@ def _stack_in_order(container: _Container) -> bool:
 
 
 def _sound(container: _Container) -> list[Stay] | None:
-    """Return the stays if every value was put in, and not taken out before."""
+    """Return the lifetimes, or None if a value was taken without an earlier put."""
     stays = list(container.stays.values())
     for put_from, _, _, taken_by in stays:
         if put_from == _NOBODY or taken_by < put_from:

@@ -1,4 +1,4 @@
-"""What a quick pass over a history tells: which objects are in order, and what is left to judge."""
+"""Result of a fast path: the objects that are proven linearizable, and the remaining operations."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from planc_runtime.history import Operation, Outcome
 @dataclass(frozen=True, slots=True)
 class Told:
     counts: dict[Hashable, int]
-    """Certain operations of each object."""
+    """The number of ok operations on each object."""
     good: set[Hashable]
-    """The objects that are linearizable beyond doubt."""
+    """The objects that are proven linearizable."""
     rest: list[Operation]
-    """What was attempted on the others."""
+    """The operations on all other objects, except failed ones."""
 
 
 def told(
@@ -24,10 +24,10 @@ def told(
     good: set[Hashable],
     object_of: Callable[[Operation], Hashable],
 ) -> Told:
-    """Return what is told of a history, with all that was attempted on objects that are not good.
+    """Build the result, collecting the operations on objects that were not proven.
 
-    A pass looks at no operation that can say nothing, so that its object may be a new one; raises
-    Unfit, as `object_of` does, where there is none.
+    A pass skips operations that constrain nothing, so `object_of` may see a new object here. It
+    raises NotApplicable for an operation without one.
     """
     if len(good) == len(counts):
         return Told(counts, good, [])

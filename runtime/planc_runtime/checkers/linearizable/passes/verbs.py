@@ -1,4 +1,4 @@
-"""What registers are asked to do, as small numbers: for the passes that look at whole histories."""
+"""Integer opcodes of register operations, shared by the fast paths."""
 
 from __future__ import annotations
 
@@ -8,25 +8,25 @@ from planc_runtime.checkers.linearizable.models import Register
 from planc_runtime.history import Operation, Outcome
 
 READ, WRITE, CAS, DELETE, REFUSED = range(5)
-"""The last is a cas that answered that it found another value."""
+"""REFUSED is a cas that reported a mismatch."""
 CODES = {
     f: {"read": READ, "write": WRITE, "cas": CAS, "delete": DELETE}[verb.f]
     for f, verb in Register.verbs.items()
 }
-"""The number of each name that an operation on a register may have."""
+"""The opcode of each register operation name."""
 ARGUMENTS = (1, 2, 3, 1)
-"""How many each takes, the name of the register among them."""
+"""The number of arguments of each opcode, including the key."""
 
 
 class Unfit(Exception):
-    """The history is not one of named registers alone, or cannot be put in order by numbers."""
+    """The fast path does not support this history's operations or event times."""
 
 
 def attempted(operations: Sequence[Operation], known: Container[str]) -> list[Operation]:
-    """Return what may have happened.
+    """Return the operations that did not fail.
 
-    Raises Unfit where something that failed was none of the known names: it tells what kind of
-    object this is as well as anything else.
+    Raises NotApplicable if a failed operation has an unknown name, because failed operations also
+    determine the kind of object.
     """
     failed = Outcome.FAIL
     if any(o.f not in known for o in operations if o.outcome is failed):

@@ -1,7 +1,7 @@
-"""Objects that are in order beyond doubt, told without making anything of their operations.
+"""Selection and execution of the fast path for a history.
 
-Most histories concern one kind of object, and of most of these objects nothing is wrong. The quick
-passes over the history say which; only the others are judged call by call.
+Most histories use one kind of object, and most of those objects are linearizable. A fast path
+proves that without creating Call objects, and only the other objects are checked call by call.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from planc_runtime.history import History, Operation
 
 @dataclass(frozen=True, slots=True)
 class _Pass:
-    """A quick pass over a history of one kind of object; raises Unfit where there is another."""
+    """A fast path for one kind of object. It raises NotApplicable for any other kind."""
 
     kind: str
     judge: Callable[[Sequence[Operation]], Told]
@@ -42,18 +42,18 @@ _KINDS = {"key-value": "register"}
 
 @dataclass(frozen=True, slots=True)
 class Vouched:
-    """What is in order beyond doubt, and the history of the rest."""
+    """The objects that a fast path has proven, and the history of the remaining ones."""
 
     rest: History
     kind: str = ""
     counts: Mapping[Hashable, int] = field(default_factory=dict)
-    """Certain operations of each object."""
+    """The number of ok operations on each proven object."""
 
 
 def vouched(history: History, options: Mapping[str, Any]) -> Vouched:
-    """Return the objects that are in order beyond doubt, if all are of one kind.
+    """Prove as many objects linearizable as possible, if all objects are of one kind.
 
-    A register without a certain operation is not counted as one, here as elsewhere.
+    As in the exact check, a register without an ok operation is not counted.
     """
     operations = history.operations
     chosen = _PASSES.get(operations[0].f) if operations else None

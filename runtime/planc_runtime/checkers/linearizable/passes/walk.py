@@ -1,9 +1,9 @@
-"""Registers whose values repeat, told by going from one quiet moment to the next.
+"""Fast path for registers whose values repeat, which steps from one quiescent point to the next.
 
-Where nobody else is at work on a key, an operation finds what the one before it left: nothing needs
-to be searched for. Operations that meet are tried in every order, which gives all the states that
-they may leave. That is exact as long as few meet at a time; what this walk cannot vouch for, for
-whatever reason, is left to the search.
+An operation that overlaps no other on its key must see the state that its predecessor left, so it
+needs no search. A group of overlapping operations is tried in every order, which yields all
+possible resulting states. This is exact for small groups. Any key that it cannot prove goes to the
+general search.
 """
 
 from __future__ import annotations
@@ -14,20 +14,21 @@ from math import inf
 from planc_runtime.checkers.linearizable.passes.verbs import CAS, READ, REFUSED
 
 MOST = 8
-"""Operations that may meet."""
+"""The maximum size of a group of overlapping operations."""
 _IMPOSSIBLE = object()
 
 
 Step = tuple[int, Hashable, Hashable, float, float]
-"""An operation that certainly happened: its kind, what a cas wants to find, what it saw or left,
-start and end."""
+"""An ok operation: its opcode, the expected value of a cas, the value read or written, its start
+and its end.
+"""
 
 
 def walks_through(steps: Iterable[Step], following: Iterable[float], nothing: Hashable) -> bool:
-    """Say whether the operations of a key are in order beyond doubt.
+    """Return whether the operations on one key are provably linearizable.
 
-    They come in the order of their start, each with the start of the next one, and the last with
-    one that is later than all ends.
+    `steps` is sorted by start. `following` gives the start of each step's successor, and for the
+    last step a time after all ends.
     """
     state: Hashable = nothing
     states: set[Hashable] | None = None
@@ -66,7 +67,7 @@ def walks_through(steps: Iterable[Step], following: Iterable[float], nothing: Ha
 
 
 def outcomes(steps: Sequence[Step], states: set[Hashable]) -> set[Hashable]:
-    """Return the states in which operations that meet may leave a register."""
+    """Return the states in which a group of overlapping operations can leave a register."""
     if len(steps) <= 2:
         found = _of_two(steps[0], steps[-1], states)
         found.discard(_IMPOSSIBLE)
@@ -83,7 +84,7 @@ def outcomes(steps: Sequence[Step], states: set[Hashable]) -> set[Hashable]:
 
 
 def _of_two(one: Step, other: Step, states: Iterable[Hashable]) -> set[Hashable]:
-    """Return what two operations leave in either order, or one that is given twice leaves."""
+    """Return the states after two operations in either order, or after one if both are the same."""
     if one is other:
         return {_after(one, state) for state in states}
     found: set[Hashable] = set()
@@ -94,7 +95,7 @@ def _of_two(one: Step, other: Step, states: Iterable[Hashable]) -> set[Hashable]
 
 
 def _next(steps: Sequence[Step], done: int) -> Iterator[int]:
-    """Yield the places of operations that may come next: none had ended before they began."""
+    """Yield the indices of the remaining operations that no other remaining one must precede."""
     left = [place for place in range(len(steps)) if not done >> place & 1]
     first_end = min(steps[place][4] for place in left)
     for place in left:
@@ -103,7 +104,9 @@ def _next(steps: Sequence[Step], done: int) -> Iterator[int]:
 
 
 def _after(step: Step, state: Hashable) -> Hashable:
-    """Return the state after an operation; _IMPOSSIBLE if it cannot happen, or the state cannot."""
+    """Return the state after an operation, or _IMPOSSIBLE if the operation or the state is
+    invalid.
+    """
     kind, old, value, _, _ = step
     if state is _IMPOSSIBLE:
         return state

@@ -1,6 +1,5 @@
-"""Registers that are surely in order, told with numpy: the zones of Gibbons and Korach in columns.
-
-Does what `registers` does one operation after the other, and says the same; see there.
+"""Numpy version of the zone test of Gibbons and Korach. It gives the same results as
+`registers`.
 """
 
 from __future__ import annotations
@@ -21,19 +20,19 @@ _BEGINNING = -1
 
 @dataclass(slots=True)
 class Zones:
-    """A row for every value of every key."""
+    """One row per value of each key."""
 
     key: Numbers
     wrote: Numbers
-    """When its write began; _UNSEEN where nobody wrote it."""
+    """The start of the value's write, or _UNSEEN if it was never written."""
     end: Numbers
-    """Its earliest end."""
+    """The earliest end of an operation on the value."""
     start: Numbers
-    """Its latest start."""
+    """The latest start of an operation on the value."""
 
 
 def zones_in_order(columns: Columns) -> NDArray[np.bool_]:
-    """Say of each key whether its register is in order beyond doubt."""
+    """Return for each key whether its register is provably linearizable."""
     fine = np.ones(len(columns.keys), np.bool_)
     cluster, size = _clusters(columns)
     writes = columns.kind == WRITE
@@ -49,7 +48,7 @@ def zones_in_order(columns: Columns) -> NDArray[np.bool_]:
 
 
 def _walk(columns: Columns, keys: Numbers, fine: NDArray[np.bool_]) -> None:
-    """Mark those of some keys that a walk vouches for."""
+    """Set `fine` for those of the keys that the quiescence walk proves linearizable."""
     if not len(keys):
         return
     chosen = np.zeros(len(fine), np.bool_)
@@ -60,17 +59,17 @@ def _walk(columns: Columns, keys: Numbers, fine: NDArray[np.bool_]) -> None:
 
 
 def certain_per_key(columns: Columns) -> list[int]:
-    """Return how many operations certainly happened on each key."""
+    """Return the number of ok operations on each key."""
     counts = np.bincount(columns.key[columns.certain], minlength=len(columns.keys))
     found: list[int] = counts.tolist()
     return found
 
 
 def _clusters(columns: Columns) -> tuple[Numbers, int]:
-    """Return the cluster of each operation: one for each value of each key, and their number.
+    """Return each operation's cluster, which is its pair of key and value, and the cluster count.
 
-    Values are numbered over all keys. Where each belongs to one key its number will do; the value
-    of nothing, which all keys have, comes behind the others, once for each key.
+    Value IDs are global. If each value belongs to one key, its ID serves as the cluster. All keys
+    share the value None, which gets one additional cluster per key.
     """
     cluster = np.where(columns.value == NOTHING, columns.values + columns.key, columns.value)
     size = columns.values + len(columns.keys)
@@ -96,7 +95,7 @@ def _zones(columns: Columns, cluster: Numbers, writes: NDArray[np.bool_], size: 
     end[first] = _BEGINNING
     np.minimum.at(end, cluster, columns.end)
     start = np.full(size, _UNSEEN, np.int64)
-    # Of several that are assigned to one place the last one stays, and rows are in order of start.
+    # The last assignment to an index wins, and the rows are sorted by start.
     start[cluster] = columns.start
     key = np.zeros(size, np.int64)
     key[cluster] = columns.key
@@ -105,11 +104,11 @@ def _zones(columns: Columns, cluster: Numbers, writes: NDArray[np.bool_], size: 
 
 
 def _compare(zones: Zones, fine: NDArray[np.bool_]) -> None:
-    """Mark keys of which one zone comes both before and after another one.
+    """Clear `fine` for each key in which two zones must each precede the other.
 
-    Keys lie one behind the other on one axis. Beginnings and ends of forward zones are sorted apart
-    from each other: where no two zones overlap they still belong together, and where two do, the
-    later of them is the k-th to begin before k - 1 have ended.
+    The keys are placed one after another on one axis. The starts and ends of forward zones are
+    sorted independently. If no zones overlap, they still pair up. If two overlap, the k-th start
+    comes before the (k - 1)-th end.
     """
     width = int(zones.start.max(initial=0)) + 3
     first, last = zones.key * width + zones.end + 1, zones.key * width + zones.start + 1
@@ -119,7 +118,7 @@ def _compare(zones: Zones, fine: NDArray[np.bool_]) -> None:
     if not len(begin):
         return
     bounded = np.flatnonzero(~forward & (zones.end < NEVER))
-    # Looked up key by key, which keeps to what is in the cache.
+    # Searching key by key keeps the data in the CPU cache.
     bounded = bounded[_by_key(zones.key[bounded], len(fine))]
     place = np.searchsorted(begin, last[bounded]) - 1
     inside = (place >= 0) & (first[bounded] < until[place])
@@ -127,6 +126,6 @@ def _compare(zones: Zones, fine: NDArray[np.bool_]) -> None:
 
 
 def _by_key(keys: Numbers, count: int) -> NDArray[np.signedinteger]:
-    """Return the order that puts one key after the other and leaves each one's order as it is."""
-    # Small numbers are sorted by their digits, which is much faster.
+    """Return the permutation that stably sorts rows by key."""
+    # Numpy uses radix sort for 16-bit integers, which is much faster.
     return np.argsort(keys.astype(np.uint16) if count <= 1 << 16 else keys, kind="stable")

@@ -1,1 +1,1 @@
-"""What nothing faster decides: a search among all orders, for any model, bounded by a budget."""
+"""General linearizability search for any model, bounded by a budget."""

@@ -1,4 +1,4 @@
-"""One attempt at ordering the calls of an object: a walk through configurations, depth first."""
+"""Resumable depth-first search over the configurations of one object."""
 
 from __future__ import annotations
 
@@ -9,26 +9,28 @@ from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.linearizable.search.prepared import IMPOSSIBLE, Prepared, Return
 
 Node = tuple[int, int, int, int]
-"""A configuration: returns served, open calls ordered (bits), uncertain calls used, the state."""
+"""A configuration: the returns processed, a bit mask of linearized pending calls, the indeterminate
+calls used, and the state.
+"""
 
 _STRETCH = 4096
-"""Returns after which an attempt that forgets drops what lies before the last stretch."""
+"""The number of returns after which a forgetting search drops its older configurations."""
 _STATES = 1 << 40
 _UNUSED = (0,)
 
 
 class Ways(IntEnum):
-    """How many sets of used calls are remembered with a configuration."""
+    """The number of distinct sets of used indeterminate calls that are cached per configuration."""
 
     UNLIMITED = 0
-    """None, as nothing is used up."""
+    """No sets are cached, because indeterminate calls may be reused without limit."""
     ONE = 1
     SOME = 8
     ALL = 1 << 60
 
 
 class Attempt:
-    """A walk that can be interrupted and resumed."""
+    """A depth-first search that can be interrupted and resumed."""
 
     def __init__(self, calls: Prepared, budget: Budget, ways: Ways) -> None:
         self._calls = calls
@@ -41,14 +43,17 @@ class Attempt:
         self._mark = self._base = 0
         self._stack: list[Iterator[Node]] = [iter([(0, 0, 0, s) for s in calls.initials])]
         self.deepest = 0
-        """The most returns that were served."""
+        """The greatest number of returns processed so far."""
         self.incomplete = False
-        """Whether something was left untried: forgotten, or short of uncertain calls of a kind."""
+        """Whether a branch was skipped, because it was forgotten or ran out of indeterminate
+        calls.
+        """
 
     def run(self, patience: int | None = None) -> bool | None:
-        """Say whether all calls can be ordered; None if `patience` ran out before it was known.
+        """Return whether the calls are linearizable, or None if `patience` runs out first.
 
-        That is how many configurations may be met without getting any further. Raises OutOfBudget.
+        `patience` is the number of configurations that may be visited without progress. Raises
+        OutOfBudget.
         """
         stack, size, left = self._stack, len(self.returns), patience
         while stack:
@@ -73,9 +78,9 @@ class Attempt:
         return False
 
     def _advance(self, position: int, ordered: int, used: int, state: int) -> Node:
-        """Go on as long as there is no choice, ordering every pure call that the state allows.
+        """Advance while there is no choice, linearizing every read-only call that the state allows.
 
-        The state comes back as IMPOSSIBLE where it ends.
+        The returned state is IMPOSSIBLE at a dead end.
         """
         returns = self.returns
         size = len(returns)
@@ -95,7 +100,9 @@ class Attempt:
         return position, ordered, used, state
 
     def _choices(self, position: int, ordered: int, used: int, state: int) -> Iterator[Node]:
-        """Yield what may come next: the due call, what makes it possible at once, the rest."""
+        """Yield the successors: the returning call first, then calls that enable it, then the
+        rest.
+        """
         due = self.returns[position]
         wanted = due.action
         if not due.is_pure and (after := wanted[state]) >= 0:
@@ -133,7 +140,7 @@ class Attempt:
                 self.incomplete = True
 
     def _is_new(self, position: int, ordered: int, used: int, state: int) -> bool:
-        """Remember a configuration, unless one at least as free, or enough others, were seen."""
+        """Cache a configuration, unless a cached one subsumes it or its cache entry is full."""
         key = ((position * _STATES + state) << self._width) | ordered
         seen = self._recent.get(key) or self._older.get(key)
         if seen is None:
@@ -151,11 +158,13 @@ class Attempt:
         return True
 
     def _weight(self, used: int, state: int) -> int:
-        """Return how many states a configuration counts for: a long queue takes more memory."""
+        """Return the budget cost of a configuration. A long queue costs more because it uses more
+        memory.
+        """
         return 1 + self._calls.states.weight(state) + used.bit_length() // 2048
 
     def _forget(self, position: int) -> None:
-        """Drop what is remembered, and the choices left open, before the last stretch."""
+        """Drop the cached configurations and open branches from before the last stretch."""
         self._budget.spent -= min(len(self._older), self._budget.spent)
         self._older, self._recent = self._recent, {}
         dropped = min(self._base, len(self._stack) - 1)

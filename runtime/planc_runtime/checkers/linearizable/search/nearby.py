@@ -1,12 +1,12 @@
-"""The calls shortly before a place where no order was found, as a history of its own.
+"""Local refutation: a check of only the calls just before the point where a search got stuck.
 
-Whatever happened before some moment, it left a register or a lock in one of few states. If the
-calls after that moment cannot be ordered from any state, then neither can the whole history: that
-is shown by a few dozen calls instead of a million, and makes better reading.
+At any time a register or a lock is in one of a few states. If the calls after that time cannot be
+linearized from any state, the whole history cannot be either. That proof needs a few dozen calls
+instead of a million, and it is easier to read.
 
-Of calls that were open at that moment nothing is claimed but that they may take effect. Those of
-unknown outcome stay possible. More of one kind than there are certain calls are never of use:
-between two of these no state needs to come twice.
+Calls that were pending at that time become indeterminate, and earlier indeterminate calls remain
+possible. An excerpt never needs more indeterminate calls of one kind than it has ok calls, because
+no state has to repeat between two ok calls.
 """
 
 from __future__ import annotations
@@ -23,15 +23,15 @@ from planc_runtime.checkers.linearizable.models import Model, Register
 from planc_runtime.checkers.order import NEVER, Moment
 
 _LENGTHS = (16, 64, 512, 4096)
-"""In certain calls that returned within it."""
+"""The excerpt lengths to try, counted in ok calls."""
 _LENGTHS_OF_LOCKS = (1, 2, 3, 4, 8, *_LENGTHS)
-"""Who holds a lock is told by the last calls, and nothing before them belongs to the evidence."""
+"""The last few calls determine who holds a lock, so shorter excerpts are tried first."""
 _OTHER = object()
-"""A state that no call of a history asks for."""
+"""A state that no call in the history observes."""
 
 
 class RegisterInAnyState(Register):
-    """A register of which it is not known what it holds at first."""
+    """A register with an unknown initial value."""
 
     def __init__(self, calls: Sequence[Call]) -> None:
         asked = {call.value for call in calls if call.f == "read" and call.answered}
@@ -40,14 +40,14 @@ class RegisterInAnyState(Register):
 
 
 class LockInAnyState(Lock):
-    """A lock of which it is not known who has it at first."""
+    """A lock with an unknown initial owner."""
 
     def __init__(self, calls: Sequence[Call]) -> None:
         self.initials: tuple[Hashable, ...] = (None, *_owners(calls))
 
 
 class LeaseInAnyState(Lease):
-    """A lease that may belong to anybody at first, who then gives way to whoever asks for it."""
+    """A lease with an unknown initial owner, whose time to live has already expired."""
 
     def __init__(self, calls: Sequence[Call]) -> None:
         self.initials: tuple[Hashable, ...] = tuple(
@@ -63,7 +63,9 @@ def _owners(calls: Sequence[Call]) -> list[Hashable]:
 
 
 def in_any_state(model: Model, calls: Sequence[Call]) -> InAnyState | None:
-    """Return the same kind of object as it may be at any moment; None where that is too much."""
+    """Return a variant of the model with an unknown initial state, or None if it has no such
+    variant.
+    """
     match model:
         case RegisterInAnyState() | LockInAnyState() | LeaseInAnyState():
             return None
@@ -77,7 +79,7 @@ def in_any_state(model: Model, calls: Sequence[Call]) -> InAnyState | None:
 
 
 def excerpts(model: Model, calls: Sequence[Call], stuck: Call) -> Iterator[list[Call]]:
-    """Yield ever longer parts of an object's history that end where one of its calls returns."""
+    """Yield ever longer excerpts of an object's history that end when `stuck` completes."""
     ends = sorted(call.end for call in calls if call.certain and call.end <= stuck.end)
     short = isinstance(model, (Lock, Lease))
     for length in _LENGTHS_OF_LOCKS if short else _LENGTHS:
@@ -101,7 +103,7 @@ def _excerpt(model: Model, calls: Sequence[Call], since: Moment, until: Moment) 
 
 
 def _useful(possible: list[Call], most: int) -> Iterator[Call]:
-    """Yield the first calls of each kind."""
+    """Yield the first `most` calls of each kind."""
     met: Counter[Hashable] = Counter()
     for call in sorted(possible, key=lambda call: call.start):
         kind = call.f, call.args, call.answered, call.value

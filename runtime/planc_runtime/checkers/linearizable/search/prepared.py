@@ -1,8 +1,7 @@
-"""The calls of one object, laid out for searching: returns in order, states as small numbers.
+"""The calls of one object, preprocessed for the search into ordered returns and integer states.
 
-A search asks the same thing again and again: may this call come next in that state, and what is the
-state then? Every action therefore keeps a table of its answers, from number to number; calls that
-are alike share one.
+The search repeatedly computes the same state transitions. Each action therefore memoizes its
+transitions in a table from state ID to state ID, and equal calls share one table.
 """
 
 from __future__ import annotations
@@ -18,11 +17,11 @@ from planc_runtime.checkers.linearizable.search.nearby import InAnyState
 from planc_runtime.checkers.order import Moment
 
 IMPOSSIBLE = -1
-"""What stands in a table where the call cannot have happened."""
+"""The table entry for a call that is invalid in a state."""
 
 
 class States:
-    """Numbers for the states of a model, in the order in which they are met."""
+    """Integer IDs for the states of a model, in order of discovery."""
 
     def __init__(self, model: Model, budget: Budget) -> None:
         self._model = model
@@ -38,22 +37,23 @@ class States:
         return number
 
     def after(self, number: int, call: Call) -> int:
-        """Return the state that a call leads to, or IMPOSSIBLE; raises OutOfBudget.
+        """Return the state after a call, or IMPOSSIBLE. Raises OutOfBudget.
 
-        A model of the user's own may be slow, and is asked here alone.
+        This is the only place that calls the model. It checks the deadline because a custom model
+        can be slow.
         """
         self._budget.look_at_clock()
         state = self._model.step(self._states[number], call)
         return IMPOSSIBLE if state is ILLEGAL else self.number(state)
 
     def weight(self, number: int) -> int:
-        """Return how many times more memory than others a state takes."""
+        """Return the additional budget cost of a state, which grows with its size."""
         state = self._states[number]
         return len(state) // 32 if isinstance(state, (tuple, frozenset)) else 0
 
 
 class Action(dict[int, int]):
-    """From the number of a state to that of the state after a call, filled in when asked for."""
+    """The lazily filled transition table of one call, from state ID to state ID."""
 
     __slots__ = ("_call", "_states")
 
@@ -68,31 +68,33 @@ class Action(dict[int, int]):
 
 
 Open = tuple[tuple[int, Action], ...]
-"""Open calls, each with the bit that stands for it."""
+"""Pending calls, each with its bit in the mask."""
 
 
 @dataclass(slots=True)
 class Return:
-    """The moment by which a certain call must have been ordered, and what else is open then."""
+    """The completion of an ok call, which must be linearized by then, and the calls pending
+    then.
+    """
 
     bit: int
     action: Action
     is_pure: bool
     pure: Open
-    """Pure calls that began before this moment and return at it or later."""
+    """The read-only calls that are pending at this point, including the returning one."""
     others: Open
-    """All others but the one that returns now."""
+    """The other pending calls, except the returning one."""
     uncertain: int
-    """How many uncertain calls began before this moment."""
+    """The number of indeterminate calls invoked before this point."""
     call: Call
 
 
 @dataclass(frozen=True, slots=True)
 class Group:
-    """Uncertain calls that are alike, the earliest first.
+    """Equal indeterminate calls, in order of invocation.
 
-    Which of them were used is a number, as the earliest is always used first. The numbers of all
-    groups together are one large integer, in which each has a field and a spare bit above it.
+    The earliest is always used first, so a count identifies the used ones. The counts of all groups
+    are packed into one integer, each in a bit field with a guard bit above it.
     """
 
     numbers: tuple[int, ...]
@@ -105,13 +107,13 @@ class Group:
         return 1 << self.shift
 
     def is_left(self, used: int, begun: int) -> bool:
-        """Say whether there is one that is not used, of those that had begun."""
+        """Return whether an unused call of this group has already been invoked."""
         count = (used >> self.shift) & self.mask
         return count < len(self.numbers) and self.numbers[count] < begun
 
 
 class Prepared:
-    """The calls of one object, made ready for searching."""
+    """The calls of one object, preprocessed for the search."""
 
     def __init__(self, model: Model, calls: Sequence[Call], budget: Budget | None = None) -> None:
         self.model = model
@@ -126,9 +128,10 @@ class Prepared:
         self.returns = _returns(certain, [call.start for call in uncertain])
 
     def _action(self, call: Call) -> Action:
-        """Return the table of a call. Built-in models look at nothing but what calls alike share.
+        """Return the transition table of a call.
 
-        So they do with uncertain ones of a user's model, which are told apart by nothing else.
+        Built-in models depend only on the fields that equal calls share. So does a custom model for
+        indeterminate calls, because nothing else distinguishes them.
         """
         key: Hashable = id(call)
         if isinstance(self.model, NamedModel) or not call.certain:
@@ -139,7 +142,9 @@ class Prepared:
         return action
 
     def _grouped(self, uncertain: Sequence[Call]) -> tuple[list[Group], int]:
-        """Return uncertain calls in groups (the one that began first first), and the spare bits."""
+        """Group equal indeterminate calls, earliest group first. Also return the mask of guard
+        bits.
+        """
         alike: dict[int, tuple[Action, list[int]]] = {}
         for number, call in enumerate(uncertain):
             action = self._action(call)
@@ -156,7 +161,9 @@ class Prepared:
 def _returns(
     certain: Sequence[tuple[Call, Action, bool]], uncertain_starts: Sequence[Moment]
 ) -> list[Return]:
-    """Return the certain calls' returns in order; bits are taken anew when they are free."""
+    """Return the completions of the ok calls in order. A bit is reused once its call has
+    returned.
+    """
     events = [(call.start, 0, number) for number, (call, _, _) in enumerate(certain)]
     events += [(call.end, 1, number) for number, (call, _, _) in enumerate(certain)]
     events.sort()

@@ -1,23 +1,22 @@
-"""The general search: any model, exponential at worst, bounded by a budget.
+"""Budgeted linearizability search for any model, with exponential worst-case time.
 
-After Wing and Gong, "Testing and Verifying Concurrent Objects" (1993), with Lowe's just-in-time
-linearization and memory of visited configurations ("Testing for linearizability", 2017): calls
-are ordered only when one of them is about to return, and a configuration is never tried twice.
-Besides:
+It follows Wing and Gong, "Testing and Verifying Concurrent Objects" (1993), with the just-in-time
+linearization and configuration cache of Lowe, "Testing for linearizability" (2017). A call is
+linearized only when some call is about to return, and no configuration is visited twice. There are
+four further optimizations:
 
-- pure calls are ordered as soon as the state allows them, which loses nothing;
-- where there is no choice, nothing is remembered;
-- uncertain calls may be ordered at any time after their start or never. A configuration that used
-  more of them than one seen before, and is otherwise alike, can do nothing that the other cannot;
-- of uncertain calls that are alike, the earliest is used first, so that how many were used says
-  which.
+- A read-only call is linearized as soon as the state allows it, which loses no solutions.
+- A configuration without a choice is not cached.
+- An indeterminate call may be linearized at any time after its invocation, or never. So a
+  configuration is subsumed by an otherwise equal one that has used fewer of these calls.
+- Among equal indeterminate calls the earliest is used first, so a count identifies the used ones.
 
-Which of many uncertain calls were used is what makes the configurations explode. So first attempts
-forget most of that. One that keeps a single way to each configuration, forgets what lies far behind
-and gets through all the same has found an order. Where it does not get any further, the calls
-shortly before that place mostly show by themselves that there is none (see `nearby`). One that may
-use uncertain calls again and again, as soon as the first of their kind had begun, and still gets
-stuck, has shown the same. Only what all of these leave open is searched in full.
+The sets of used indeterminate calls cause the state explosion, so the first attempts discard most
+of that information. The first keeps one set per configuration and forgets old configurations. If it
+succeeds, it has found a linearization. If it gets stuck, the calls just before that point usually
+refute the history by themselves (see `local_refutation`). The next attempt may reuse an
+indeterminate call any number of times once the first of its kind was invoked. If it still gets
+stuck, the history is invalid. Only what all attempts leave open is searched exhaustively.
 """
 
 from __future__ import annotations
@@ -33,25 +32,27 @@ from planc_runtime.checkers.linearizable.search.nearby import excerpts, in_any_s
 from planc_runtime.checkers.linearizable.search.prepared import Prepared
 
 _SHARE = 4
-"""Which part of what is left of the budget an attempt may spend."""
+"""One attempt may spend the remaining budget divided by this number."""
 _PATIENCE = 2_000
-"""Configurations without getting any further after which the calls nearby are looked at."""
+"""The number of configurations without progress after which a local refutation is tried."""
 
 
 @dataclass(frozen=True, slots=True)
 class Stuck:
-    """No order exists: however the calls before it are ordered, `call` cannot return."""
+    """Proof that no linearization exists: `call` cannot return in any order of the calls before
+    it.
+    """
 
     call: Call
     model: Model
     calls: Sequence[Call]
-    """Those that suffice to show it, judged by `model`."""
+    """The calls that suffice for the proof under `model`."""
 
 
 def search(model: Model, calls: Sequence[Call], budget: Budget) -> Stuck | None:
-    """Return None if the calls of one object can be ordered, else where every attempt got stuck.
+    """Return None if the calls of one object are linearizable, or else where the search got stuck.
 
-    Raises OutOfBudget when neither could be shown.
+    Raises OutOfBudget if neither can be shown.
     """
     prepared = Prepared(model, calls, budget)
     share = _share(budget)
@@ -77,7 +78,7 @@ def search(model: Model, calls: Sequence[Call], budget: Budget) -> Stuck | None:
 def _search_further(
     prepared: Prepared, model: Model, calls: Sequence[Call], budget: Budget
 ) -> Stuck | None:
-    """Go on where the first attempt left it open."""
+    """Continue with more thorough attempts after the first one was undecided."""
     for ways in (Ways.UNLIMITED, Ways.SOME) if prepared.groups else ():
         if ways is Ways.UNLIMITED and not model.bounded:
             continue
@@ -106,9 +107,9 @@ def _stuck(attempt: Attempt, model: Model, calls: Sequence[Call]) -> Stuck:
 
 
 def shown_nearby(model: Model, calls: Sequence[Call], stuck: Call, budget: Budget) -> Stuck | None:
-    """Return how the calls before one that cannot return show by themselves that there is no order.
+    """Return a refutation that uses only the calls just before `stuck`.
 
-    None where they do not, or too many would be needed.
+    Return None if there is none, or if it would need too many calls.
     """
     if in_any_state(model, ()) is None:
         return None

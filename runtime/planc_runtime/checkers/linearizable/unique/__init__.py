@@ -1,1 +1,1 @@
-"""Exact answers in near-linear time, where the values of an object can be told apart."""
+"""Exact near-linear algorithms for objects in which each value is written at most once."""

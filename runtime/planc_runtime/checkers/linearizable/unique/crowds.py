@@ -1,8 +1,9 @@
-"""Can a container have been empty when a take found nothing? Asked of queues and stacks alike.
+"""Check for queues and stacks that a take which returned nothing can have seen an empty container.
 
-It can have been empty at a moment if no stay whose end was seen has its core there, and no more
-values were put in before, and never seen again, than there were takes that may have removed them
-unseen. Both only become true with the start of a take, so one sweep over the moments decides.
+The container can be empty at a given time under two conditions. No value that was later taken has
+its core (see `lifetimes`) there. And the values that were put earlier and never seen again do not
+outnumber the indeterminate takes that may have removed them. Both conditions can become true only
+when a take starts, so one sweep over the events decides.
 """
 
 from __future__ import annotations
@@ -26,7 +27,7 @@ from planc_runtime.checkers.words import plural
 def crowded_look(
     stays: Iterable[Stay], looks: Sequence[tuple[float, float]], chances: Sequence[float]
 ) -> int | None:
-    """Return which take that found nothing must have found something; None if there is none."""
+    """Return the index of an empty take that cannot have seen an empty container, or None."""
     found = _look(stays, looks, chances)
     return found if isinstance(found, int) else None
 
@@ -34,22 +35,22 @@ def crowded_look(
 def free_moments(
     stays: Iterable[Stay], looks: Sequence[tuple[float, float]], chances: Sequence[float]
 ) -> list[float] | None:
-    """Return, for each take that found nothing, the first moment at which it can have done so.
+    """Return the earliest times at which the empty takes can have seen an empty container.
 
-    Those of takes that overlap may be one. None if there is no such moment for one of them.
+    Overlapping takes may share one time. Return None if some take has no such time.
     """
     found = _look(stays, looks, chances)
     return None if isinstance(found, int) else found
 
 
 _TAKEN, _LOOK, _LOOKED, _PUT = range(4)
-"""What happens at one moment, in the order that leaves most room for finding nothing."""
+"""The event kinds, in the order that is most permissive for events at the same time."""
 
 
 def _look(
     stays: Iterable[Stay], looks: Sequence[tuple[float, float]], chances: Sequence[float]
 ) -> list[float] | int:
-    """Return the moments at which looks can have found nothing, or a look without one."""
+    """Return the times at which the empty takes are valid, or the index of one that is invalid."""
     moments: list[float] = []
     cores = unseen = 0
     waiting: set[int] = set()
@@ -74,7 +75,10 @@ def _look(
 def _events(
     stays: Iterable[Stay], looks: Sequence[tuple[float, float]], chances: Sequence[float]
 ) -> list[tuple[float, int, int]]:
-    """Return when cores begin and end, 1 if their end was seen, and looks with their numbers."""
+    """Return the sorted events: the starts and ends of cores, and those of empty takes.
+
+    The last field is 1 for the core of a value that was taken, or the index of an empty take.
+    """
     events = [(chance, _TAKEN, 0) for chance in chances]
     for _, put_by, taken_from, _ in stays:
         if put_by < taken_from:
@@ -88,13 +92,13 @@ def _events(
 
 
 def left_before(found: Visits, moment: float) -> list[int]:
-    """Return the values that were put in before and never seen again, the earliest first."""
+    """Return the values that were put before a given time and never taken, earliest first."""
     left = [p for p, s in enumerate(found.stays) if s[TAKEN_FROM] == inf and s[PUT_BY] < moment]
     return sorted(left, key=lambda p: found.stays[p][PUT_BY])
 
 
 def crowded(name: str, found: Visits, look: int, take: str) -> Violation:
-    """Explain that a take found nothing although something must have been inside."""
+    """Explain that a take returned nothing although the container cannot have been empty."""
     begin, end = found.looks[look]
     call = found.empty[look]
     reason = f"a {take} found nothing in {name}, which was not empty"
@@ -110,7 +114,7 @@ def crowded(name: str, found: Visits, look: int, take: str) -> Violation:
 
 
 def names(found: Visits, positions: Sequence[int]) -> str:
-    """Return values in words, three at most."""
+    """Format at most three values as an English list."""
     named = [found.name(position) for position in positions[:3]]
     if len(positions) > len(named):
         named.append(plural(len(positions) - len(named), "other"))
@@ -119,5 +123,5 @@ def names(found: Visits, positions: Sequence[int]) -> str:
 
 def only(lost: Sequence[Call], take: str) -> str:
     if not lost:
-        return "nobody else had asked for one by then"
+        return "no other client had tried to remove a value by then"
     return f"only {plural(len(lost), take)} of unknown outcome had begun by then"

@@ -1,12 +1,13 @@
-"""One element of a set, which is added, removed and looked for: an exact answer in linear time.
+"""Exact linear-time check of one set element under add, remove and contains.
 
-A set that is never read whole falls apart into its elements, and each is judged alone. If it is
-added and removed once at most, there are few ways: it was inside from its addition to its removal,
-or for ever, as the removal came first and found nothing. Looks that found it want the addition
-before their end and the removal after their beginning. Those that did not find it want the addition
-as late, and the removal as early, as that allows; so the latest and the earliest are tried.
+A set that is never read as a whole splits into its elements, which are checked separately. An
+element that is added and removed at most once has two possible histories. It is present from the
+add to the remove, or it stays present because the remove came first. A contains that returned true
+requires the add before its end and the remove after its start. A contains that returned false
+favours the latest add and the earliest remove that this allows, so only those need to be tried.
 
-An element that nobody removes may be added any number of times: it is inside from the first on.
+An element that is never removed may be added any number of times. It is present from the first add
+on.
 """
 
 from __future__ import annotations
@@ -29,7 +30,9 @@ class _Element:
 
 
 def check_element(name: str, calls: Sequence[Call]) -> Answer | None:
-    """Decide what was done to one element; None where it was removed and added too often."""
+    """Check one element. Return None if it is removed and either added or removed more than
+    once.
+    """
     element = _Element()
     for call in calls:
         match call.f:
@@ -51,7 +54,7 @@ def _judge(element: _Element, what: str, name: str) -> Violation | None:
     adds, found = element.adds, element.found
     first = min(found, key=lambda call: call.end, default=None)
     if first is not None and not adds:
-        return Violation(f"{what} was found in {name}, to which nobody added it", [first])
+        return Violation(f"{what} was found in {name}, but it was never added", [first])
     if first is not None and first.end < min(add.start for add in adds):
         earliest = min(adds, key=lambda call: call.start)
         reason = f"{what} was found in {name} before it was added"
@@ -67,17 +70,17 @@ def _judge(element: _Element, what: str, name: str) -> Violation | None:
 def _missed_for_ever(
     missed: Sequence[Call], shown: Call, adds: Sequence[Call], what: str, name: str
 ) -> Violation | None:
-    """Find a look that missed what was inside by then, and was never removed."""
+    """Find a contains that missed an element which was already present and never removed."""
     late = next((look for look in missed if look.start > shown.end), None)
     if late is None:
         return None
     how = "had been added to" if shown in adds else "had been found in"
-    reason = f"{what} {how} {name} and nobody removed it, but it was not there later"
+    reason = f"{what} {how} {name} and was never removed, but it was missing later"
     return Violation(reason, [shown, late], late)
 
 
 def _removed(element: _Element, shown: Call, what: str, name: str) -> Violation | None:
-    """Look for a way to place one addition, `shown` at the latest, and one removal."""
+    """Try to linearize one add, which takes effect by the end of `shown`, and one remove."""
     added, removal = shown.end, element.removes[0]
     late = next((look for look in element.missed if look.start > added), None)
     if late is None and (not removal.certain or removal.start <= added):
@@ -88,11 +91,11 @@ def _removed(element: _Element, shown: Call, what: str, name: str) -> Violation 
     if last is not None and seen_from > removal.end:
         reason = f"{what} was found in {name} after it had been removed"
         if late is not None:
-            reason = f"{what} was found in {name} after its removal, but it was not there later"
+            reason = f"{what} was found in {name} after its removal, but it was missing later"
         proof = [*involved, last, *([late] if late is not None else [])]
         return Violation(reason, _unique(proof), late or last)
     if late is not None and element.adds[0].start > removal.end:
-        reason = f"{what} was added to {name} after its removal, but it was not there later"
+        reason = f"{what} was added to {name} after its removal, but it was missing later"
         return Violation(reason, _unique([*involved, late]), late)
     removed = max(removal.start, seen_from)
     inside = next((m for m in element.missed if m.start > added and m.end < removed), None)
@@ -100,7 +103,7 @@ def _removed(element: _Element, shown: Call, what: str, name: str) -> Violation 
         return None
     if last is not None and removed == seen_from:
         involved.append(last)
-    reason = f"{what} was not found in {name} although it was inside all the time"
+    reason = f"{what} was not found in {name} although it was present during the whole lookup"
     return Violation(reason, _unique([*involved, inside]), inside)
 
 

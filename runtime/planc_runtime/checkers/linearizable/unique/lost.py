@@ -1,14 +1,15 @@
-"""Values of a stack that nobody saw come out, and the lost pops that may have taken them.
+"""Matching of stack values that were never popped with the indeterminate pops that may have taken
+them.
 
-A value must be gone by a moment when
+A value must be gone by a given time in two cases:
 
-- another one, that was inside for sure when it was pushed, and lay below it, was popped by then; or
-- a pop found nothing at that moment.
+- A value below it, which was definitely on the stack when it was pushed, was popped by then.
+- A pop returned nothing at that time.
 
-The most urgent value is given the pop that began first. That is a guess in one respect: which
-value lay below may have been open. It is right nearly always, as what is open is the order of calls
-that overlapped; a stack that cannot be nested after it is tried again with the values in question
-declared more urgent, a few times.
+The value with the earliest deadline is assigned to the pop that started first. This is a heuristic,
+because overlapping calls can leave open which value is below which. It almost always succeeds. If
+the resulting lifetimes cannot be nested, the values involved get earlier deadlines and the
+assignment is retried a few times.
 """
 
 from __future__ import annotations
@@ -29,39 +30,40 @@ from planc_runtime.checkers.linearizable.unique.stays import (
 )
 
 _ROUNDS = 12
-"""Guesses at most, each as long as judging the stack without any."""
+"""The maximum number of assignments. Each costs as much as checking a stack without such pops."""
 _MOST_MOVED = 1_000_000_000
-"""Entries shifted in memory in all, about two seconds: a stack served in the order of a queue is
-not worth more, and deadlines that are missing are never wrong."""
+"""The limit on list entries moved in total, about two seconds. A stack that behaves like a queue
+reaches it. Omitting deadlines is always sound.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class Deadline:
     moment: float
-    """When the value must be gone."""
+    """The time by which the value must be gone."""
     below: int
-    """The stay that proves it: of a value that lay below."""
+    """The lifetime of the lower value that imposes the deadline."""
 
 
 @dataclass(frozen=True, slots=True)
 class Shortage:
-    """More values had to be gone by a moment than pops that may have taken them had begun."""
+    """Proof that more values had to be gone by some time than indeterminate pops had started."""
 
     moment: float
     gone: Sequence[tuple[int, int]]
-    """Stays, each with the one that it lay above."""
+    """Pairs of a lifetime and the lifetime below it."""
 
 
 def left_behind(stays: Sequence[Stay]) -> list[int]:
-    """Return the values that nobody saw come out, in the order of their pushes' beginnings."""
+    """Return the values that were never popped, in order of the invocation of their pushes."""
     left = [p for p, s in enumerate(stays) if s[TAKEN_FROM] == inf and s[PUT_BY] < inf]
     return sorted(left, key=lambda p: stays[p][PUT_FROM])
 
 
 def deadlines(stays: Sequence[Stay], left: Sequence[int]) -> dict[int, Deadline]:
-    """Return by when values must be gone because of what lay below them.
+    """Return the deadlines that lower values impose on the values in `left`.
 
-    `left` are their stays in the order in which they can begin.
+    `left` holds lifetime indices, in order of the invocation of their pushes.
     """
     solid = [p for p, s in enumerate(stays) if s[PUT_BY] < s[TAKEN_FROM] < inf]
     solid.sort(key=lambda p: stays[p][PUT_BY])
@@ -81,22 +83,24 @@ def deadlines(stays: Sequence[Stay], left: Sequence[int]) -> dict[int, Deadline]
 
 
 class _Lower:
-    """Values that may lie below another: those that matter for when that one must be gone.
+    """The Pareto front of the values that may be below another and so impose a deadline on it.
 
-    One that can be popped both later at the soonest and earlier at the latest makes another one
-    superfluous. What is left is sorted by both, the value popped last first, so that in a stack the
-    latest comes last.
+    A value whose pop starts later and ends earlier than another's makes the other redundant. The
+    remaining values are sorted by both times in descending order, so a real stack appends at the
+    end.
     """
 
     def __init__(self) -> None:
         self._from: list[float] = []
         self._by: list[float] = []
-        """Both negative, to be sorted upwards."""
+        """Both lists hold negated times, so that they are in ascending order."""
         self._stays: list[int] = []
         self._moved = 0
 
     def forget(self, moment: float) -> None:
-        """Drop those that may have been popped by a moment before which nothing more is asked."""
+        """Drop the values that may have been popped by `moment`. No later query is earlier than
+        that.
+        """
         while self._from and -self._from[-1] <= moment:
             del self._from[-1], self._by[-1], self._stays[-1]
 
@@ -111,13 +115,15 @@ class _Lower:
         self._stays[start:end] = [position]
 
     def soonest(self, certain: float) -> Deadline | None:
-        """Return when the first of those is gone for sure that were inside at a moment."""
+        """Return the earliest deadline of the values that were definitely on the stack at a given
+        time.
+        """
         place = bisect_left(self._from, -certain) - 1
         return Deadline(-self._by[place], self._stays[place]) if place >= 0 else None
 
 
 def shortage(found: dict[int, Deadline], chances: Sequence[float]) -> Shortage | None:
-    """Return values that cannot all have been gone in time; None if that cannot be shown."""
+    """Return values that cannot all have been gone in time, or None if there is no such proof."""
     urgent = sorted(found, key=lambda p: found[p].moment)
     for place, position in enumerate(urgent):
         moment = found[position].moment
@@ -133,7 +139,7 @@ def can_be_nested(
     left: Sequence[int],
     found: dict[int, Deadline],
 ) -> bool:
-    """Say whether giving lost pops to values leaves a stack in order; False: perhaps not."""
+    """Return True if some assignment of indeterminate pops is valid. False means undecided."""
     moments = free_moments(stays, looks, chances)
     if moments is None:
         return False
@@ -156,7 +162,9 @@ def can_be_nested(
 def _give(
     stays: Sequence[Stay], urgency: dict[int, float], chances: Sequence[float]
 ) -> list[Stay] | None:
-    """Let the most urgent value be taken by the pop that began first; None if there are too few."""
+    """Assign the earliest pop to the most urgent value, and so on. Return None if there are too
+    few.
+    """
     given = list(stays)
     urgent = sorted(urgency, key=lambda p: (urgency[p], stays[p][PUT_BY]))
     for place, position in enumerate(urgent):
@@ -170,7 +178,7 @@ def _give(
 def _hurry(
     stays: Sequence[Stay], given: Sequence[Stay], chain: Sequence[int], urgency: dict[int, float]
 ) -> bool:
-    """Make those of some tangled values that nobody saw come out more urgent, if there are any."""
+    """Tighten the deadlines of the unpopped values in `chain`. Return whether any changed."""
     ends = [stays[p][TAKEN_BY] for p in chain if stays[p][TAKEN_BY] < inf]
     hurried = False
     for position in chain:

@@ -1,4 +1,4 @@
-"""The near-linear method for each kind of object, where there is one."""
+"""Dispatch from a model to its near-linear algorithm, if it has one."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from planc_runtime.checkers.linearizable.unique.whole import check_growing_set, 
 def judge_quickly(
     model: Model, calls: Sequence[Call], budget: Budget | None = None
 ) -> Answer | None:
-    """Judge one object without searching; None where its calls are outside what that can decide."""
+    """Check one object without a search. Return None if no near-linear algorithm can decide it."""
     name = object_name(calls)
     match model:
         case Register():
@@ -43,6 +43,6 @@ def judge_quickly(
 
 
 def object_name(calls: Sequence[Call]) -> str:
-    """Return what to call an object in a sentence: the key as the operations named it."""
+    """Return the name of an object for messages: its key, or "it"."""
     operation = calls[0].operation
     return str(operation.args[0]) if len(operation.args) > len(calls[0].args) else "it"

@@ -1,26 +1,23 @@
-"""Can stays be nested, last in, first out? The heart of judging stacks, in near-linear time.
+"""Near-linear test of whether value lifetimes nest in LIFO order, the core of the stack checker.
 
-As in Abdulla, Grahn, Jonsson, Krishna and Mishra, "Efficient Linearizability Monitoring" (PLDI
-2025), and in Lee and Mathur, "Efficient Decrease-and-Conquer Linearizability Monitoring" (OOPSLA
-2025), a history is made smaller by steps that keep it as lawful or unlawful as it is:
+It follows Abdulla, Grahn, Jonsson, Krishna and Mishra, "Efficient Linearizability Monitoring" (PLDI
+2025), and Lee and Mathur, "Efficient Decrease-and-Conquer Linearizability Monitoring" (OOPSLA
+2025). Three reductions shrink a history without changing its validity:
 
-- A stay without a core is left out: put in and taken out in one instant, it is in nobody's way.
-- *Peeling.* A stay that can begin before every other must have begun, and end after every other can
-  have ended, is left out. Given any order of the others, it may lie below all of them; given an
-  order of all, so it may when it is moved there.
-- *Parting.* At a moment that no core covers, the history falls apart in two, each judged alone.
-  Every call of an earlier stay begins before that moment and every call of a later one ends after
-  it, so an order of the former followed by one of the latter respects real time.
+- A lifetime without a core is removed. Its push and pop can be adjacent, so it constrains nothing.
+- *Peeling* removes a lifetime that can begin before all others and end after all others. It can be
+  the bottom of the stack in any linearization of the others.
+- *Splitting* divides the history at a time that no core covers, and checks both parts separately.
+  Every call of the first part starts before that time and every call of the second ends after it,
+  so the concatenation of their linearizations respects real time.
 
-Where neither is possible, there is no order: cores cover the whole span, so the stack was never
-empty in between, so the first value in was the last one out, and could have been peeled.
+If no reduction applies, the history is invalid. Cores cover the whole span, so the stack was never
+empty, so the first value pushed was the last one popped and could have been peeled. Any chain of
+the remaining lifetimes whose cores cover the same span is a counterexample, because none of its
+values can be below the others.
 
-What is left then, or any chain of its stays whose cores cover the same span, proves the violation:
-none of the chain can lie below the others.
-
-Looking for the next parting from both ends at once costs no more than the smaller part is long, so
-that all of it takes O(n log n) steps, and O(n log^2 n) time at worst with the heaps; none of it
-recurses.
+The search for the next split runs from both ends, so it costs no more than the length of the
+smaller part. The total is O(n log n) steps, and O(n log^2 n) time with the heaps. Nothing recurses.
 """
 
 from __future__ import annotations
@@ -44,7 +41,7 @@ _NONE = -1
 
 
 def tangled(stays: Sequence[Stay]) -> list[int] | None:
-    """Return stays that cannot be nested, in the order of putting in; None if all of them can."""
+    """Return lifetimes that cannot be nested, in push order, or None if all of them can."""
     peeling = _Peeling(stays)
     while peeling.parts:
         part = peeling.parts.pop()
@@ -56,19 +53,21 @@ def tangled(stays: Sequence[Stay]) -> list[int] | None:
 
 @dataclass(slots=True)
 class _Part:
-    """Stays with nothing else between them, linked in two orders: of entering and of leaving."""
+    """A contiguous group of lifetimes, linked both in push order and in pop order."""
 
     number: int
     bottom: int
-    """Of those left, the first that must have been put in; and the last of them."""
+    """`bottom` and `last` are the ends of the list that is sorted by completion of the push."""
     last: int
     first: int
-    """Of those left, the first that can have been taken out; and the last of them."""
+    """`first` and `top` are the ends of the list that is sorted by invocation of the pop."""
     top: int
     waiting: list[int]
-    """Those that cannot yet begin before all others, the latest first; some have left the part."""
+    """Lifetimes that cannot yet begin before all others, latest first. Some entries are
+    obsolete.
+    """
     ready: list[tuple[float, int]] = field(default_factory=list)
-    """A heap of the others, the one that may end latest first; some have left the part."""
+    """A heap of the other lifetimes, latest possible end first. Some entries are obsolete."""
 
 
 class _Peeling:
@@ -80,11 +79,11 @@ class _Peeling:
         self._leaving = _Chain(len(stays))
         self._parts = 0
         self.parts: list[_Part] = []
-        """Those not yet dealt with."""
+        """The parts that remain to be processed."""
         self._part_at_once(solid)
 
     def _part_at_once(self, solid: list[int]) -> None:
-        """Make a part of each group of stays with no parting among them; one alone is no matter."""
+        """Make a part of each group of overlapping cores. A single lifetime needs no part."""
         if not solid:
             return
         stays = self._stays
@@ -111,7 +110,9 @@ class _Peeling:
         self._parts += 1
 
     def peel(self, part: _Part) -> bool:
-        """Leave out all that can lie below the rest; return whether more than one are left."""
+        """Remove every lifetime that can be below the rest. Return whether more than one
+        remains.
+        """
         stays, owner, waiting, ready = self._stays, self._owner, part.waiting, part.ready
         while part.bottom != part.last:
             must = stays[part.bottom][PUT_BY]
@@ -132,7 +133,7 @@ class _Peeling:
         part.first, part.top = self._leaving.unlink(position, part.first, part.top)
 
     def split(self, part: _Part) -> bool:
-        """Divide a part at a moment that no core covers; return False if there is none."""
+        """Split a part at a time that no core covers. Return False if there is none."""
         stays, entering, leaving = self._stays, self._entering, self._leaving
         early, late, count = part.bottom, part.top, 1
         reached, since = stays[early][TAKEN_FROM], stays[late][PUT_BY]
@@ -151,7 +152,7 @@ class _Peeling:
             count += 1
 
     def _cut_early(self, part: _Part, early: int, count: int) -> None:
-        """Make a part of its own of those before `early`; one alone is in nobody's way."""
+        """Split off the lifetimes before `early`. A single one is dropped."""
         if count == 1:
             self._leave_out(part, part.bottom)
             return
@@ -164,7 +165,7 @@ class _Peeling:
         self._add(members, bottom, members[-1], first, boundary)
 
     def _cut_late(self, part: _Part, late: int, count: int) -> None:
-        """Make a part of its own of those behind `late`; one alone is in nobody's way."""
+        """Split off the lifetimes after `late`. A single one is dropped."""
         if count == 1:
             self._leave_out(part, part.top)
             return
@@ -177,7 +178,7 @@ class _Peeling:
         self._add(members, members[-1], last, boundary, top)
 
     def chain(self, part: _Part) -> list[int]:
-        """Return the fewest stays of a part whose cores cover its whole span."""
+        """Return the fewest lifetimes of a part whose cores cover its whole span."""
         begin, end = self._stays[part.bottom][PUT_BY], self._stays[part.top][TAKEN_FROM]
         members = _walk(self._entering.after, part.bottom, len(self._stays))
         within = covering([self._stays[position] for position in members], begin, end)
@@ -185,7 +186,7 @@ class _Peeling:
 
 
 class _Chain:
-    """Numbers linked in an order, from which any can be taken out at once."""
+    """A doubly linked list of integers with constant-time removal."""
 
     def __init__(self, size: int) -> None:
         self.after = [_NONE] * size
@@ -196,7 +197,7 @@ class _Chain:
             self.after[one], self.before[other] = other, one
 
     def unlink(self, number: int, head: int, tail: int) -> tuple[int, int]:
-        """Take a number out of a chain; return its ends as they are now."""
+        """Remove a number from its list, and return the new head and tail."""
         before, after = self.before[number], self.after[number]
         if before != _NONE:
             self.after[before] = after
@@ -217,7 +218,7 @@ def _walk(link: Sequence[int], number: int, count: int) -> list[int]:
 
 
 def fewest(stays: Sequence[Stay], tangle: Sequence[int]) -> list[int]:
-    """Leave out of stays that cannot be nested those that are not needed to show it."""
+    """Shrink a set of lifetimes that cannot be nested."""
     kept, chunk, tries = list(tangle), max(1, len(tangle) // 2), _TRIES
     while True:
         place, before = 0, len(kept)
@@ -234,4 +235,4 @@ def fewest(stays: Sequence[Stay], tangle: Sequence[int]) -> list[int]:
 
 
 _TRIES = 200_000
-"""Stays looked at in all trials together: evidence should be small, but not at any price."""
+"""The limit on lifetimes examined in all shrinking trials together."""

@@ -1,23 +1,22 @@
-"""Queues whose messages all differ: an exact answer in near-linear time.
+"""Exact near-linear check of a queue whose messages are unique.
 
-Follows Henzinger, Sezgin and Vafeiadis, "Aspect-Oriented Linearizability Proofs" (CONCUR 2013): if
-every outcome is known, such a history can be ordered unless a message came out that was not put in,
-or came out twice, or two messages came out in the wrong order, or a dequeue found nothing while
-something was inside.
+It follows Henzinger, Sezgin and Vafeiadis, "Aspect-Oriented Linearizability Proofs" (CONCUR 2013).
+If all outcomes are known, the history is linearizable unless one of four anomalies occurs: a
+message is dequeued without an enqueue, a message is dequeued twice, two messages are dequeued out
+of order, or a dequeue returns nothing from a non-empty queue.
 
-An enqueue of unknown outcome counts if its message came out, and never ends. A dequeue of unknown
-outcome may have taken one message that nobody saw come out, at any time after its invocation. That
-such messages were put in for sure before a moment, and must be gone by another, follows in two ways
-only, and both concern *all* of them that were put in before the moment:
+An indeterminate enqueue counts, with an infinite end, if its message was dequeued. An indeterminate
+dequeue may have removed one unseen message at any time after its invocation. Only two facts can
+require unseen messages that were enqueued before a time t to be gone by a time u, and both apply to
+*all* such messages:
 
-- a message put in after the moment came out by the other;
-- a dequeue found nothing at the moment, which is then the other one as well.
+- A message that was enqueued after t was dequeued by u.
+- A dequeue returned nothing at t. In this case u is t.
 
-So what must be gone is always a prefix, in the order of putting in. If for each such demand at
-least as many lost dequeues had begun by then, giving the first of these messages the first of those
-dequeues, and so on, leaves every message gone in time, and none is then overtaken or in the way; if
-not, there is no order. As demands do not add up, each dequeue that found nothing may choose its
-moment alone.
+The messages that must be gone therefore always form a prefix in enqueue order. Suppose that, for
+each such requirement, at least as many indeterminate dequeues had started by u. Then assigning the
+k-th message to the k-th dequeue removes every message in time. Otherwise there is no linearization.
+The requirements do not accumulate, so each empty dequeue can choose its time independently.
 """
 
 from __future__ import annotations
@@ -47,7 +46,7 @@ from planc_runtime.checkers.linearizable.unique.stays import (
 
 
 def check_unique_messages(name: str, calls: Sequence[Call]) -> Answer | None:
-    """Decide the history of one queue; None where messages are not told apart by their values."""
+    """Check the history of one queue. Return None if its messages are not unique."""
     found = visits(name, calls, "enqueue")
     if not isinstance(found, Visits):
         return found
@@ -63,9 +62,10 @@ def check_unique_messages(name: str, calls: Sequence[Call]) -> Answer | None:
 
 
 def overtaken(stays: Sequence[Stay], chances: Sequence[float]) -> tuple[Stay, Stay] | None:
-    """Return two stays of which the one that began later ended earlier, if there are any.
+    """Return two lifetimes of which the one enqueued later was dequeued earlier, or None.
 
-    Where there were chances to be lost, only stays whose end was seen have overtaken ones.
+    If there are indeterminate dequeues, only messages that were seen to be dequeued can be
+    overtaken.
     """
     begun = sorted(stays, key=itemgetter(PUT_FROM))
     soonest: Stay | None = None
@@ -83,7 +83,9 @@ def overtaken(stays: Sequence[Stay], chances: Sequence[float]) -> tuple[Stay, St
 
 
 def outran(stays: Sequence[Stay], chances: Sequence[float]) -> int | None:
-    """Return a stay that began after more messages had been left than could be lost by its end."""
+    """Return a message that overtook more unseen messages than indeterminate dequeues can
+    explain.
+    """
     if not chances:
         return None
     left = sorted(put_by for _, put_by, taken_from, _ in stays if taken_from == inf)
@@ -99,18 +101,18 @@ def outran(stays: Sequence[Stay], chances: Sequence[float]) -> int | None:
 
 def _overtaken(found: Visits, stay: Stay, soonest: Stay) -> Violation:
     position, other = found.position(stay), found.position(soonest)
-    one, ending = found.name(position), "but came out after it"
+    one, ending = found.name(position), "but was dequeued after it"
     if found.takes[position] is None:
-        ending = f"which came out, while {one} never did"
-    reason = f"{one} was put in before {found.name(other)}, {ending}"
+        ending = f"which was dequeued, while {one} never was"
+    reason = f"{one} was enqueued before {found.name(other)}, {ending}"
     return Violation(reason, found.calls((position, other)), found.takes[other])
 
 
 def _outran(name: str, found: Visits, late: int) -> Violation:
-    """Say which messages were left behind by one that came out."""
+    """Explain which messages a dequeued message overtook."""
     put_from, _, _, taken_by = found.stays[late]
     lost = found.lost[: bisect_right(found.chances, taken_by)]
     left = left_before(found, put_from)[: len(lost) + 1]
     reason = f"{names(found, left)} never came out of {name}, but {found.name(late)} did, "
-    reason += f"which was put in later, and {only(lost, 'dequeue')}"
+    reason += f"which was enqueued later, and {only(lost, 'dequeue')}"
     return Violation(reason, [*found.calls((*left, late)), *lost], found.takes[late])

@@ -1,15 +1,14 @@
-"""Registers whose written values all differ: an exact answer in near-linear time.
+"""Exact near-linear check of a register whose written values are unique.
 
-Follows Gibbons and Korach, "Testing Shared Memories" (SIAM J. Comput. 26, 1997): every value forms
-a cluster of its write and the reads that returned it, which must lie together in any order. A cas
-ties the cluster of the value it found to that of the value it left, so that chains of clusters
-form one *block*. Block A must come before block B exactly when some call of A ended before some
-call of B began, that is when A.end < B.start with `end` the earliest end and `start` the latest
-start in a block. That relation has a cycle only if two blocks each must come before the other, so
-that comparing neighbours after sorting decides the history.
+It follows Gibbons and Korach, "Testing Shared Memories" (SIAM J. Comput. 26, 1997). A value's write
+and the reads that return it form a cluster, which is contiguous in any linearization. A cas links
+the cluster of its expected value to that of its new value, and a chain of linked clusters forms a
+*block*. Block A must precede block B exactly when some call of A ends before some call of B starts,
+that is, when A's earliest end is before B's latest start. This relation has a cycle only if two
+blocks must each precede the other, so comparing neighbours after sorting decides the history.
 
-Uncertain writes whose value nobody saw are left out; those whose value was seen did happen, and
-have no end.
+An indeterminate write whose value was never observed is dropped. One whose value was observed took
+effect, and has an infinite end.
 """
 
 from __future__ import annotations
@@ -32,9 +31,9 @@ from planc_runtime.checkers.words import seconds, value_text
 def check_unique_values(
     key: str, calls: Sequence[Call], budget: Budget | None = None
 ) -> Answer | None:
-    """Decide the history of one register; None where its values do not tell its writes apart.
+    """Check the history of one register. Return None if its written values are not unique.
 
-    Expects no reads of unknown outcome among the calls: they say nothing.
+    `calls` must contain no indeterminate reads.
     """
     writers = _writers(calls)
     if writers is None:
@@ -57,7 +56,7 @@ def check_unique_values(
 
 
 def _writers(calls: Iterable[Call]) -> dict[Hashable, Call] | None:
-    """Return each value's only writer; None if a value has two or is the initial one."""
+    """Return the writer of each value, or None if a value has two or is the initial value."""
     writers: dict[Hashable, Call] = {}
     for call in calls:
         if call.f == "read":
@@ -74,7 +73,7 @@ def _happened(
     writers: dict[Hashable, Call],
     readers: dict[Hashable, list[Call]],
 ) -> list[Call]:
-    """Return the writers that did happen: the certain ones and those whose value was seen."""
+    """Return the writes that took effect: the ok ones, and those whose value was observed."""
     found = [call for call in calls if call.f != "read" and call.certain]
     found += [w for value, w in writers.items() if not w.certain and value in readers]
     marked = {id(call) for call in found}
@@ -87,7 +86,7 @@ def _happened(
 
 
 def _successors(happened: Iterable[Call]) -> dict[Hashable, Call]:
-    """Return the first cas to have found each value."""
+    """Return the first cas that expected each value."""
     found: dict[Hashable, Call] = {}
     for call in happened:
         if call.f == "cas":
@@ -98,8 +97,8 @@ def _successors(happened: Iterable[Call]) -> dict[Hashable, Call]:
 def _that_show(
     call: Call, readers: dict[Hashable, list[Call]], happened: Iterable[Call]
 ) -> list[Call]:
-    """Return a call with those that show that it happened, if its outcome does not say so."""
-    # What found the value that it left itself shows nothing of itself.
+    """Return a call and, if it is indeterminate, the calls that prove that it took effect."""
+    # A cas from a value to the same value is no evidence of itself.
     others = _successors(each for each in happened if each.args[0] != leaves(each))
     shown = [call]
     while not shown[-1].certain:
@@ -109,12 +108,12 @@ def _that_show(
 
 
 def nowhere_written(key: str, finders: Sequence[Call], writers: Sequence[Call]) -> Violation | None:
-    """Return a call that found what none of the writers left, if there is one."""
+    """Return the violation for a call that observed a value that no writer wrote, or None."""
     left = {leaves(writer) for writer in writers if not refused(writer)}
     for call in finders:
         needed = call.value if call.f == "read" else call.args[0] if call.f == "cas" else None
         if needed is not None and needed not in left and not refused(call):
-            return Violation(f"{key} never held {value_text(needed)}: nobody wrote it", [call])
+            return Violation(f"{key} never held {value_text(needed)}: no client wrote it", [call])
     return None
 
 
@@ -128,23 +127,23 @@ def _both_found(
 
 @dataclass(slots=True)
 class Block:
-    """Clusters that must lie together, in a fixed order."""
+    """Clusters that must be contiguous, in a fixed order."""
 
     value: Hashable
-    """The first of its values."""
+    """The first value of the block."""
     first: Call | None = None
-    """The call that ends earliest, at `end`; None for the state before all calls."""
+    """The call that ends earliest, at `end`. It is None for the initial state."""
     last: Call | None = None
-    """The call that begins latest, at `start`."""
+    """The call that starts latest, at `start`."""
     end: Moment = NEVER
     start: Moment = BEGINNING
     misplaced: tuple[Call, Call] | None = None
-    """Two of its calls that real time puts the wrong way round: what must come first, last."""
+    """Two calls whose required order, which is the order of the pair, contradicts real time."""
     links: list[Call] = field(default_factory=list)
-    """The writers that tie its clusters together."""
+    """The writes that link the clusters."""
 
     def add(self, calls: Iterable[Call]) -> None:
-        """Append calls that may lie in any order, behind all that were added before."""
+        """Append calls that may be in any order among themselves, after all calls added so far."""
         latest = self.last
         for call in calls:
             if latest is not None and call.end < latest.start and self.misplaced is None:
@@ -197,7 +196,7 @@ def _block(
 def _circle(
     call: Call, readers: dict[Hashable, list[Call]], successors: dict[Hashable, Call]
 ) -> Block:
-    """Return a block for cas calls each of which found what another one of them left."""
+    """Return a block for a cycle of cas calls, each of which expected another's new value."""
     block = Block(call.args[0], links=[call])
     while (following := successors.get(leaves(block.links[-1]))) is not None:
         if any(following is link for link in block.links):
@@ -228,25 +227,27 @@ def _check_blocks(key: str, blocks: Sequence[Block], budget: Budget) -> Answer:
 
 
 def _misplaced(key: str, block: Block, before: Call, after: Call) -> Violation:
-    """Explain two calls of one block: `before` must come first, but began after `after` ended."""
+    """Explain two calls of one block: `before` must come first, but started after `after` ended."""
     between = [link for link in block.links if link not in (before, after)]
     if block.first is None:
-        reason = f"these cas calls on {key} each found what only one of them could leave"
+        reason = (
+            f"these cas calls on {key} form a cycle: each found a value that only another one wrote"
+        )
         return Violation(reason, block.links)
     if len(block.links) <= 1:
         reason = f"{key} = {value_text(leaves(before))} was read before its write began"
         return Violation(reason, [before, after])
-    reason = f"the cas calls on {key} fix an order that real time contradicts"
+    reason = f"the cas calls on {key} require an order that real time contradicts"
     return Violation(reason, [before, *between, after])
 
 
 def _conflict(key: str, held: Block, other: Block, budget: Budget) -> Violation:
-    """Explain two blocks each of which must come before the other."""
+    """Explain two blocks that must each precede the other."""
     edges = (held.first, held.last, other.first, other.last)
     involved = {id(call): call for call in (*held.links, *other.links, *edges) if call is not None}
-    since = "at first" if held.end[0] == -inf else f"by {seconds(held.end[0])} s"
+    since = "initially" if held.end[0] == -inf else f"by {seconds(held.end[0])} s"
     reason = (
         f"{key} held {value_text(held.value)} {since} and still at {seconds(held.start[0])} s or "
-        f"later, yet {value_text(other.value)} in between"
+        f"later, but it held {value_text(other.value)} in between"
     )
     return Violation(reason, spare(Register(), list(involved.values()), budget))

@@ -1,16 +1,14 @@
-"""Stacks whose values all differ: a near-linear answer, exact unless pops were lost.
+"""Near-linear check of a stack whose values are unique. It is exact unless pops are indeterminate.
 
-If the outcome of every pop is known, a history can be ordered just if its stays can be nested (see
-`nesting`) and each pop that found nothing meets a moment that no core covers: the parting at such a
-moment loses nothing, so the stack can be taken to be empty at all of them.
+If all pop outcomes are known, a history is linearizable exactly when its lifetimes can be nested
+(see `stack_nesting`) and each empty pop overlaps a time that no core covers. Splitting at such a
+time loses no solutions, so the stack can be assumed to be empty at all of them.
 
-A pop of unknown outcome may have taken any value that nobody saw come out, at any time after its
-invocation, or none. Which of them took which is not decided here in every case. Leaving out all
-values that nobody saw come out, and these pops, leaves a history that can be ordered if the whole
-can, so what is wrong in it is wrong. So is a value that must be gone by a moment when too few of
-these pops had begun. On the other hand each value that must be gone is given one of them, the most
-urgent the first, and if what comes of it can be nested there is an order. Between the two lies a
-gap, which is left to the search.
+An indeterminate pop may have removed any unseen value at any time after its invocation, or none.
+This module does not decide every such history. It proves a violation in two ways: the history
+without unseen values and indeterminate pops is invalid, or a value must be gone before enough of
+these pops have started. It proves validity by assigning these pops to the values in order of
+deadline and nesting the result. The remaining cases go to the general search.
 """
 
 from __future__ import annotations
@@ -35,9 +33,9 @@ from planc_runtime.checkers.linearizable.unique.stays import TAKEN_BY, TAKEN_FRO
 
 
 def check_unique_pushes(name: str, calls: Sequence[Call]) -> Answer | None:
-    """Decide the history of one stack.
+    """Check the history of one stack.
 
-    None where its values are not told apart, or where pops of unknown outcome leave it open.
+    Return None if its values are not unique, or if indeterminate pops leave it undecided.
     """
     found = visits(name, calls, "push")
     if not isinstance(found, Visits):
@@ -54,7 +52,7 @@ def _check_known(name: str, found: Visits) -> Answer:
 
 
 def _check_lost(name: str, found: Visits) -> Answer | None:
-    """Decide, if that can be done, where pops may have taken values unseen."""
+    """Check a history with indeterminate pops. Return None if it is undecided."""
     left = left_behind(found.stays)
     urgent = deadlines(found.stays, left)
     if can_be_nested(found.stays, found.looks, found.chances, left, urgent):
@@ -70,7 +68,7 @@ def _check_lost(name: str, found: Visits) -> Answer | None:
 
 
 def _seen(found: Visits) -> Visits:
-    """Return the visits without values that nobody saw come out, and without lost pops."""
+    """Return the history without unseen values and without indeterminate pops."""
     seen = [p for p, stay in enumerate(found.stays) if stay[TAKEN_FROM] < inf]
     return replace(
         found,
@@ -85,24 +83,27 @@ def _seen(found: Visits) -> Visits:
 def _tangled(name: str, found: Visits, chain: Sequence[int]) -> Violation:
     chain = fewest(found.stays, chain)
     if len(chain) > 2:
-        reason = f"{names(found, chain)} were in {name}, always one of them at least, so one lay "
-        reason += "below the others; but each was pushed after another or popped before another"
+        reason = f"{name} always held at least one of {names(found, chain)}, so one of them was "
+        reason += "at the bottom; but each was pushed after another or popped before another"
         return Violation(reason, found.calls(chain))
     lower, upper = sorted(chain, key=lambda p: found.stays[p][TAKEN_BY])
     one, other = found.name(lower), found.name(upper)
     if found.takes[upper] is None:
-        reason = f"{one} was popped although {other}, which never was, had been pushed on top of it"
+        reason = (
+            f"{one} was popped although {other}, which was never popped, had been pushed on "
+            "top of it"
+        )
     else:
         reason = f"{one} was popped before {other}, which had been pushed on top of it"
     return Violation(reason, found.calls((lower, upper)), found.takes[lower])
 
 
 def _short(name: str, found: Visits, short: Shortage) -> Violation:
-    """Say which values were on top of what came out, and did not come out themselves."""
+    """Explain which values were never popped although values below them were."""
     lost = found.lost[: bisect_right(found.chances, short.moment)]
     gone = [position for position, _ in short.gone]
     below = [position for _, position in short.gone]
-    reason = f"{names(found, gone)} never came out of {name}, but what had been pushed before did, "
+    reason = f"{names(found, gone)} never came out of {name}, but values pushed earlier did, "
     reason += f"and {only(lost, 'pop')}"
     last = found.takes[below[-1]]
     return Violation(reason, [*found.calls((*gone, *below)), *lost], last)

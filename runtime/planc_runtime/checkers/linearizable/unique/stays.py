@@ -1,10 +1,8 @@
-"""How long each value was inside: what decides the history of a queue or a stack of unique values.
+"""Value lifetimes, the common representation for checking queues and stacks with unique values.
 
-A stay is four moments: the value was put in between two of them and taken out between two others.
-It was certainly inside after it had been put in for sure and before it can have been taken out,
-its core. A stay without a core may be over in one instant.
-
-Queues and stacks read their calls into stays alike; no more than these is looked at.
+A lifetime has four times: the start and end of the value's put, and the start and end of its take.
+The value is definitely in the container from the end of the put to the start of the take. That
+interval is the lifetime's *core*. A lifetime without a core may be instantaneous.
 """
 
 from __future__ import annotations
@@ -21,27 +19,26 @@ from planc_runtime.checkers.words import value_text
 PUT_FROM, PUT_BY, TAKEN_FROM, TAKEN_BY = range(4)
 
 Stay = list[float]
-"""The four moments, as numbers of which only the order counts; what never happens is infinite."""
+"""The four times, of which only the order is meaningful. An event that never occurs is infinite."""
 
 
 @dataclass(slots=True)
 class Visits:
-    """The calls on one container, read as stays."""
+    """The calls on one queue or stack, grouped into lifetimes."""
 
     stays: list[Stay] = field(default_factory=list)
     puts: list[Call] = field(default_factory=list)
-    """For each stay, the call that put the value in."""
+    """The put of each lifetime."""
     takes: list[Call | None] = field(default_factory=list)
-    """For each stay, the call that returned the value; None: nobody saw it come out."""
+    """The take of each lifetime, or None if no call returned the value."""
     empty: list[Call] = field(default_factory=list)
-    """Takes that found nothing."""
+    """The takes that returned nothing."""
     looks: list[tuple[float, float]] = field(default_factory=list)
-    """When each of those began and ended."""
+    """The start and end of each empty take."""
     lost: list[Call] = field(default_factory=list)
-    """Takes of unknown outcome, in the order in which they began: each may have taken one value
-    that nobody saw come out."""
+    """The indeterminate takes, in order of invocation. Each may have removed one unseen value."""
     chances: list[float] = field(default_factory=list)
-    """When each of those began."""
+    """The start of each indeterminate take."""
 
     def name(self, position: int) -> str:
         return value_text(self.puts[position].args[0])
@@ -55,11 +52,11 @@ class Visits:
 
 
 def visits(name: str, calls: Sequence[Call], put: str) -> Visits | Violation | None:
-    """Read the calls on a container, whose verb for putting in is `put`.
+    """Group the calls on a container into lifetimes. `put` is the name of its insert operation.
 
-    None where a value was put in twice, or is nothing: values then do not tell who took what. A
-    put of unknown outcome counts, without an end, if its value came out; if not, it may as well
-    never have happened.
+    Return None if a value is None or was put twice, because takes cannot then be matched with puts.
+    An indeterminate put counts, with an infinite end, if its value was taken. Otherwise it is
+    dropped.
     """
     ordered = sorted(calls, key=lambda call: call.start)
     puts: dict[Hashable, Call] = {}
@@ -96,14 +93,16 @@ def _from_nowhere(
     for value, take in returned.items():
         put = puts.get(value)
         if put is None:
-            return Violation(f"{value_text(value)} came out of {name}, which nobody put in", [take])
+            return Violation(
+                f"{value_text(value)} came out of {name}, but no client put it in", [take]
+            )
         if take.end < put.start:
             return Violation(f"{value_text(value)} came out before it was put in", [take, put])
     return None
 
 
 def _number(found: Visits, calls: Sequence[Call]) -> None:
-    """Put numbers for moments, equal ones for equal ones."""
+    """Replace times with their ranks. Equal times get equal ranks."""
     moments = {call.start for call in calls} | {call.end for call in calls if call.certain}
     number: dict[Any, float] = {moment: place for place, moment in enumerate(sorted(moments))}
     for put, take in zip(found.puts, found.takes, strict=True):
@@ -114,7 +113,7 @@ def _number(found: Visits, calls: Sequence[Call]) -> None:
 
 
 def covering(stays: Sequence[Stay], begin: float, end: float) -> list[int]:
-    """Return the fewest stays whose cores cover what cores cover at all of a span."""
+    """Return the fewest lifetimes whose cores cover as much of a span as all cores do."""
     solid = [p for p, stay in enumerate(stays) if stay[PUT_BY] < min(stay[TAKEN_FROM], end)]
     solid.sort(key=lambda p: stays[p][PUT_BY])
     chain: list[int] = []

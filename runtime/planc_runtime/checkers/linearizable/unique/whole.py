@@ -1,15 +1,15 @@
-"""Sets and lists that only grow, and are read whole: an exact answer in linear time.
+"""Exact linear-time check of grow-only sets and lists that are read as a whole.
 
-Nothing leaves them, so what a read returned fixes its place among all others: the elements of an
-earlier read are among those of a later one. It fixes as well behind which reads an element came,
-and before which; in a list, also behind which elements. So every call has a position in one row of
-blocks, each of which comes before the next whatever else holds. The calls of one block bear any
-order, and there is an order of all just if no call of a later block ended before one of an earlier
-block began: one pass over the row tells.
+Elements are never removed, so the result of a read fixes its position among the reads: an earlier
+read returns a subset of a later one. The results also fix between which reads each element was
+added and, in a list, after which elements. Every call thus has a position in a totally ordered
+sequence of blocks. The calls within a block may be in any order. The history is linearizable
+exactly when no call of a later block ends before a call of an earlier block starts, which one pass
+decides.
 
-An addition of unknown outcome counts, without an end, if its element was seen. If a set's element
-was added several times, one addition must come before all reads that saw it, best the one that
-began first; the others may come at any later time, but none before a read that missed it.
+An indeterminate add counts, with an infinite end, if its element was observed. If a set element was
+added several times, one add must precede all reads that returned it, and the earliest is the best
+choice. The other adds may come at any later time, but not before a read that missed the element.
 """
 
 from __future__ import annotations
@@ -32,18 +32,18 @@ def listed_or_set(read: Call) -> _Value:
 
 @dataclass(slots=True)
 class _Row:
-    """Calls by their positions."""
+    """Calls with their block positions."""
 
     name: str
     found: Callable[[Call], _Value]
-    """What a read of such an object found inside."""
+    """A function that returns the elements in the result of a read."""
     placed: list[tuple[int, Call]] = field(default_factory=list)
     spare: list[tuple[int, Call]] = field(default_factory=list)
-    """Additions that must not come before a position, and may come at any later one."""
+    """Duplicate adds, which may come at their position or at any later one."""
     reads: list[tuple[int, Call]] = field(default_factory=list)
 
     def judge(self) -> Answer:
-        """Look for a call that ended before one began which its position puts before it."""
+        """Find a call that completed before a call with an earlier position was invoked."""
         self.placed += self.reads
         row = sorted(
             [(place, True, call) for place, call in self.placed]
@@ -62,7 +62,9 @@ class _Row:
         return Orderable()
 
     def _contradiction(self, earlier: Call, later: Call) -> Violation:
-        """Explain two calls of which `later` ended first, but must come behind `earlier`."""
+        """Explain two calls of which `later` completed first but must be linearized after
+        `earlier`.
+        """
         name = self.name
         if earlier.f == "read" and later.f == "read":
             gone = _missing(self.found(later), self.found(earlier))[0]
@@ -80,7 +82,9 @@ class _Row:
         return self._out_of_order(earlier, later, f"{other} was added to {name} before {added}")
 
     def _out_of_order(self, earlier: Call, later: Call, reason: str) -> Violation:
-        """Name the read that shows one element before, or without, another."""
+        """Complete the explanation with the read that shows one element before, or without, the
+        other.
+        """
         first, second = earlier.args[0], later.args[0]
         for _, read in self.reads:
             seen = self.found(read)
@@ -88,12 +92,12 @@ class _Row:
                 reason += ", but a read found only the latter"
                 return Violation(reason, [later, earlier, read], read)
         _, read = max(self.reads, key=lambda item: item[0])
-        reason += ", but a read found them the other way round"
+        reason += ", but a read found them in the opposite order"
         return Violation(reason, [later, earlier, read], read)
 
 
 def check_growing_set(name: str, calls: Sequence[Call]) -> Answer | None:
-    """Decide a set that is added to and read whole; None if anything else is done to it."""
+    """Check a set with only adds and whole reads. Return None if it has other operations."""
     if any(call.f not in ("add", "read") for call in calls):
         return None
     reads = [(elements(call.value), call) for call in calls if call.f == "read"]
@@ -127,7 +131,7 @@ def check_growing_set(name: str, calls: Sequence[Call]) -> Answer | None:
 
 
 def _place(row: _Row, rank: int | None, behind: int, added: Sequence[Call]) -> None:
-    """Place the additions of one element: behind all reads if nobody saw it."""
+    """Position the adds of one element. An element that was never read goes after all reads."""
     if rank is None:
         row.placed += [(behind, call) for call in added if call.certain]
         return
@@ -137,7 +141,9 @@ def _place(row: _Row, rank: int | None, behind: int, added: Sequence[Call]) -> N
 
 
 def check_unique_list(name: str, calls: Sequence[Call]) -> Answer | None:
-    """Decide a list that is appended to and read whole; None if an element is appended twice."""
+    """Check a list with only appends and whole reads. Return None if an element is appended
+    twice.
+    """
     appended: dict[Hashable, Call] = {}
     for call in calls:
         if call.f != "read" and appended.setdefault(call.args[0], call) is not call:
@@ -163,7 +169,7 @@ def _not_one_list(
     reads: Sequence[tuple[tuple[Hashable, ...], Call]],
     appended: dict[Hashable, Call],
 ) -> Violation | None:
-    """Find reads that are not beginnings of one list of what was appended, each element once."""
+    """Find reads that are not prefixes of one duplicate-free list of appended elements."""
     for (shorter, read), (longer, other) in pairwise(reads):
         if longer[: len(shorter)] != shorter:
             return _disagree(name, read, shorter, other, longer)
@@ -182,11 +188,11 @@ def _not_one_list(
 
 
 def _from_nowhere(name: str, element: Hashable, read: Call) -> Violation:
-    return Violation(f"{value_text(element)} was read from {name}, which nobody added", [read])
+    return Violation(f"{value_text(element)} was read from {name}, but no client added it", [read])
 
 
 def _disagree(name: str, read: Call, seen: _Value, other: Call, found: _Value) -> Violation:
-    """Explain two reads each of which has what the other one has not, or has not there."""
+    """Explain two reads of which neither can precede the other."""
     missing, extra = _missing(seen, found), _missing(found, seen)
     if not missing:
         reason = f"two reads of {name} found the same elements in different orders"
@@ -195,12 +201,15 @@ def _disagree(name: str, read: Call, seen: _Value, other: Call, found: _Value) -
         reason = f"a read of {name} found {value_text(missing[0])}, but a longer one did not"
         return Violation(reason, [read, other])
     one, another = value_text(missing[0]), value_text(extra[0])
-    reason = f"of two reads of {name} one found {one} but not {another}, the other one the reverse"
+    reason = (
+        f"two reads of {name} disagree: one found {one} but not {another}, and the other the "
+        "reverse"
+    )
     return Violation(reason, [read, other])
 
 
 def _missing(found: _Value, other: Iterable[Hashable]) -> list[Hashable]:
-    """Return what was found and is not in the other; in the same order in every run."""
+    """Return the elements of `found` that are not in `other`, in a deterministic order."""
     known = frozenset(other)
     missing = [element for element in found if element not in known]
     return sorted(missing, key=repr) if isinstance(found, frozenset) else missing
