@@ -19,16 +19,20 @@ from random import Random
 from typing import Any
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
+from planc_runtime.checkers.durability_evidence import Fault
 from planc_runtime.checkers.linearizable import MODELS
-from planc_runtime.checkers.spans import Fault
 from planc_runtime.checkers.transactions.levels import LEVELS
 from planc_runtime.engine.verdicts.fault_coverage import durable_across, faults_of
 from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.history import History, Result, Verdict
-from planc_runtime.history.foreign import Import, Undecided
-from planc_runtime.history.foreign.workloads import GENERATE, unknown_names, unsupported
-from planc_runtime.history.judged import judged_form
-from planc_runtime.history.reading import is_of_another_tool, read_histories
+from planc_runtime.history.importers import Import, Undecided
+from planc_runtime.history.importers.unsupported_workloads import (
+    GENERATE,
+    unknown_names,
+    unsupported,
+)
+from planc_runtime.history.loader import is_of_another_tool, read_histories
+from planc_runtime.history.normalize import normalize_history
 from planc_runtime.interfaces.text_conversion import head_lines
 from planc_runtime.power import with_power
 from planc_runtime.results.summary import ScenarioSummary
@@ -154,7 +158,7 @@ def _jepsen_defaults(history: History) -> dict[str, dict[str, Any]]:
 
 def usual(history: History) -> str:
     """Return what a history is judged by if nobody says it: by what its operations are."""
-    judged = judged_form(history)
+    judged = normalize_history(history)
     verbs = {operation.f for operation in judged}
     if verbs == {"txn"}:
         return "strict-serializable"

@@ -27,7 +27,7 @@ sys.path.insert(0, str(Path(__file__).parents[1]))
 from checkers_beside_porcupine import TIMES, build
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
-from planc_runtime.checkers.linearizable.objects import sort_into_objects
+from planc_runtime.checkers.linearizable.partition import partition_history
 from planc_runtime.checkers.linearizable.search.search import search
 from planc_runtime.history import History, Operation, Outcome, Result
 
@@ -103,7 +103,7 @@ def judge(log: Path, porcupine: Path, path: Path, limit: int) -> Judged:
 
 
 def decide(history: History) -> None:
-    objects = sort_into_objects(history, {})
+    objects = partition_history(history, {})
     assert not isinstance(objects, str), objects
     for model, calls in objects.values():
         search(model, calls, Budget())

@@ -18,7 +18,7 @@ from planc.project.catalogue import parse_catalogue
 from planc.project.project import Compiled, CompiledPlan, CompiledScenario
 from planc.runner.result import ScenarioResult
 from planc.runner.session import PytestSession, RunResult
-from planc_runtime.checkers.measures.compare import compare
+from planc_runtime.checkers.measures.baseline_comparison import compare
 from planc_runtime.results.line_coverage import read_line_coverage
 
 FAILING = """

@@ -5,7 +5,7 @@ import random
 
 import pytest
 
-from planc_runtime.history.columns import Ending, Said
+from planc_runtime.history.columnar_buffer import Completion, Invocation
 from planc_runtime.history.history import History
 from planc_runtime.workloads.numbers import Numbers
 
@@ -99,9 +99,9 @@ def test_merged_ordinals_say_what_the_clock_says():
     for process, side in enumerate(sides):
         now = 0
         for _ in range(40):
-            index = side.columns.begin(Said("read"), process, (), now, now)
+            index = side.columns.begin(Invocation("read"), process, (), now, now)
             now += chance.randrange(3)
-            side.columns.end(index, now, Ending(), None)
+            side.columns.end(index, now, Completion(), None)
             now += chance.randrange(2)
     whole = sides[0]
 

@@ -7,7 +7,7 @@ from pathlib import Path
 from tests.support.running import ran
 from tests.support.stores import program
 
-from planc_runtime.history.reading import read_histories
+from planc_runtime.history.loader import read_histories
 
 PLAN = """plan "Binary values"
 service db {

@@ -14,9 +14,9 @@ from tests.runtime.report.conftest import summary
 
 from planc.gates.thresholds import Gate, GateVerdict
 from planc.gates.trend import trend
-from planc_runtime.report import summary_json, trends
-from planc_runtime.report.courses import courses
+from planc_runtime.report import summary_json, trend_store
 from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
+from planc_runtime.report.regressions import measure_trends
 
 P99 = "expect p99 latency < 1s"
 
@@ -31,13 +31,15 @@ class Runs:
     def add(self, values: Iterable[Any], *, anew: bool = False, **fields: Any) -> Gate:
         """Add a run for each value, or list of what one scenario measured; judge the last."""
         plans = [self._plan(value, **fields) for value in values]
-        trends.remember(self.reports, plans[:1], anew=anew)
+        trend_store.record_runs(self.reports, plans[:1], anew=anew)
         with pytest.MonkeyPatch.context() as patch:
-            patch.setattr(trends, "_trend", lambda db, plan: None)
-            trends.remember(self.reports, plans)
-        known = trends.remember(self.reports, plans[-1:])
+            patch.setattr(trend_store, "_trend", lambda db, plan: None)
+            trend_store.record_runs(self.reports, plans)
+        known = trend_store.record_runs(self.reports, plans[-1:])
         run = RunReport(self.reports, (plans[-1],))
-        told = summary_json.run_summary(run, courses(run, known), trends.trouble_of(known))
+        told = summary_json.run_summary(
+            run, measure_trends(run, known), trend_store.store_error(known)
+        )
         (self.reports / "summary.json").write_text(told.model_dump_json())
         return trend(self.reports, 0.1)
 
@@ -156,13 +158,13 @@ def test_a_seed_that_is_replayed_is_one_opinion(runs: Runs) -> None:
 
 def test_runs_of_an_earlier_release_count(runs: Runs) -> None:
     runs.add([1] * 5)
-    with closing(sqlite3.connect(runs.reports / trends.FILE)) as db:
+    with closing(sqlite3.connect(runs.reports / trend_store.FILE)) as db:
         db.execute("DROP TABLE ways")
     assert runs.add([2] * 5).state is GateVerdict.FAILED
 
 
 def test_a_damaged_file_is_named(runs: Runs) -> None:
-    (runs.reports / trends.FILE).write_text("no database")
+    (runs.reports / trend_store.FILE).write_text("no database")
     gate = runs.add([1])
     assert gate.state is GateVerdict.UNKNOWN
     assert "delete it to start over" in gate.details[0]

@@ -14,7 +14,7 @@ from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.recheck import CannotRun, read
-from planc_runtime.report import trends
+from planc_runtime.report import trend_store
 from planc_runtime.report.collect import read_scenario
 from planc_vocabulary import formats
 from planc_vocabulary.formats import TooNew, require_known
@@ -54,12 +54,12 @@ def test_a_baseline_of_a_later_release_is_not_written_over(tmp_path):
 
 
 def test_trends_of_a_later_release_are_left_alone(tmp_path):
-    with closing(sqlite3.connect(tmp_path / trends.FILE)) as db:
+    with closing(sqlite3.connect(tmp_path / trend_store.FILE)) as db:
         db.execute(f"PRAGMA user_version = {formats.TRENDS + 1}")
-    before = (tmp_path / trends.FILE).read_bytes()
+    before = (tmp_path / trend_store.FILE).read_bytes()
 
-    assert trends.remember(tmp_path, []) == {}
-    assert (tmp_path / trends.FILE).read_bytes() == before
+    assert trend_store.record_runs(tmp_path, []) == {}
+    assert (tmp_path / trend_store.FILE).read_bytes() == before
 
 
 def test_a_module_of_a_later_release_says_so(tmp_path):

@@ -20,11 +20,11 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).parents[1]))
 
 from planc_runtime.checkers.linearizable import MODELS, Model
-from planc_runtime.checkers.linearizable.answer import Orderable, Violation
 from planc_runtime.checkers.linearizable.call import Call
-from planc_runtime.checkers.linearizable.containers import Element
-from planc_runtime.checkers.linearizable.passes.vouched import vouched
-from planc_runtime.checkers.linearizable.unique.methods import judge_quickly
+from planc_runtime.checkers.linearizable.container_models import Element
+from planc_runtime.checkers.linearizable.fastpath.check import run_fast_path
+from planc_runtime.checkers.linearizable.result import Linearizable, Violation
+from planc_runtime.checkers.linearizable.unique_values.dispatch import check_without_search
 from planc_runtime.history import Operation
 from support.histories import history
 from support.oracle import (
@@ -78,16 +78,16 @@ def differs(
     kind: str, model: Model, operations: Sequence[Operation], calls: list[Call]
 ) -> tuple[str, str, bool]:
     """Return what is wrong, if anything, the answer, and whether the history is lawful."""
-    answer = judge_quickly(model, calls)
+    answer = check_without_search(model, calls)
     lawful = can_be_ordered(model, calls)
     wrong = ""
-    if answer is not None and isinstance(answer, Orderable) != lawful:
+    if answer is not None and isinstance(answer, Linearizable) != lawful:
         wrong = "the answer is wrong"
     elif isinstance(answer, Violation) and can_be_ordered(model, answer.calls):
         wrong = "the evidence proves nothing"
     elif kind in ("queue", "stack", "element"):
-        quick = bool(vouched(history(*operations), {}).counts)
-        wrong = "" if quick == isinstance(answer, Orderable) else "the quick pass says otherwise"
+        quick = bool(run_fast_path(history(*operations), {}).counts)
+        wrong = "" if quick == isinstance(answer, Linearizable) else "the quick pass says otherwise"
     return wrong, "open" if answer is None else type(answer).__name__, lawful
 
 

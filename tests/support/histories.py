@@ -14,7 +14,7 @@ from typing import Any
 
 from planc_runtime.checkers.linearizable import ILLEGAL, Model
 from planc_runtime.checkers.linearizable.call import Call
-from planc_runtime.checkers.order import precedes
+from planc_runtime.checkers.realtime_order import precedes
 from planc_runtime.history import History, Operation, Outcome
 
 

@@ -14,7 +14,7 @@ from importlib import import_module
 from typing import TYPE_CHECKING, Any, Protocol
 
 from planc_runtime.checkers.budget import Budget, OutOfBudget
-from planc_runtime.history.judged import judged_form
+from planc_runtime.history.normalize import normalize_history
 
 if TYPE_CHECKING:
     from planc_runtime.history import History, Verdict
@@ -35,7 +35,7 @@ class HistoryCheck(Protocol):
     ) -> Verdict: ...
 
 
-_WHERE = {
+_CHECKER_PATHS = {
     "linearizable": "linearizable.check:linearizable",
     "sequential": "sequential:sequential",
     "read-uncommitted": "transactions.check:read_uncommitted",
@@ -91,32 +91,32 @@ class _Registry(Mapping[str, HistoryCheck]):
     """Lazy registry that imports a checker on first use, because a run needs only one or two."""
 
     def __getitem__(self, name: str) -> HistoryCheck:
-        module, function = _WHERE[name].split(":")
+        module, function = _CHECKER_PATHS[name].split(":")
         found: HistoryCheck = getattr(import_module(f"{__name__}.{module}"), function)
-        return _resting(_in_one_form(found))
+        return _without_gc(_with_normalized_history(found))
 
     def __iter__(self) -> Iterator[str]:
-        return iter(_WHERE)
+        return iter(_CHECKER_PATHS)
 
     def __len__(self) -> int:
-        return len(_WHERE)
+        return len(_CHECKER_PATHS)
 
 
-def _in_one_form(check: HistoryCheck) -> HistoryCheck:
+def _with_normalized_history(check: HistoryCheck) -> HistoryCheck:
     """Wrap a checker so that it receives a normalized history.
 
     A custom model expects the client's own operation names, so it receives the history unchanged.
     """
 
     @wraps(check)
-    def judge(history: History, /, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
-        form = history if callable(options.get("model")) else judged_form(history)
+    def wrapper(history: History, /, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
+        form = history if callable(options.get("model")) else normalize_history(history)
         return check(form, options=options, budget=budget)
 
-    return judge
+    return wrapper
 
 
-def _resting(check: HistoryCheck) -> HistoryCheck:
+def _without_gc(check: HistoryCheck) -> HistoryCheck:
     """Wrap a checker so that it runs with the garbage collector disabled.
 
     A checker allocates millions of objects and creates no reference cycles. Repeated collections
@@ -124,7 +124,7 @@ def _resting(check: HistoryCheck) -> HistoryCheck:
     """
 
     @wraps(check)
-    def judge(history: History, /, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
+    def wrapper(history: History, /, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
         enabled = gc.isenabled()
         gc.disable()
         try:
@@ -133,7 +133,7 @@ def _resting(check: HistoryCheck) -> HistoryCheck:
             if enabled:
                 gc.enable()
 
-    return judge
+    return wrapper
 
 
 HISTORY_CHECKS: Mapping[str, HistoryCheck] = _Registry()

@@ -11,10 +11,10 @@ from math import isclose, isnan
 from typing import Any
 
 from planc_runtime.checkers.budget import Budget
-from planc_runtime.checkers.linearizable.containers import number
-from planc_runtime.checkers.results import inconclusive, passed, violated
-from planc_runtime.checkers.values import canonical
-from planc_runtime.checkers.words import describe, plural
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.describe import describe, plural
+from planc_runtime.checkers.linearizable.container_models import number
+from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
 
 Read = tuple[Operation, list[float]]
@@ -31,30 +31,34 @@ def bank_total(history: History, *, options: Mapping[str, Any], budget: Budget) 
     may be negative.
     """
     wanted = "bank-total"
-    whole, most = _whole(history)
-    if not whole:
+    full_reads, most = _full_reads(history)
+    if not full_reads:
         return inconclusive(wanted, "the accounts were never read")
-    first, shown = whole[0]
+    first, shown = full_reads[0]
     total = float(options.get("total", sum(shown)))
-    for operation, balances in whole:
+    for operation, balances in full_reads:
         found = sum(balances)
         if not isclose(found, total, rel_tol=1e-9, abs_tol=1e-6):
-            proof = [operation] if "total" in options or operation is first else [first, operation]
+            counterexample = (
+                [operation] if "total" in options or operation is first else [first, operation]
+            )
             measured = f"the accounts add up to {found:g}, not to {total:g}"
-            return violated(wanted, measured, proof, culprits={operation.index}, total=total)
+            return violated(
+                wanted, measured, counterexample, culprits={operation.index}, total=total
+            )
         if options.get("overdraft") is False and min(balances) < 0:
             measured = f"an account was overdrawn: it held {min(balances):g}"
             return violated(wanted, measured, [operation], [describe(operation)], total=total)
-    if len(whole) < 2 and "total" not in options:
+    if len(full_reads) < 2 and "total" not in options:
         return inconclusive(wanted, "the accounts were read only once, so nothing was compared")
-    if "total" not in options and not _moved(history, whole):
+    if "total" not in options and not _has_transfers(history, full_reads):
         return inconclusive(wanted, "no transfer succeeded, so the total could not have changed")
-    every = "adds" if len(whole) == 1 else "all add"
-    measured = f"{plural(len(whole), 'read')} of {most} accounts {every} up to {total:g}"
-    return passed(wanted, measured, total=total, reads=len(whole))
+    every = "adds" if len(full_reads) == 1 else "all add"
+    measured = f"{plural(len(full_reads), 'read')} of {most} accounts {every} up to {total:g}"
+    return passed(wanted, measured, total=total, reads=len(full_reads))
 
 
-def _whole(history: History) -> tuple[list[Read], int]:
+def _full_reads(history: History) -> tuple[list[Read], int]:
     """Return the reads that requested all accounts, and the number of accounts."""
     requests: dict[Hashable, list[Read]] = {}
     for operation in history:
@@ -62,8 +66,10 @@ def _whole(history: History) -> tuple[list[Read], int]:
             requests.setdefault(_request(operation), []).append((operation, balances))
     counts = {asked: max(len(b) for _, b in reads) for asked, reads in requests.items()}
     most = max(counts.values(), default=0)
-    whole = [read for asked, reads in requests.items() if counts[asked] == most for read in reads]
-    return sorted(whole, key=lambda read: read[0].index), most
+    full_reads = [
+        read for asked, reads in requests.items() if counts[asked] == most for read in reads
+    ]
+    return sorted(full_reads, key=lambda read: read[0].index), most
 
 
 def _request(operation: Operation) -> Hashable:
@@ -72,9 +78,9 @@ def _request(operation: Operation) -> Hashable:
     return operation.f, canonical(operation.args)
 
 
-def _moved(history: History, whole: Sequence[Read]) -> bool:
+def _has_transfers(history: History, full_reads: Sequence[Read]) -> bool:
     """Return whether a transfer was acknowledged or the balances changed between reads."""
-    if any(balances != whole[0][1] for _, balances in whole):
+    if any(balances != full_reads[0][1] for _, balances in full_reads):
         return True
     return any(o.outcome is Outcome.OK and not _only_reads(o) for o in history)
 

@@ -12,7 +12,7 @@ import time
 from dataclasses import dataclass, field
 from pathlib import Path
 
-_LOOK_EVERY = 1024
+_MEMORY_EVERY = 1024
 _CLOCK_EVERY = 64
 """The number of states between clock reads. It is small because a custom model can be slow."""
 _STATM = Path("/proc/self/statm")
@@ -46,13 +46,13 @@ class Budget:
         if self.spent > self.states:
             raise OutOfBudget(f"gave up after {self.states:,} states")
         if self.spent % _CLOCK_EVERY < states:
-            self.look_at_clock()
-        if self.mebibytes is None or self.spent % _LOOK_EVERY >= states:
+            self.check_deadline()
+        if self.mebibytes is None or self.spent % _MEMORY_EVERY >= states:
             return
-        if resident() > self.mebibytes:
+        if resident_mebibytes() > self.mebibytes:
             raise OutOfBudget(f"gave up with {self.mebibytes:,.0f} MiB in use")
 
-    def look_at_clock(self) -> None:
+    def check_deadline(self) -> None:
         """Raise OutOfBudget if the deadline has passed."""
         if self._deadline is not None and time.perf_counter() > self._deadline:
             raise OutOfBudget(f"gave up after {self.seconds:g} s")
@@ -69,7 +69,7 @@ class Budget:
         return Budget(states, self.seconds, self.mebibytes, _deadline=self._deadline)
 
 
-def resident() -> float:
+def resident_mebibytes() -> float:
     """Return the resident memory of this process in MiB, or 0 if the system does not report it."""
     try:
         pages = int(_STATM.read_text(encoding="ascii").split()[1])

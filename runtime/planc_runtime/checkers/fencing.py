@@ -12,17 +12,17 @@ from math import isnan
 from typing import Any
 
 from planc_runtime.checkers.budget import Budget
-from planc_runtime.checkers.exclusion import ACQUIRE
-from planc_runtime.checkers.linearizable.containers import number
-from planc_runtime.checkers.order import completion, invocation, was_refused
-from planc_runtime.checkers.results import inconclusive, passed, violated
-from planc_runtime.checkers.values import canonical
-from planc_runtime.checkers.words import describe, plural, value_text
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.describe import describe, plural, value_text
+from planc_runtime.checkers.linearizable.container_models import number
+from planc_runtime.checkers.mutual_exclusion import ACQUIRE
+from planc_runtime.checkers.realtime_order import completion, invocation, was_refused
+from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
 
 GUARDED = frozenset({"write", "put", "set", "append", "add"})
 _WANTED = "fenced"
-_Tokened = tuple[float, Operation]
+_WithToken = tuple[float, Operation]
 
 
 def fenced(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
@@ -38,7 +38,7 @@ def fenced(history: History, *, options: Mapping[str, Any], budget: Budget) -> V
             is_grant = operation.f in ACQUIRE
             if token < newest[0] or (is_grant and token == newest[0]):
                 if is_accepted(operation):
-                    return _went_back(_WANTED, name, newest, token, operation)
+                    return _token_regression(_WANTED, name, newest, token, operation)
                 stale.append(operation)
             elif is_accepted(operation):
                 grants += is_grant
@@ -72,8 +72,8 @@ def refused_stale_writes(operations: Iterable[Operation]) -> Iterator[tuple[Oper
                 yield newest[1], operation
 
 
-def _by_object(operations: Iterable[Operation]) -> dict[Hashable, list[_Tokened]]:
-    found: dict[Hashable, list[_Tokened]] = defaultdict(list)
+def _by_object(operations: Iterable[Operation]) -> dict[Hashable, list[_WithToken]]:
+    found: dict[Hashable, list[_WithToken]] = defaultdict(list)
     for operation in operations:
         if (token := _token_of(operation)) is not None:
             kind = "grants of" if operation.f in ACQUIRE else "writes to"
@@ -93,11 +93,13 @@ def _token_of(operation: Operation) -> Any:
     return token_in(operation.args[-1]) if len(operation.args) > 2 else None
 
 
-def _after_newest(operations: Sequence[_Tokened]) -> Iterator[tuple[float, Operation, _Tokened]]:
+def _after_newest(
+    operations: Sequence[_WithToken],
+) -> Iterator[tuple[float, Operation, _WithToken]]:
     """Yield each operation with its token, and the greatest token that was accepted before it."""
     accepted = (pair for pair in operations if is_accepted(pair[1]))
     ended = sorted(accepted, key=lambda pair: completion(pair[1]))
-    newest: _Tokened | None = None
+    newest: _WithToken | None = None
     place = 0
     for token, operation in sorted(operations, key=lambda pair: invocation(pair[1])):
         while place < len(ended) and completion(ended[place][1]) < invocation(operation):
@@ -130,7 +132,7 @@ def _untested(history: History, stale: Sequence[Operation]) -> str:
     )
 
 
-def _went_back(
+def _token_regression(
     wanted: str, name: Hashable, newest: tuple[float, Operation], token: float, operation: Operation
 ) -> Verdict:
     one, other = f"token {token:g}", f"token {newest[0]:g}"

@@ -5,7 +5,7 @@ The engine repeats final reads while replicas converge. Only the last response o
 
 from __future__ import annotations
 
-from planc_runtime.checkers.values import canonical
+from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.history import History, Outcome
 
 NO_NEW_KEYS = "the store keeps only the keys that it was set up with"

@@ -24,11 +24,21 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.checkers.budget import Budget
-from planc_runtime.checkers.evidence import picture
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.counter_bounds import COUNTS, CounterBounds
+from planc_runtime.checkers.counterexample import counterexample_data
+from planc_runtime.checkers.describe import (
+    describe,
+    describe_missing,
+    list_some,
+    plural,
+    value_text,
+)
+from planc_runtime.checkers.durability_evidence import stored
 from planc_runtime.checkers.final_reads import NO_NEW_KEYS, without_repeated
-from planc_runtime.checkers.linearizable.containers import elements, number
+from planc_runtime.checkers.linearizable.container_models import elements, number
 from planc_runtime.checkers.missed_writes import Miss, misses
-from planc_runtime.checkers.order import (
+from planc_runtime.checkers.realtime_order import (
     BEGINNING,
     Moment,
     changed_nothing,
@@ -36,11 +46,7 @@ from planc_runtime.checkers.order import (
     invocation,
     precedes,
 )
-from planc_runtime.checkers.results import kept, violated
-from planc_runtime.checkers.spans import stored
-from planc_runtime.checkers.tally import COUNTS, Tally
-from planc_runtime.checkers.values import canonical
-from planc_runtime.checkers.words import describe, describe_lack, plural, some, value_text
+from planc_runtime.checkers.verdicts import truncate_evidence, violated
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
 from planc_runtime.history.operation import READS
 
@@ -69,7 +75,7 @@ class _Key:
     def acknowledged(self) -> int:
         return sum(o.outcome is Outcome.OK for o in (*self.writes, *self.adds, *self.counts))
 
-    def look(self, read: Operation) -> None:
+    def add_read(self, read: Operation) -> None:
         self.answered.append(read)
         found = canonical(read.value)
         began = invocation(read)
@@ -78,16 +84,16 @@ class _Key:
         if self.writes or not isinstance(found, (tuple, frozenset)):
             self.seen[found] = max(began, self.seen.get(found, BEGINNING))
 
-    def judged(self) -> int:
+    def checked(self) -> int:
         """Return the number of acknowledged writes whose survival was observed."""
         left = [_present(read) for read in self.reads if self.adds]
-        kept = (
+        survived = (
             any(completion(write) < self.seen.get(value, BEGINNING) for value in stored(write))
             for write in self.writes
         )
         added = (a.outcome is Outcome.OK and any(_holds(p, a) for p in left) for a in self.adds)
         counted = (any(precedes(count, read) for read in self.reads) for count in self.counts)
-        return sum(kept) + sum(added) + sum(counted)
+        return sum(survived) + sum(added) + sum(counted)
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,7 +109,9 @@ class _Loss:
     def describe_read(self) -> str:
         if not self.of_elements:
             return describe(self.read)
-        return describe_lack(self.read, (add.args[-1] for add in self.lost), len(self.read.value))
+        return describe_missing(
+            self.read, (add.args[-1] for add in self.lost), len(self.read.value)
+        )
 
 
 def no_acknowledged_write_lost(
@@ -144,19 +152,19 @@ def no_acknowledged_write_lost(
             f"{plural(len(unread), 'key')} of {len(keys)} could not be read at the end: {named}"
         )
         return Verdict(Result.INCONCLUSIVE, reason, wanted=_WANTED)
-    judged = sum(key.judged() for key in keys)
-    if not judged:
+    checked = sum(key.checked() for key in keys)
+    if not checked:
         reason = (
             f"{plural(acknowledged, 'acknowledged write')} had been overwritten before any read"
         )
         return Verdict(Result.INCONCLUSIVE, reason, wanted=_WANTED)
     reason = f"the final reads of {plural(len(keys), 'key')} show no loss"
     measured = f"{reason} of {plural(acknowledged, 'acknowledged write')}"
-    if judged < acknowledged:
+    if checked < acknowledged:
         measured += (
-            f"; {judged:,} could be checked, and the others had been overwritten before any read"
+            f"; {checked:,} could be checked, and the others had been overwritten before any read"
         )
-    data = {"acknowledged": acknowledged, "judged": judged, "keys": len(keys), "lost": 0}
+    data = {"acknowledged": acknowledged, "judged": checked, "keys": len(keys), "lost": 0}
     return Verdict(Result.PASSED, measured, wanted=_WANTED, data=data)
 
 
@@ -183,7 +191,7 @@ def _by_key(history: History) -> dict[Hashable, _Key]:
         elif operation.f in COUNTS:
             key.counts.append(operation)
         elif operation.f in READS and operation.outcome is Outcome.OK:
-            key.look(operation)
+            key.add_read(operation)
             if id(operation) in deciding:
                 key.reads.append(operation)
     return keys
@@ -241,7 +249,7 @@ def _holds(present: frozenset[Hashable] | str, add: Operation) -> bool:
 
 def _miscounted(key: _Key) -> Verdict | None:
     """Return the verdict on a counter whose final read lacks acknowledged changes."""
-    tally = Tally(key.counts)
+    tally = CounterBounds(key.counts)
     decrements = any(count.f == "decrement" for count in key.counts)
 
     def fits(read: Operation) -> bool:
@@ -266,7 +274,7 @@ def _perhaps_lost(miss: Miss) -> Verdict:
     return Verdict(Result.INCONCLUSIVE, reason, _WANTED, evidence)
 
 
-def _told(losses: Sequence[_Loss]) -> list[str]:
+def _describe_losses(losses: Sequence[_Loss]) -> list[str]:
     """Describe the losses of one key, listing each write once and merging equal reads."""
     lost = {write.index: write for loss in losses for write in loss.lost}
     lines = [f"acknowledged: {describe(lost[index])}" for index in sorted(lost)]
@@ -279,7 +287,7 @@ def _told(losses: Sequence[_Loss]) -> list[str]:
         line = f"but {first.describe_read()}"
         if others:
             nodes = {loss.read.node for loss in others if loss.read.node}
-            line += f"; so did {len(others):,} more" + (f" on {some(nodes)}" if nodes else "")
+            line += f"; so did {len(others):,} more" + (f" on {list_some(nodes)}" if nodes else "")
         lines.append(line)
     return lines
 
@@ -287,17 +295,17 @@ def _told(losses: Sequence[_Loss]) -> list[str]:
 def _lost(by_key: Sequence[Sequence[_Loss]], acknowledged: int) -> Verdict:
     losses = [loss for of_key in by_key for loss in of_key]
     lost = {write.index: write for loss in losses for write in loss.lost}
-    evidence = [line for of_key in by_key for line in _told(of_key)]
+    evidence = [line for of_key in by_key for line in _describe_losses(of_key)]
     return Verdict(
         Result.FAILED,
         f"{len(lost):,} of {plural(acknowledged, 'acknowledged write')} lost",
         wanted=_WANTED,
-        evidence=kept(evidence),
+        evidence=truncate_evidence(evidence),
         data={
             "acknowledged": acknowledged,
             "lost": len(lost),
             "operations": sorted({*lost, *(loss.read.index for loss in losses)}),
-            "evidence": picture(
+            "evidence": counterexample_data(
                 [*lost.values(), *(loss.read for loss in losses)], set(lost), mark="lost"
             ),
         },

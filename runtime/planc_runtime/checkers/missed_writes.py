@@ -13,9 +13,9 @@ from collections.abc import Hashable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import accumulate
 
-from planc_runtime.checkers.order import NEVER, Moment, completion, invocation
-from planc_runtime.checkers.spans import Fault, stored
-from planc_runtime.checkers.values import canonical
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.durability_evidence import Fault, stored
+from planc_runtime.checkers.realtime_order import NEVER, Moment, completion, invocation
 from planc_runtime.history import Operation, Outcome
 
 
@@ -38,7 +38,7 @@ def misses(
     found = []
     for writes, reads in registers if faults else ():
         for write, read, shown_later in _missed(writes, reads):
-            between = [fault for fault in faults if _lies_between(fault, write, read)]
+            between = [fault for fault in faults if _is_between(fault, write, read)]
             if shown_later or not between:
                 return []
             fault = max(between, key=lambda each: (each.restarts and each.alone, each.restarts))
@@ -46,7 +46,7 @@ def misses(
     return found
 
 
-def _lies_between(fault: Fault, write: Operation, read: Operation) -> bool:
+def _is_between(fault: Fault, write: Operation, read: Operation) -> bool:
     if fault.restarts and fault.alone:
         return write.invoked <= fault.start <= completion(read)[0]
     return fault.start <= completion(read)[0] and (fault.end is None or write.invoked <= fault.end)

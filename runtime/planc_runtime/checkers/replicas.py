@@ -10,9 +10,9 @@ from collections.abc import Hashable, Mapping
 from typing import Any
 
 from planc_runtime.checkers.budget import Budget
-from planc_runtime.checkers.results import inconclusive, passed, violated
-from planc_runtime.checkers.values import canonical
-from planc_runtime.checkers.words import plural, some, value_text
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.describe import list_some, plural, value_text
+from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
 
 
@@ -50,13 +50,13 @@ def replicas_equal(history: History, *, options: Mapping[str, Any], budget: Budg
 def _differ(name: Hashable, one: Operation, other: Operation) -> str:
     """Describe a difference. For collections, name only the elements that one replica lacks."""
     held, also = canonical(one.value), canonical(other.value)
-    said = value_text(name)
+    key = value_text(name)
     if not isinstance(held, tuple) or not isinstance(also, tuple):
         here, there = value_text(one.value), value_text(other.value)
-        return f"{said} is {here} on {one.node}, but {there} on {other.node}"
-    where = f"{said} differs on {one.node} and {other.node}"
+        return f"{key} is {here} on {one.node}, but {there} on {other.node}"
+    where = f"{key} differs on {one.node} and {other.node}"
     missing = ((other, set(held) - set(also)), (one, set(also) - set(held)))
-    lacks = [f"{read.node} lacks {some(elements)}" for read, elements in missing if elements]
+    lacks = [f"{read.node} lacks {list_some(elements)}" for read, elements in missing if elements]
     if lacks:
         return f"{where}: {', '.join(lacks)}"
     pairs = enumerate(zip(held, also, strict=False), 1)

@@ -15,14 +15,14 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from planc_runtime.checkers.budget import Budget, OutOfBudget
+from planc_runtime.checkers.describe import plural
 from planc_runtime.checkers.linearizable import linearizable
 from planc_runtime.checkers.linearizable.call import Call
 from planc_runtime.checkers.linearizable.models import ILLEGAL, Model, ModelFailed
-from planc_runtime.checkers.linearizable.objects import sort_into_objects
-from planc_runtime.checkers.linearizable.telling import nothing_told, unproven
-from planc_runtime.checkers.order import NEVER
-from planc_runtime.checkers.results import UNTESTED, inconclusive, passed, violated
-from planc_runtime.checkers.words import plural
+from planc_runtime.checkers.linearizable.partition import partition_history
+from planc_runtime.checkers.linearizable.vacuity import vacuity_reason, without_initial_state_reads
+from planc_runtime.checkers.realtime_order import NEVER
+from planc_runtime.checkers.verdicts import UNTESTED, inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Result, Verdict
 
 _WANTED = "sequential"
@@ -40,7 +40,9 @@ def sequential(history: History, *, options: Mapping[str, Any], budget: Budget) 
     strict = linearizable(history, options=options, budget=budget.part(budget.states // 2))
     if strict.result is Result.PASSED:
         return replace(strict, wanted=_WANTED)
-    objects = sort_into_objects(history, options, unproven(history, history, options))
+    objects = partition_history(
+        history, options, without_initial_state_reads(history, history, options)
+    )
     if isinstance(objects, str):
         return inconclusive(_WANTED, objects)
     calls = [Step(name, model, call) for name, (model, calls) in objects.items() for call in calls]
@@ -51,12 +53,12 @@ def sequential(history: History, *, options: Mapping[str, Any], budget: Budget) 
         if len(objects) > 1 and (alone := _unorderable_object(calls, budget)):
             return _violated(alone, budget)
         if orderable(calls, budget):
-            if untested := nothing_told(history, options):
+            if untested := vacuity_reason(history, options):
                 return inconclusive(_WANTED, untested, **{UNTESTED: True})
             count = sum(not step.call.given for step in calls)
             return passed(_WANTED, f"{plural(count, 'operation')} can be ordered")
-    except ModelFailed as trouble:
-        return inconclusive(_WANTED, str(trouble))
+    except ModelFailed as error:
+        return inconclusive(_WANTED, str(error))
     except OutOfBudget as reason:
         return inconclusive(_WANTED, f"undecided for {len(calls):,} operations: {reason}")
     return _violated(calls, budget)
@@ -149,7 +151,7 @@ def _choices(
         if place < len(line)
     ]
     heads.sort(key=lambda head: head[0].call.start)
-    lawful = []
+    valid = []
     for step, number in heads:
         state = step.model.step(states.get(step.name, step.model.initial), step.call)
         if state is ILLEGAL:
@@ -158,8 +160,8 @@ def _choices(
         if step.model.pure(step.call):
             yield after, states
             return
-        lawful.append((after, {**states, step.name: state}))
-    yield from lawful
+        valid.append((after, {**states, step.name: state}))
+    yield from valid
     for step, number in heads:
         if not step.call.certain:
             yield (*places[:number], places[number] + 1, *places[number + 1 :]), states
@@ -179,10 +181,10 @@ def _reduced(steps: list[Step], budget: Budget) -> list[Step]:
     """Remove read-only calls and make other calls indeterminate while the history stays invalid."""
     for step in list(steps):
         position = steps.index(step)
-        lesser = steps[:position] + _weakened(step) + steps[position + 1 :]
+        smaller = steps[:position] + _weakened(step) + steps[position + 1 :]
         try:
-            if not orderable(lesser, budget.aside(_TRIAL_STATES)):
-                steps = lesser
+            if not orderable(smaller, budget.aside(_TRIAL_STATES)):
+                steps = smaller
         except OutOfBudget:
             continue
     return steps

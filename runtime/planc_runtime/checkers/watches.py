@@ -17,16 +17,16 @@ from math import isnan
 from typing import Any
 
 from planc_runtime.checkers.budget import Budget
-from planc_runtime.checkers.linearizable.containers import number
-from planc_runtime.checkers.order import changed_nothing, completion, invocation, precedes
-from planc_runtime.checkers.results import inconclusive, passed, violated
-from planc_runtime.checkers.values import canonical
-from planc_runtime.checkers.words import plural, value_text
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.describe import plural, value_text
+from planc_runtime.checkers.linearizable.container_models import number
+from planc_runtime.checkers.realtime_order import changed_nothing, completion, invocation, precedes
+from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
 
 _WATCHES = frozenset({"watch", "observe", "events", "next_event"})
 _WRITES = frozenset({"write", "put", "set", "append", "add", "cas", "delete"})
-_LOOKS = 3
+_MAX_POLLS = 3
 """The number of polls that may miss a completed write before the verdict is inconclusive."""
 _Written = Mapping[tuple[Hashable, Hashable], list[Operation]]
 
@@ -36,11 +36,11 @@ class Event:
     key: Hashable
     value: Hashable
     revision: float | None
-    told: Operation
+    delivery: Operation
     """The operation that returned the event."""
 
 
-Trouble = tuple[str, Sequence[Operation]]
+Anomaly = tuple[str, Sequence[Operation]]
 
 
 def watch_ordered(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
@@ -48,7 +48,7 @@ def watch_ordered(history: History, *, options: Mapping[str, Any], budget: Budge
 
     All watchers must agree on the order of a key's events, and revisions must not decrease.
     """
-    return _judge("watch-ordered", history, complete=False)
+    return _check("watch-ordered", history, complete=False)
 
 
 def watch_complete(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
@@ -57,47 +57,47 @@ def watch_complete(history: History, *, options: Mapping[str, Any], budget: Budg
 
     The verdict is inconclusive if a watcher polled repeatedly and never received the latest write.
     """
-    return _judge("watch-complete", history, complete=True)
+    return _check("watch-complete", history, complete=True)
 
 
-def _judge(wanted: str, history: History, *, complete: bool) -> Verdict:
+def _check(wanted: str, history: History, *, complete: bool) -> Verdict:
     written: dict[tuple[Hashable, Hashable], list[Operation]] = defaultdict(list)
     for operation in history:
         if operation.f in _WRITES and operation.args and not changed_nothing(operation):
             value = None if operation.f == "delete" else canonical(operation.args[-1])
             written[canonical(operation.key), value].append(operation)
-    watchers = _told(history)
+    watchers = _events_by_watcher(history)
     reference: dict[Hashable, list[Event]] = {}
     alone = _written_once(written) if complete else {}
     count = longest = 0
     for events in watchers:
         count += len(events)
         longest = max(longest, len(events))
-        trouble = _revisions_back(events)
+        anomaly = _revisions_back(events)
         for key, of_key in _by_key(events).items():
-            trouble = trouble or _untrue(of_key, written) or _out_of_order(of_key, written)
-            trouble = trouble or _disagree(reference.setdefault(key, of_key), of_key, written)
+            anomaly = anomaly or _invalid_event(of_key, written) or _out_of_order(of_key, written)
+            anomaly = anomaly or _disagree(reference.setdefault(key, of_key), of_key, written)
             if complete:
-                trouble = trouble or _missed(key, of_key, written, alone.get(key, ()))
-        if trouble is not None:
-            reason, proof = trouble
-            told = [o.index for o in proof if o.f in _WATCHES]
-            return violated(wanted, reason, proof, culprits={told[-1]}, mark="wrong")
+                anomaly = anomaly or _missed(key, of_key, written, alone.get(key, ()))
+        if anomaly is not None:
+            reason, proof = anomaly
+            delivery = [o.index for o in proof if o.f in _WATCHES]
+            return violated(wanted, reason, proof, culprits={delivery[-1]}, mark="wrong")
     if not count:
         return inconclusive(wanted, "no watcher received an event")
     if longest < 2:
         return inconclusive(wanted, "no watcher received two events, so no order could be checked")
-    if complete and (behind := _left_behind(history, alone)):
+    if complete and (behind := _undelivered_write(history, alone)):
         return inconclusive(wanted, behind)
-    told_to = f"{plural(count, 'event')} received by {plural(len(watchers), 'watcher')}"
-    return passed(wanted, f"{told_to} match the writes", events=count)
+    counted = f"{plural(count, 'event')} received by {plural(len(watchers), 'watcher')}"
+    return passed(wanted, f"{counted} match the writes", events=count)
 
 
-def _told(history: History) -> list[list[Event]]:
-    return [[e for look in looks for e in _events(look)] for looks in _looks(history).values()]
+def _events_by_watcher(history: History) -> list[list[Event]]:
+    return [[e for poll in polls for e in _events(poll)] for polls in _polls(history).values()]
 
 
-def _looks(history: History) -> Mapping[int, list[Operation]]:
+def _polls(history: History) -> Mapping[int, list[Operation]]:
     """Return the successful polls of each watcher, in order."""
     found: dict[int, list[Operation]] = defaultdict(list)
     watches = [o for o in history if o.f in _WATCHES and o.outcome is Outcome.OK]
@@ -127,7 +127,7 @@ def _by_key(events: Sequence[Event]) -> dict[Hashable, list[Event]]:
     return found
 
 
-def _revisions_back(events: Sequence[Event]) -> Trouble | None:
+def _revisions_back(events: Sequence[Event]) -> Anomaly | None:
     """Find a decreasing revision. Equal ones are valid, because one revision may change several
     keys.
     """
@@ -137,7 +137,7 @@ def _revisions_back(events: Sequence[Event]) -> Trouble | None:
             continue
         if newest is not None and newest.revision is not None and event.revision < newest.revision:
             reason = f"revision {event.revision:g} was delivered after {newest.revision:g}"
-            return reason, [newest.told, event.told]
+            return reason, [newest.delivery, event.delivery]
         newest = event
     return None
 
@@ -148,23 +148,23 @@ def _write_of(event: Event, written: _Written) -> Operation | None:
     return writes[0] if len(writes) == 1 else None
 
 
-def _untrue(events: Sequence[Event], written: _Written) -> Trouble | None:
+def _invalid_event(events: Sequence[Event], written: _Written) -> Anomaly | None:
     seen: dict[Hashable, Event] = {}
     for event in events:
         named = f"{value_text(event.key)} = {value_text(event.value)}"
         writes = written.get((event.key, event.value), ())
         possible = [write for write in writes if write.outcome is not Outcome.FAIL]
         if not possible:
-            return f"{named} was delivered, but no client wrote it", [*writes, event.told]
-        if all(precedes(event.told, write) for write in possible):
-            return f"{named} was delivered before it was written", [event.told, *possible]
+            return f"{named} was delivered, but no client wrote it", [*writes, event.delivery]
+        if all(precedes(event.delivery, write) for write in possible):
+            return f"{named} was delivered before it was written", [event.delivery, *possible]
         twin = seen.setdefault(event.value, event)
         if len(writes) == 1 and twin is not event:
-            return f"{named} was delivered twice", [possible[0], twin.told, event.told]
+            return f"{named} was delivered twice", [possible[0], twin.delivery, event.delivery]
     return None
 
 
-def _out_of_order(events: Sequence[Event], written: _Written) -> Trouble | None:
+def _out_of_order(events: Sequence[Event], written: _Written) -> Anomaly | None:
     latest: tuple[Operation, Event] | None = None
     for event in events:
         write = _write_of(event, written)
@@ -172,15 +172,15 @@ def _out_of_order(events: Sequence[Event], written: _Written) -> Trouble | None:
             continue
         if latest is not None and precedes(write, latest[0]):
             earlier, later = value_text(event.value), value_text(latest[1].value)
-            watcher = f"the watcher on client {event.told.process}"
+            watcher = f"the watcher on client {event.delivery.process}"
             reason = f"{watcher} received {earlier} after {later}, which was written later"
-            return reason, [write, latest[0], latest[1].told, event.told]
+            return reason, [write, latest[0], latest[1].delivery, event.delivery]
         if latest is None or invocation(write) > invocation(latest[0]):
             latest = (write, event)
     return None
 
 
-def _disagree(one: Sequence[Event], other: Sequence[Event], written: _Written) -> Trouble | None:
+def _disagree(one: Sequence[Event], other: Sequence[Event], written: _Written) -> Anomaly | None:
     place = {e.value: n for n, e in enumerate(one) if _write_of(e, written) is not None}
     before: Event | None = None
     for event in other:
@@ -191,8 +191,8 @@ def _disagree(one: Sequence[Event], other: Sequence[Event], written: _Written) -
             reason = (
                 f"one watcher received {first} before {second}, and another in the opposite order"
             )
-            proof = [before.told, event.told]
-            proof += [one[place[value]].told for value in (event.value, before.value)]
+            proof = [before.delivery, event.delivery]
+            proof += [one[place[value]].delivery for value in (event.value, before.value)]
             return reason, proof
         before = event
     return None
@@ -212,40 +212,44 @@ def _missed(
     events: Sequence[Event],
     written: _Written,
     alone: Sequence[tuple[Hashable, Operation]],
-) -> Trouble | None:
-    told = [(w, e) for e in events if (w := _write_of(e, written)) is not None]
-    if len(told) < 2:
+) -> Anomaly | None:
+    delivery = [(w, e) for e in events if (w := _write_of(e, written)) is not None]
+    if len(delivery) < 2:
         return None
-    first = min(told, key=lambda pair: completion(pair[0]))
-    last = max(told, key=lambda pair: invocation(pair[0]))
+    first = min(delivery, key=lambda pair: completion(pair[0]))
+    last = max(delivery, key=lambda pair: invocation(pair[0]))
     values = {event.value for event in events}
     for value, write in alone:
         if value not in values and precedes(first[0], write) and precedes(write, last[0]):
-            watcher = f"the watcher on client {first[1].told.process}"
+            watcher = f"the watcher on client {first[1].delivery.process}"
             reason = f"{value_text(key)} = {value_text(value)} was never delivered to {watcher}"
-            return reason, [first[0], write, last[0], first[1].told, last[1].told]
+            return reason, [first[0], write, last[0], first[1].delivery, last[1].delivery]
     return None
 
 
-def _left_behind(
+def _undelivered_write(
     history: History, alone: Mapping[Hashable, Sequence[tuple[Hashable, Operation]]]
 ) -> str:
     """Describe a write that a watcher never received despite polling, or return an empty string.
 
     Events may be delayed, so this is not a violation, but it prevents a pass.
     """
-    for process, looks in _looks(history).items():
-        told = {(event.key, event.value) for look in looks for event in _events(look)}
-        begun = [invocation(look) for look in looks]
-        named = {canonical(look.key) for look in looks if look.args}
+    for process, polls in _polls(history).items():
+        delivery = {(event.key, event.value) for poll in polls for event in _events(poll)}
+        begun = [invocation(poll) for poll in polls]
+        named = {canonical(poll.key) for poll in polls if poll.args}
         for key, writes in alone.items():
-            if named and key not in named | {k for k, _ in told}:
+            if named and key not in named | {k for k, _ in delivery}:
                 continue
-            known = [completion(write) for value, write in writes if (key, value) in told]
-            since = max(known, default=completion(looks[0]))
+            known = [completion(write) for value, write in writes if (key, value) in delivery]
+            since = max(known, default=completion(polls[0]))
             for value, write in writes:
                 again = len(begun) - bisect_right(begun, completion(write))
-                if (key, value) not in told and invocation(write) > since and again >= _LOOKS:
+                if (
+                    (key, value) not in delivery
+                    and invocation(write) > since
+                    and again >= _MAX_POLLS
+                ):
                     what = f"{value_text(key)} = {value_text(value)}"
                     return (
                         f"the watcher on client {process} did not receive {what}, although it "

@@ -38,7 +38,7 @@ from planc_runtime.clients.spec import (
     Unusual,
 )
 from planc_runtime.clients.urls import is_url, located
-from planc_runtime.history.absent import NOT_THERE, READING_VERBS, can_be_absent
+from planc_runtime.history.http_not_found import NOT_FOUND, READING_VERBS, can_be_absent
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_vocabulary.operations import VERBS
@@ -241,14 +241,14 @@ class HttpWire:
 
         The history treats a bare 404 as "absent" and a bare CALLED_FAILED as a valid rejection.
         """
-        if str(status) not in NOT_THERE:
+        if str(status) not in NOT_FOUND:
             unserved = error == CALLED_FAILED and status in _NEVER_SERVED
             return f"{status}, {error}" if unserved else error
         method = None if operation.verb in VERBS else self._request(operation, scope).method
         is_write = not can_be_absent(operation.verb, method)
         if error == CALLED_FAILED:
             return f"{status}, {error}" if is_write else error
-        if error not in NOT_THERE:
+        if error not in NOT_FOUND:
             return error
         if error in self._spec.fail_on:
             return f"{error}, {CALLED_FAILED}"

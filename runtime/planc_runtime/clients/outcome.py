@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from planc_runtime.clients.spec import ClientSpec, OperationSpec, Scope
-from planc_runtime.history.absent import READING_VERBS
+from planc_runtime.history.http_not_found import READING_VERBS
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_vocabulary.operations import VERBS

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Any
 
-from planc_runtime.checkers.values import canonical
+from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.controls.matching import body_values, same_key
 from planc_runtime.controls.requirement import Requirement, Requirements, Subject
 from planc_runtime.controls.run import STOPPING_FAULTS, Run, injected_faults

@@ -8,7 +8,7 @@ from collections.abc import Hashable, Iterator
 from typing import Any
 from urllib.parse import unquote
 
-from planc_runtime.checkers.values import canonical
+from planc_runtime.checkers.canonical_values import canonical
 
 PATH = "path:"
 """The prefix of the key of an `http` step. The key of a call is the repr of its argument."""

@@ -42,7 +42,7 @@ from planc_runtime.engine.usercode.dispatcher import TESTER, UserCode
 from planc_runtime.faults.active import ActiveFaults
 from planc_runtime.faults.injector import FaultInjector, Spawn
 from planc_runtime.faults.pending_statements import PendingStatements
-from planc_runtime.history.columns import Columns
+from planc_runtime.history.columnar_buffer import Columns
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Concern, FaultWindow, Result, Verdict
 from planc_runtime.history.windows import Timeline

@@ -10,8 +10,8 @@ from operator import attrgetter
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.history.columns import Columns, Ending
-from planc_runtime.history.jsonl import HALVES, decode, encode
+from planc_runtime.history.columnar_buffer import Columns, Completion
+from planc_runtime.history.jsonl import SURROGATE_ERRORS, decode, encode
 from planc_runtime.history.operation import Operation
 
 
@@ -33,7 +33,7 @@ class History:
     @property
     def operations(self) -> list[Operation]:
         if len(self.columns):
-            with _no_garbage():
+            with _without_gc():
                 self._operations.extend(self.columns.take())
         return self._operations
 
@@ -63,7 +63,7 @@ class History:
         """
         if not others:
             return
-        with _no_garbage():
+        with _without_gc():
             merged = [*self.operations, *(each for other in others for each in other.take())]
             merged.sort(key=attrgetter("invoked", "began"))
             for index, each in enumerate(merged):
@@ -85,7 +85,7 @@ class History:
                 every[at].began = ordinal
         self.columns.events = len(events)
 
-    def _end_late(self, index: int, completed: float, ending: Ending, value: Any) -> None:
+    def _end_late(self, index: int, completed: float, ending: Completion, value: Any) -> None:
         operation = self._operations[index]
         operation.outcome, operation.error, operation.node = ending
         operation.completed, operation.value = completed, value
@@ -132,7 +132,7 @@ class History:
 
     def write_jsonl(self, path: Path) -> None:
         """Write one line per operation; the same history always gives the same bytes."""
-        with path.open("w", encoding="utf-8", errors=HALVES, newline="\n") as file:
+        with path.open("w", encoding="utf-8", errors=SURROGATE_ERRORS, newline="\n") as file:
             file.writelines(encode(operation) + "\n" for operation in self.operations)
 
     @classmethod
@@ -155,7 +155,7 @@ class History:
 
 
 @contextmanager
-def _no_garbage() -> Iterator[None]:
+def _without_gc() -> Iterator[None]:
     """Disable garbage collection while allocating many long-lived objects, which it would slow
     down.
     """

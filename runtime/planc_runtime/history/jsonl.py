@@ -11,12 +11,12 @@ from collections.abc import Mapping
 from typing import Any
 
 from planc_runtime.history.operation import Operation, Outcome
-from planc_runtime.history.padding import LARGE, restored, shortened
+from planc_runtime.history.value_padding import LARGE, restored, shortened
 from planc_runtime.interfaces.text_conversion import bytes_text
 from planc_vocabulary import read_meaning
 from planc_vocabulary.formats import HISTORY, PADDED
 
-HALVES = "backslashreplace"
+SURROGATE_ERRORS = "backslashreplace"
 """The codec error handler for lone surrogates, which UTF-8 cannot encode. Python's escape for them
 is also valid JSON.
 """

@@ -148,9 +148,9 @@ class Timeline:
             case WindowKind.ALL:
                 return Intervals(((self.start, self.end),))
             case WindowKind.DURING_FAULTS:
-                return self._troubled(0.0).within(self.start, self.end)
+                return self._fault_intervals(0.0).within(self.start, self.end)
             case WindowKind.OUTSIDE_FAULTS:
-                return self._troubled(self.settle).outside(self.start, self.end)
+                return self._fault_intervals(self.settle).outside(self.start, self.end)
             case WindowKind.BEFORE_FAULTS:
                 return self._span(self.start, min((f.start for f in self.faults), default=self.end))
             case WindowKind.AFTER_HEAL:
@@ -167,9 +167,9 @@ class Timeline:
             case WindowKind.DURING_FAULTS:
                 return history.where(lambda o: spans.touches(o.intended, self._last_moment(o)))
             case WindowKind.OUTSIDE_FAULTS:
-                troubled = self._troubled(self.settle)
+                faulty = self._fault_intervals(self.settle)
                 return history.where(
-                    lambda o: not troubled.touches(o.intended, self._last_moment(o)),
+                    lambda o: not faulty.touches(o.intended, self._last_moment(o)),
                 )
             case WindowKind.BEFORE_FAULTS:
                 first = min((fault.start for fault in self.faults), default=inf)
@@ -194,7 +194,7 @@ class Timeline:
     @property
     def disturbed(self) -> Intervals:
         """The intervals in which a fault was active or the system was settling after one."""
-        return self._troubled(self.settle)
+        return self._fault_intervals(self.settle)
 
     @property
     def healed(self) -> float:
@@ -202,7 +202,7 @@ class Timeline:
         ends = [inf if fault.end is None else fault.end for fault in self.faults]
         return max(ends, default=inf)
 
-    def _troubled(self, settle: float) -> Intervals:
+    def _fault_intervals(self, settle: float) -> Intervals:
         return Intervals.union(
             (fault.start, inf if fault.end is None else fault.end + settle) for fault in self.faults
         )

@@ -10,18 +10,18 @@ from random import Random
 from typing import Any
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
-from planc_runtime.checkers.order import invocation
-from planc_runtime.checkers.results import UNTESTED
+from planc_runtime.checkers.realtime_order import invocation
+from planc_runtime.checkers.verdicts import UNTESTED
 from planc_runtime.history import History, Result, Verdict
-from planc_runtime.history.judged import judged_form
-from planc_runtime.power.catalogue import Method, method_of
-from planc_runtime.power.invention import Invention, Inventor, Recorded
-from planc_runtime.power.orders import not_linearizable, not_sequential
-from planc_runtime.power.reasons import reason_of
-from planc_runtime.power.stretches import until
+from planc_runtime.history.normalize import normalize_history
+from planc_runtime.power.anomaly import AnomalyGenerator, InjectedAnomaly, RecordedRun
+from planc_runtime.power.history_prefixes import prefix_until
+from planc_runtime.power.inconclusive_reasons import reason_of
+from planc_runtime.power.order_checks import not_linearizable, not_sequential
+from planc_runtime.power.registry import InjectionMethod, method_of
 from planc_runtime.results.power import KEY, Noticed, Power
 
-MOST = 50
+MAX_ANOMALIES = 50
 """The maximum number of anomalies that are counted."""
 _STATES = 20_000
 """The search budget for each anomaly."""
@@ -54,10 +54,10 @@ def with_power(
     other verdict is returned unchanged.
     """
     method = method_of(name, history, options)
-    if method is not None and (judged := verdict.data.get(UNTESTED)):
-        reason = reason_of(history, method.nowhere)
-        said = judged if isinstance(judged, str) else verdict.measured
-        return replace(verdict, measured=f"{said}, which is inconclusive: {reason}")
+    if method is not None and (untested := verdict.data.get(UNTESTED)):
+        reason = reason_of(history, method.no_position)
+        summary = untested if isinstance(untested, str) else verdict.measured
+        return replace(verdict, measured=f"{summary}, which is inconclusive: {reason}")
     if verdict.result is not Result.PASSED or method is None:
         return verdict
     power = measure(name, method, history, options, rng, budget or Budget())
@@ -67,14 +67,14 @@ def with_power(
     data = {**verdict.data, KEY: power.data()}
     if power.noticed:
         return replace(verdict, measured=f"{verdict.measured}; {power}", data=data)
-    reason = str(power) if power.invented else reason_of(history, method.nowhere)
+    reason = str(power) if power.invented else reason_of(history, method.no_position)
     measured = f"{verdict.measured}, which is inconclusive: {reason}"
     return Verdict(Result.INCONCLUSIVE, measured, wanted=verdict.wanted, data=data)
 
 
 def measure(
     name: str,
-    method: Method,
+    method: InjectionMethod,
     history: History,
     options: Mapping[str, Any],
     rng: Random,
@@ -82,24 +82,28 @@ def measure(
 ) -> Power:
     """Count the injected anomalies that a checker detects, trying a long history's prefix first."""
     # A custom model expects the client's own operation names.
-    form = (lambda part: part) if callable(options.get("model")) else judged_form
+    form = (lambda part: part) if callable(options.get("model")) else normalize_history
     parts = [history]
     if method.early and len(history) > 2 * _BEGINNING:
         first = history.operations[:_BEGINNING]
-        parts.insert(0, History(until(first, invocation(first[-1]))))
+        parts.insert(0, History(prefix_until(first, invocation(first[-1]))))
     work = max(_LEAST_WORK, _SHARE_OF_WORK * len(history))
     power = Power(())
     for part in parts:
-        recorded = Recorded(form(part).operations, options, rng)
-        for inventors in filter(None, (method.inventors, method.otherwise)):
-            power = _measure(name, inventors, recorded, budget, work)
+        recorded = RecordedRun(form(part).operations, options, rng)
+        for generators in filter(None, (method.generators, method.otherwise)):
+            power = _measure(name, generators, recorded, budget, work)
             if power.noticed:
                 return power
     return power
 
 
 def _measure(
-    name: str, inventors: Sequence[Inventor], recorded: Recorded, budget: Budget, work: float
+    name: str,
+    generators: Sequence[AnomalyGenerator],
+    recorded: RecordedRun,
+    budget: Budget,
+    work: float,
 ) -> Power:
     noticed: Counter[str] = Counter()
     invented: Counter[str] = Counter()
@@ -107,14 +111,14 @@ def _measure(
     # The copies are short-lived, and each collection would traverse the whole history.
     gc.disable()
     try:
-        for invention in inventions(inventors, recorded):
+        for anomaly in generate_anomalies(generators, recorded):
             states = budget.part(_STATES)
-            seen = notices(name, invention, recorded.options, states)
-            work -= _EACH + len(invention.operations) + _STATE * states.spent
-            noticed[invention.kind] += seen
+            seen = detects(name, anomaly, recorded.options, states)
+            work -= _EACH + len(anomaly.operations) + _STATE * states.spent
+            noticed[anomaly.kind] += seen
             # An anomaly that may be valid counts only if the checker shows it to be invalid.
-            invented[invention.kind] += seen or invention.certain
-            if invented.total() >= MOST or work <= 0:
+            invented[anomaly.kind] += seen or anomaly.certain
+            if invented.total() >= MAX_ANOMALIES or work <= 0:
                 break
     finally:
         if collects:
@@ -122,23 +126,27 @@ def _measure(
     return Power(tuple(Noticed(kind, noticed[kind], n) for kind, n in invented.items() if n))
 
 
-def inventions(inventors: Iterable[Inventor], recorded: Recorded) -> Iterator[Invention]:
+def generate_anomalies(
+    generators: Iterable[AnomalyGenerator], recorded: RecordedRun
+) -> Iterator[InjectedAnomaly]:
     """Yield anomalies from the generators in round-robin order until all are exhausted."""
-    left = [invent(recorded) for invent in inventors]
+    left = [generate(recorded) for generate in generators]
     while left:
         for kind in list(left):
-            invention = next(kind, None)
-            if invention is None:
+            anomaly = next(kind, None)
+            if anomaly is None:
                 left.remove(kind)
             else:
-                yield invention
+                yield anomaly
 
 
-def notices(name: str, invention: Invention, options: Mapping[str, Any], budget: Budget) -> bool:
+def detects(
+    name: str, anomaly: InjectedAnomaly, options: Mapping[str, Any], budget: Budget
+) -> bool:
     """Return whether a checker fails on an anomaly. An inconclusive verdict is not a detection."""
-    latest = {operation.index: operation for operation in invention.operations}
+    latest = {operation.index: operation for operation in anomaly.operations}
     history = History([latest[index] for index in sorted(latest)])
-    told = {**options, **invention.options}
+    merged = {**options, **anomaly.options}
     if name in _WITHOUT_EVIDENCE:
-        return _WITHOUT_EVIDENCE[name](history, told, budget)
-    return HISTORY_CHECKS[name](history, options=told, budget=budget).result is Result.FAILED
+        return _WITHOUT_EVIDENCE[name](history, merged, budget)
+    return HISTORY_CHECKS[name](history, options=merged, budget=budget).result is Result.FAILED

@@ -19,7 +19,7 @@ from planc_runtime.report.assemble import (
 )
 from planc_runtime.report.html import render_controls
 from planc_runtime.report.model import GREEN
-from planc_runtime.report.text import table
+from planc_runtime.report.plain_text import table
 from planc_runtime.results import merge
 from planc_runtime.results.manifest import OmittedScenario, PhaseSummary
 from planc_runtime.results.write_errors import explain_write_errors

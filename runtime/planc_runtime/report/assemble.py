@@ -7,12 +7,12 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from planc_runtime.files import write_whole
-from planc_runtime.report import gates, html, junit, markdown, summary_json, trends
+from planc_runtime.report import gates, html, junit, markdown, summary_json, trend_store
+from planc_runtime.report.code_coverage import combine_coverage
 from planc_runtime.report.collect import SCENARIOS, line_number, read_run
-from planc_runtime.report.courses import courses
-from planc_runtime.report.jsonl import join_lines, remove_tree
-from planc_runtime.report.measured import measure
+from planc_runtime.report.join_jsonl import join_lines, remove_tree
 from planc_runtime.report.model import PlanReport, RunReport
+from planc_runtime.report.regressions import measure_trends
 from planc_runtime.results import manifest
 from planc_runtime.results.summary import Record
 from planc_runtime.results.write_errors import check_writable, explain_write_errors
@@ -144,9 +144,11 @@ def assemble(reports: Path) -> Assembled:
             (plan.folder / SCENARIOS).mkdir(parents=True, exist_ok=True)
             _summarise(plan)
         views += [html.view(plan, None) for plan in run.earlier]
-        known = trends.remember(reports, run.plans, anew=bool(run.extent and run.extent.anew))
-        found = list(courses(run, known))
-        summary = _json(summary_json.run_summary(run, found, trends.trouble_of(known)))
+        known = trend_store.record_runs(
+            reports, run.plans, anew=bool(run.extent and run.extent.anew)
+        )
+        found = list(measure_trends(run, known))
+        summary = _json(summary_json.run_summary(run, found, trend_store.store_error(known)))
         told = markdown.render(run)
         if judged is not None:
             summary = gates.in_json(summary, judged)
@@ -160,7 +162,7 @@ def assemble(reports: Path) -> Assembled:
 
 def _assemble_plan(plan: PlanReport, judged: gates.GateResults | None) -> html.PlanView:
     join_lines(plan)
-    measured = measure(plan)
+    measured = combine_coverage(plan)
     _summarise(plan)
     view = html.view(plan, measured)
     write_whole(plan.folder / INDEX, html.render_plan(view, judged))

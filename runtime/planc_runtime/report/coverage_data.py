@@ -11,7 +11,7 @@ from pathlib import Path
 from coverage import Coverage, CoverageData
 from coverage.exceptions import CoverageException, CoverageWarning
 
-from planc_runtime.report.jsonl import remove_tree
+from planc_runtime.report.join_jsonl import remove_tree
 from planc_runtime.report.model import PlanReport
 from planc_vocabulary.blobs import blob_of
 

@@ -16,18 +16,18 @@ from typing import Any
 from jinja2 import Environment, PackageLoader, StrictUndefined
 from markupsafe import Markup, escape
 
-from planc_runtime.report import embed
-from planc_runtime.report.causes import Cause, causes
-from planc_runtime.report.compiled import Compiled
-from planc_runtime.report.curves import curves
-from planc_runtime.report.drawing import DRAWN
-from planc_runtime.report.exposure import exposure
+from planc_runtime.report import inline_assets
+from planc_runtime.report.failure_groups import FailureGroup, group_failures
+from planc_runtime.report.fault_coverage import fault_coverage
 from planc_runtime.report.gates import BEGIN, END, GateResults
-from planc_runtime.report.model import GRAVEST_FIRST, RunReport
+from planc_runtime.report.model import WORST_FIRST, RunReport
+from planc_runtime.report.plain_text import in_short, more_details, seconds, totals
 from planc_runtime.report.severities import USUAL, by_severity
-from planc_runtime.report.spark import Spark, spark
-from planc_runtime.report.text import behind, in_short, seconds, totals
-from planc_runtime.report.trends import Trend, trouble_of
+from planc_runtime.report.sparklines import Spark, spark
+from planc_runtime.report.template_cache import TemplateCache
+from planc_runtime.report.timeline_data import DRAWN
+from planc_runtime.report.trend_charts import curves
+from planc_runtime.report.trend_store import Trend, store_error
 from planc_runtime.report.views import Link, PlanView, view
 
 __all__ = ["PlanView", "render_index", "render_plan", "view"]
@@ -44,7 +44,7 @@ def render_index(
     trends: Mapping[str, Trend] | None = None,
     gates: GateResults | None = None,
 ) -> str:
-    tiles = [(verdict, run.counts[verdict]) for verdict in GRAVEST_FIRST if run.counts[verdict]]
+    tiles = [(verdict, run.counts[verdict]) for verdict in WORST_FIRST if run.counts[verdict]]
     of = {each.plan.key: each for each in views}
     groups = [
         [of[plan.key] for plan in plans if plan.key in of]
@@ -55,7 +55,7 @@ def render_index(
         v.plan.key: spark(known[v.plan.key]) if v.plan.key in known else Spark() for v in views
     }
     found = [hit for v in groups[0] for each in v.scenarios for hit in each.hits]
-    over_all = exposure(found, [each.summary for each in run.scenarios])
+    over_all = fault_coverage(found, [each.summary for each in run.scenarios])
     return (
         _environment()
         .get_template("index.html.j2")
@@ -78,7 +78,10 @@ def render_trends(
     run: RunReport, trends: Mapping[str, Trend], gates: GateResults | None = None
 ) -> str:
     """Render trends.html, which charts each measure over successive runs."""
-    drawn = [(plan, trends[plan.key].way, curves(plan.key, trends[plan.key])) for plan in run.plans]
+    drawn = [
+        (plan, trends[plan.key].conditions, curves(plan.key, trends[plan.key]))
+        for plan in run.plans
+    ]
     drawn = [each for each in drawn if each[2]]
     drawn.sort(key=lambda each: (each[0] not in run.current, each[2][0].goes != "worse"))
     return (
@@ -87,7 +90,7 @@ def render_trends(
         .render(
             run=run,
             plans=drawn,
-            trouble=trouble_of(trends),
+            trouble=store_error(trends),
             gates=_placed(gates_line(gates, "") if gates else ""),
         )
     )
@@ -98,7 +101,7 @@ def render_controls(matrix: Mapping[str, Any]) -> str:
     return _environment().get_template("controls.html.j2").render(matrix=matrix)
 
 
-def _causes(run: RunReport, views: Sequence[PlanView]) -> list[tuple[Cause, list[Link]]]:
+def _causes(run: RunReport, views: Sequence[PlanView]) -> list[tuple[FailureGroup, list[Link]]]:
     """Return the failure groups with links, or nothing if the plan's own list already shows the
     same.
     """
@@ -107,7 +110,7 @@ def _causes(run: RunReport, views: Sequence[PlanView]) -> list[tuple[Cause, list
         for view in views
         for report, shown in zip(view.plan.scenarios, view.scenarios, strict=True)
     }
-    found = causes(run.scenarios)
+    found = group_failures(run.scenarios)
     if all(len(each.scenarios) == 1 for each in found) and len(views) == 1:
         return []
     return [(each, [places[one.folder] for one in each.scenarios]) for each in found]
@@ -154,19 +157,19 @@ def _environment() -> Environment:
         undefined=StrictUndefined,
         trim_blocks=True,
         lstrip_blocks=True,
-        bytecode_cache=Compiled(),
+        bytecode_cache=TemplateCache(),
     )
     environment.filters["seconds"] = seconds
     environment.filters["plain"] = lambda text: " ".join(text.split())
     environment.filters["ticked"] = ticked
     environment.filters["in_short"] = in_short
-    environment.filters["behind"] = behind
+    environment.filters["behind"] = more_details
     environment.filters["rate"] = lambda value: "–" if value is None else f"{value:,.1f}/s"
     environment.filters["number"] = lambda value: f"{value:,}"
     environment.filters["at"] = lambda value: "–" if value is None else f"{value:.3f} s"
-    environment.globals["style"] = Markup(embed.style())
-    environment.globals["script"] = Markup(embed.script())
+    environment.globals["style"] = Markup(inline_assets.style())
+    environment.globals["script"] = Markup(inline_assets.script())
     environment.globals["usual"] = USUAL
     environment.globals["drawn"] = DRAWN
-    environment.globals["policy"] = embed.policy()
+    environment.globals["policy"] = inline_assets.policy()
     return environment

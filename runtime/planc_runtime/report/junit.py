@@ -19,7 +19,7 @@ from junit_xml import TestCase, TestSuite
 
 from planc_runtime.power import power_of
 from planc_runtime.report.model import PlanReport, ScenarioReport
-from planc_runtime.report.text import describe, in_short
+from planc_runtime.report.plain_text import describe, in_short
 from planc_runtime.results.manifest import DID_NOT_RUN
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 

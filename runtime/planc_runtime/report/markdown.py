@@ -12,11 +12,11 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from html import escape as as_markup
 
-from planc_runtime.report.causes import Cause, causes
+from planc_runtime.report.case_tables import Line, Table, tables
+from planc_runtime.report.failure_groups import FailureGroup, group_failures
 from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
+from planc_runtime.report.plain_text import describe, in_short, seconds, totals
 from planc_runtime.report.severities import USUAL, by_severity
-from planc_runtime.report.tables import Line, Table, tables
-from planc_runtime.report.text import describe, in_short, seconds, totals
 from planc_runtime.results.manifest import DID_NOT_RUN
 from planc_runtime.results.summary import ScenarioVerdict
 from planc_vocabulary.quoting import quoted
@@ -44,7 +44,7 @@ JOINER = "\N{WORD JOINER}"
 
 
 @dataclass(frozen=True, slots=True)
-class Room:
+class DetailLevel:
     """The level of detail of a summary."""
 
     detailed: int
@@ -55,38 +55,38 @@ class Room:
     """Whether the tables of measurements per case are included."""
 
 
-ROOMS = (
-    Room(1_000_000, green=True, tables=True),
-    Room(20, green=True, tables=True),
-    Room(20, green=False, tables=True),
-    Room(20, green=False, tables=False),
-    Room(5, green=False, tables=False),
-    Room(0, green=False, tables=False),
+DETAIL_LEVELS = (
+    DetailLevel(1_000_000, green=True, tables=True),
+    DetailLevel(20, green=True, tables=True),
+    DetailLevel(20, green=False, tables=True),
+    DetailLevel(20, green=False, tables=False),
+    DetailLevel(5, green=False, tables=False),
+    DetailLevel(0, green=False, tables=False),
 )
 
 
 def render(run: RunReport) -> str:
     """Render all verdicts and the details of scenarios that did not pass, as far as they fit."""
-    for room in ROOMS:
-        text = _render(run, room)
+    for level in DETAIL_LEVELS:
+        text = _render(run, level)
         if len(text) <= LONGEST:
             return text
     whole_lines = text[:LONGEST].rpartition("\n")[0]
     return f"{whole_lines}\n\nThere is more: see index\\.html\n"
 
 
-def _render(run: RunReport, room: Room) -> str:
+def _render(run: RunReport, level: DetailLevel) -> str:
     lines = [f"## planc: {totals(run)}", ""]
     if run.never_began:
         lines += [escape(run.never_began), ""]
-    found = causes(run.scenarios)
-    for cause in found[: room.detailed]:
+    found = group_failures(run.scenarios)
+    for cause in found[: level.detailed]:
         lines += [*_details(cause), ""]
-    if len(found) > room.detailed:
+    if len(found) > level.detailed:
         lines += ["The details of all others are in index\\.html", ""]
     lines += _overview(run)
     for plan in run.gravest_first:
-        lines += _plan(plan, room)
+        lines += _plan(plan, level)
     lines += _left_out(run)
     return "\n".join(lines).rstrip() + "\n"
 
@@ -121,9 +121,9 @@ def _severity(severity: str) -> str:
     return "" if severity in (USUAL, "") else f" {code(severity)}"
 
 
-def _plan(plan: PlanReport, room: Room) -> Iterator[str]:
+def _plan(plan: PlanReport, level: DetailLevel) -> Iterator[str]:
     yield from (f"### {escape(plan.title)}", "", f"{code(plan.source)}", "")
-    shown = [each for each in plan.scenarios if room.green or not each.green]
+    shown = [each for each in plan.scenarios if level.green or not each.green]
     if shown:
         yield from (
             "| | scenario | backend, seed | time | because |",
@@ -135,7 +135,7 @@ def _plan(plan: PlanReport, room: Room) -> Iterator[str]:
         yield from (f"{hidden:,} passed or skipped", "")
     if plan.not_reached:
         yield from (f"{len(plan.not_reached):,} {DID_NOT_RUN}", "")
-    for table in tables(plan) if room.tables else ():
+    for table in tables(plan) if level.tables else ():
         yield from _table(table)
 
 
@@ -173,7 +173,7 @@ def _row(scenario: ScenarioReport) -> str:
     return f"| {' | '.join(cells)} |"
 
 
-def _details(cause: Cause) -> list[str]:
+def _details(cause: FailureGroup) -> list[str]:
     scenario, *others = cause.scenarios
     lines = describe(scenario.summary).splitlines()
     text = "\n".join(line if len(line) <= WIDEST else f"{line[:WIDEST]}…" for line in lines[:LINES])

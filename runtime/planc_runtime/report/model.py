@@ -12,7 +12,7 @@ from planc_runtime.results.manifest import OmittedScenario, PhaseSummary, RunMan
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.severities import SEVERITIES
 
-GRAVEST_FIRST = (
+WORST_FIRST = (
     ScenarioVerdict.FAILED,
     ScenarioVerdict.ERROR,
     ScenarioVerdict.INTERRUPTED,
@@ -67,7 +67,7 @@ class PlanReport:
 
     @cached_property
     def verdict(self) -> ScenarioVerdict:
-        return gravest(self.scenarios, cut_short=bool(self.not_reached))
+        return worst_verdict(self.scenarios, cut_short=bool(self.not_reached))
 
     @cached_property
     def counts(self) -> Counter[ScenarioVerdict]:
@@ -108,7 +108,7 @@ class RunReport:
     @property
     def gravest_first(self) -> list[PlanReport]:
         """The plans of the last run, worst verdict first."""
-        return sorted(self.current, key=lambda plan: GRAVEST_FIRST.index(plan.verdict))
+        return sorted(self.current, key=lambda plan: WORST_FIRST.index(plan.verdict))
 
     @cached_property
     def earlier(self) -> tuple[PlanReport, ...]:
@@ -163,14 +163,16 @@ class RunReport:
 
     @cached_property
     def verdict(self) -> ScenarioVerdict:
-        return gravest(self.scenarios, cut_short=bool(self.not_reached))
+        return worst_verdict(self.scenarios, cut_short=bool(self.not_reached))
 
     @cached_property
     def counts(self) -> Counter[ScenarioVerdict]:
         return count(self.scenarios)
 
 
-def gravest(scenarios: Iterable[ScenarioReport], *, cut_short: bool = False) -> ScenarioVerdict:
+def worst_verdict(
+    scenarios: Iterable[ScenarioReport], *, cut_short: bool = False
+) -> ScenarioVerdict:
     """Return the combined verdict of scenarios. Without any, it is inconclusive.
 
     `cut_short` means that more scenarios should have run, so the result cannot be a pass.
@@ -178,7 +180,7 @@ def gravest(scenarios: Iterable[ScenarioReport], *, cut_short: bool = False) -> 
     seen = {scenario.summary.verdict for scenario in scenarios}
     if cut_short and seen <= GREEN:
         return ScenarioVerdict.INTERRUPTED
-    return next((v for v in GRAVEST_FIRST if v in seen), ScenarioVerdict.INCONCLUSIVE)
+    return next((v for v in WORST_FIRST if v in seen), ScenarioVerdict.INCONCLUSIVE)
 
 
 def count(scenarios: Iterable[ScenarioReport]) -> Counter[ScenarioVerdict]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 
-from planc_runtime.report.model import GRAVEST_FIRST, RunReport
+from planc_runtime.report.model import WORST_FIRST, RunReport
 from planc_runtime.results.manifest import DID_NOT_RUN
 from planc_vocabulary.severities import SEVERITIES
 
@@ -19,7 +19,7 @@ def by_severity(run: RunReport) -> list[tuple[str, list[tuple[str, int]]]]:
     seen = Counter((each.summary.severity, str(each.summary.verdict)) for each in run.scenarios)
     seen.update((row.severity, DID_NOT_RUN) for row in run.did_not_run if row.severity)
     there = {severity for severity, _ in seen}
-    verdicts = [*map(str, GRAVEST_FIRST), DID_NOT_RUN]
+    verdicts = [*map(str, WORST_FIRST), DID_NOT_RUN]
     return [
         (severity, [(each, seen[severity, each]) for each in verdicts if seen[severity, each]])
         for severity in reversed(SEVERITIES)

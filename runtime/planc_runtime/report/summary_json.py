@@ -6,9 +6,9 @@ from collections.abc import Iterable
 
 from pydantic import Field
 
-from planc_runtime.report.courses import Course
+from planc_runtime.report.case_tables import Table, tables
 from planc_runtime.report.model import PlanReport, RunReport
-from planc_runtime.report.tables import Table, tables
+from planc_runtime.report.regressions import Course
 from planc_runtime.results.manifest import DID_NOT_RUN, OmittedScenario, PhaseSummary
 from planc_runtime.results.summary import Record, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.formats import RUN

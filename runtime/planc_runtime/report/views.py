@@ -8,16 +8,21 @@ from itertools import islice
 from pathlib import Path
 from urllib.parse import quote
 
-from planc_runtime.report import cycle, metric, picture, source
-from planc_runtime.report.drawing import Shares, drawing, shares_of
-from planc_runtime.report.embed import PICTURES, embedded
-from planc_runtime.report.exposure import Exposure, Hit, exposure, hits
-from planc_runtime.report.lanes import UNKNOWN, Scene, class_of, read_scene
-from planc_runtime.report.measured import Measured
-from planc_runtime.report.model import GRAVEST_FIRST, PlanReport, ScenarioReport
-from planc_runtime.report.sentences import Sentences, sentences
-from planc_runtime.report.tables import Table, tables
-from planc_runtime.report.text import seconds
+from planc_runtime.report import (
+    annotated_source,
+    counterexample_diagram,
+    cycle_diagram,
+    metric_chart,
+)
+from planc_runtime.report.case_tables import Table, tables
+from planc_runtime.report.code_coverage import CodeCoverage
+from planc_runtime.report.fault_coverage import FaultCoverage, Hit, fault_coverage, hits
+from planc_runtime.report.inline_assets import PICTURES, embedded
+from planc_runtime.report.model import WORST_FIRST, PlanReport, ScenarioReport
+from planc_runtime.report.node_lanes import UNKNOWN, ScenarioEvents, class_of, read_events
+from planc_runtime.report.plain_text import seconds
+from planc_runtime.report.timeline_data import PageShares, shares_of, timeline_data
+from planc_runtime.report.verdict_explanation import Explanation, explain_verdict
 from planc_runtime.results.summary import ExpectationSummary, FaultSummary, ScenarioSummary
 
 MOST_PICTURES = 12
@@ -40,12 +45,12 @@ class FaultRow:
 
 
 @dataclass(frozen=True)
-class Proof:
+class CounterexampleView:
     """The diagram of one failed expectation: bars, a cycle, or neither."""
 
     expectation: ExpectationSummary
-    bars: picture.Picture | None
-    graph: cycle.Graph | None
+    bars: counterexample_diagram.Diagram | None
+    graph: cycle_diagram.Graph | None
 
 
 @dataclass(frozen=True)
@@ -57,11 +62,11 @@ class ScenarioView:
     wall: str
     simulated: str
     """The duration in virtual time, on the simulator."""
-    sentences: Sentences
-    proofs: Sequence[Proof]
-    charts: Sequence[metric.Chart]
+    sentences: Explanation
+    proofs: Sequence[CounterexampleView]
+    charts: Sequence[metric_chart.Chart]
     faults: Sequence[FaultRow]
-    source: Sequence[source.Line]
+    source: Sequence[annotated_source.Line]
     states: Mapping[str, str]
     packed: str
     """The timeline's packed data. It is empty if the page has too many scenarios."""
@@ -83,13 +88,13 @@ class PlanView:
     scenarios: Sequence[ScenarioView]
     tables: Sequence[Table]
     tiles: Sequence[tuple[str, int]]
-    source: Sequence[source.Line]
-    exposure: Exposure
+    source: Sequence[annotated_source.Line]
+    exposure: FaultCoverage
     links: Sequence[Link]
     coverage: str
 
 
-def view(plan: PlanReport, measured: Measured | None) -> PlanView:
+def view(plan: PlanReport, measured: CodeCoverage | None) -> PlanView:
     """Build the view model of a plan's page."""
     shares = shares_of(plan)
     scenarios = [
@@ -103,9 +108,9 @@ def view(plan: PlanReport, measured: Measured | None) -> PlanView:
         wall=seconds(sum(each.summary.wall for each in plan.scenarios)),
         scenarios=scenarios,
         tables=tables(plan),
-        tiles=[(v, plan.counts[v]) for v in GRAVEST_FIRST if plan.counts[v]],
+        tiles=[(v, plan.counts[v]) for v in WORST_FIRST if plan.counts[v]],
         source=_whole(plan, scenarios),
-        exposure=exposure(found, [each.summary for each in plan.scenarios]),
+        exposure=fault_coverage(found, [each.summary for each in plan.scenarios]),
         links=_present(plan.folder, plan.folder, _PLAN_FILES),
         coverage="" if measured is None else f"{measured.percent:.0f} %",
     )
@@ -130,11 +135,11 @@ _SCENARIO_FILES = (
 
 
 def _scenario(
-    plan: PlanReport, scenario: ScenarioReport, shares: Shares, number: int
+    plan: PlanReport, scenario: ScenarioReport, shares: PageShares, number: int
 ) -> ScenarioView:
     summary, folder = scenario.summary, scenario.folder
-    scene = read_scene(folder, summary)
-    states = source.states(summary, scene.reached)
+    scene = read_events(folder, summary)
+    states = annotated_source.states(summary, scene.reached)
     virtual = summary.backend == "sim" and summary.duration > 0
     return ScenarioView(
         summary=summary,
@@ -143,13 +148,13 @@ def _scenario(
         open=scenario.name in shares.opened,
         wall=seconds(summary.wall),
         simulated=seconds(summary.duration) if virtual else "",
-        sentences=sentences(summary, scene),
-        proofs=[_proof(each, summary) for each in summary.expectations if each.evidence],
-        charts=metric.charts(summary.expectations, summary.faults, scene.length),
+        sentences=explain_verdict(summary, scene),
+        proofs=[_counterexample(each, summary) for each in summary.expectations if each.evidence],
+        charts=metric_chart.charts(summary.expectations, summary.faults, scene.length),
         faults=[_fault_row(fault, scene) for fault in summary.faults],
         source=_excerpt(folder, summary, states),
         states=states,
-        packed=drawing(scenario, scene, shares) if scenario.name in shares.drawn else "",
+        packed=timeline_data(scenario, scene, shares) if scenario.name in shares.drawn else "",
         logs=[(node.name, _log(plan, scenario, node.log)) for node in summary.nodes],
         pictures=_pictures(folder / "files"),
         links=[*_present(plan.folder, folder, _SCENARIO_FILES), *_left(plan.folder, folder)],
@@ -157,16 +162,18 @@ def _scenario(
     )
 
 
-def _proof(expectation: ExpectationSummary, summary: ScenarioSummary) -> Proof:
+def _counterexample(
+    expectation: ExpectationSummary, summary: ScenarioSummary
+) -> CounterexampleView:
     evidence = expectation.data.get("evidence")
     if not isinstance(evidence, dict):
-        return Proof(expectation, None, None)
-    graph = cycle.draw(evidence)
-    bars = None if graph else picture.draw(evidence, summary.faults)
-    return Proof(expectation, bars, graph)
+        return CounterexampleView(expectation, None, None)
+    graph = cycle_diagram.draw(evidence)
+    bars = None if graph else counterexample_diagram.draw(evidence, summary.faults)
+    return CounterexampleView(expectation, bars, graph)
 
 
-def _fault_row(fault: FaultSummary, scene: Scene) -> FaultRow:
+def _fault_row(fault: FaultSummary, scene: ScenarioEvents) -> FaultRow:
     roles = []
     for target in fault.targets:
         lane = scene.lane(target)
@@ -188,37 +195,37 @@ def _notes(summaries: Sequence[ScenarioSummary]) -> dict[str, list[str]]:
     notes: dict[str, list[str]] = {}
     for summary in summaries:
         for expectation in summary.expectations:
-            said = notes.setdefault(expectation.line, [])
-            if expectation.measured and expectation.measured not in said:
-                said.append(expectation.measured)
+            line_notes = notes.setdefault(expectation.line, [])
+            if expectation.measured and expectation.measured not in line_notes:
+                line_notes.append(expectation.measured)
         for fault in summary.faults:
-            said = notes.setdefault(fault.line, [])
+            line_notes = notes.setdefault(fault.line, [])
             on = f"on {', '.join(fault.targets)}" if fault.targets else str(fault.hold)
-            if on not in said:
-                said.append(on)
+            if on not in line_notes:
+                line_notes.append(on)
     return notes
 
 
 def _excerpt(
     folder: Path, summary: ScenarioSummary, states: Mapping[str, str]
-) -> Sequence[source.Line]:
+) -> Sequence[annotated_source.Line]:
     """Return the scenario's own lines of the plan."""
-    lines = source.read_source(folder)
-    first = source.number_of(summary.line)
+    lines = annotated_source.read_source(folder)
+    first = annotated_source.number_of(summary.line)
     if not lines or not 0 < first <= len(lines):
         return ()
-    begin, end = source.extent(lines, first)
-    every = source.marked(lines, _name(summary), states, _notes([summary]))
+    begin, end = annotated_source.extent(lines, first)
+    every = annotated_source.marked(lines, _name(summary), states, _notes([summary]))
     return every[begin - 1 : end]
 
 
-def _whole(plan: PlanReport, scenarios: Sequence[ScenarioView]) -> Sequence[source.Line]:
+def _whole(plan: PlanReport, scenarios: Sequence[ScenarioView]) -> Sequence[annotated_source.Line]:
     """Return the whole plan, with each line's worst state over all scenarios."""
     for scenario in plan.scenarios:
-        lines = source.read_source(scenario.folder)
+        lines = annotated_source.read_source(scenario.folder)
         if lines:
-            found = source.worst(each.states for each in scenarios)
-            return source.marked(lines, _name(scenario.summary), found, {})
+            found = annotated_source.worst(each.states for each in scenarios)
+            return annotated_source.marked(lines, _name(scenario.summary), found, {})
     return ()
 
 

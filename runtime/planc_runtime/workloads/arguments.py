@@ -13,8 +13,8 @@ from bisect import bisect_right
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
-from planc_runtime.history.columns import Said
-from planc_runtime.history.padding import FILL
+from planc_runtime.history.columnar_buffer import Invocation
+from planc_runtime.history.value_padding import FILL
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.workloads.backlog import Backlog
@@ -105,7 +105,7 @@ class Arguments:
 
     def _kind(self, name: str) -> Kind:
         meaning = self._spec.operations[name].meaning
-        said = Said(name, self._spec.name, told(name, meaning))
+        said = Invocation(name, self._spec.name, told(name, meaning))
         return Kind(name, meaning, said, self._drawer(name, meaning))
 
     def _drawer(self, name: str, meaning: Meaning) -> Callable[[int], tuple[Any, ...]]:

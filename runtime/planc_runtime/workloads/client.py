@@ -11,7 +11,7 @@ from contextvars import Context
 from dataclasses import dataclass, field
 from typing import Any, Protocol
 
-from planc_runtime.history.columns import Columns, Ending
+from planc_runtime.history.columnar_buffer import Columns, Completion
 from planc_runtime.interfaces.client import Connection, FastSender, HasFastPath, Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.workloads.arguments import Arguments, Drawn
@@ -102,8 +102,8 @@ class Client:
         self._process = next(run.processes)
         self._drawn: Drawn
         self._index = 0
-        self._well = Ending(Outcome.OK)
-        self._ending = Ending()
+        self._well = Completion(Outcome.OK)
+        self._ending = Completion()
         """Cached completion records for ok and other outcomes. Most operations repeat the last
         one.
         """
@@ -164,7 +164,7 @@ class Client:
         run.load.given_up += 1
         run.load.outcomes[Outcome.FAIL] += 1
         reply = Reply(Outcome.FAIL, error="never sent: no client was free")
-        run.columns.end(index, now, Ending(reply.outcome, reply.error), None)
+        run.columns.end(index, now, Completion(reply.outcome, reply.error), None)
         run.arguments.ended(drawn, process, reply)
 
     def left(self, rest: Coroutine[Any, Any, Reply]) -> None:
@@ -203,7 +203,7 @@ class Client:
                 return True
             try:
                 if (ending := self._well).node != sender.node:
-                    ending = self._well = Ending(Outcome.OK, None, sender.node)
+                    ending = self._well = Completion(Outcome.OK, None, sender.node)
                 kind, process = choose(), self._process
                 args = kind.arguments(process)
                 self._index = go_on(self._index, now, ending, value, kind.said, process, args)
@@ -232,7 +232,7 @@ class Client:
         """Record an operation that ended ok."""
         now, ending = self._clock(), self._well
         if ending.node != node:
-            ending = self._well = Ending(Outcome.OK, None, node)
+            ending = self._well = Completion(Outcome.OK, None, node)
         try:
             self._end(self._index, now, ending, value)
             self.served_ok += 1
@@ -253,7 +253,7 @@ class Client:
             self._served(reply.value, reply.node)
             return
         run, now, ending = self._run, self._clock(), self._ending
-        if (told := Ending(outcome, reply.error, reply.node)) != ending:
+        if (told := Completion(outcome, reply.error, reply.node)) != ending:
             ending = self._ending = told
         try:
             self._end(self._index, now, ending, reply.value)

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-from planc_runtime.history.columns import Said
+from planc_runtime.history.columnar_buffer import Invocation
 from planc_runtime.interfaces.client import Reply
 from planc_vocabulary import Meaning
 
@@ -17,7 +17,7 @@ class Kind:
 
     name: str
     meaning: Meaning
-    said: Said
+    said: Invocation
     """The history's descriptor. It includes the meaning only if the name does not imply it."""
     arguments: Callable[[int], tuple[Any, ...]]
     """Generates the arguments of the next operation for a process."""

@@ -17,8 +17,8 @@ from itertools import count
 from math import inf
 from typing import Any, NamedTuple
 
-from planc_runtime.checkers.values import canonical
-from planc_runtime.history.absent import NOT_THERE
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.history.http_not_found import NOT_FOUND
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.workloads.kinds import Drawn, Rule, key_of, with_key
@@ -141,7 +141,7 @@ class ReservedKeys(Rule):
             self._reservation.rejected.extend(self._tried)
         if not self._reservation.sampled or self._reservation.rejected:
             return
-        if meaning.verb == "read" and (reply.outcome is Outcome.OK or reply.error in NOT_THERE):
+        if meaning.verb == "read" and (reply.outcome is Outcome.OK or reply.error in NOT_FOUND):
             found = reply.value if reply.outcome is Outcome.OK else None
             (self._held.add if self._is_behind(key, found, began) else self._held.discard)(key)
         elif meaning.verb in _OVERWRITES and reply.outcome is Outcome.OK:

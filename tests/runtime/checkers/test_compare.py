@@ -10,8 +10,7 @@ import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from planc_runtime.checkers.measures.blocks import Part, values
-from planc_runtime.checkers.measures.compare import (
+from planc_runtime.checkers.measures.baseline_comparison import (
     LEAST_BLOCKS,
     MOST_BLOCKS,
     Answer,
@@ -19,6 +18,7 @@ from planc_runtime.checkers.measures.compare import (
     compare,
     orders,
 )
+from planc_runtime.checkers.measures.time_blocks import Part, values
 from planc_runtime.history import Intervals
 from support.histories import op
 

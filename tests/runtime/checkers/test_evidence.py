@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
-from planc_runtime.checkers.evidence import MOST
+from planc_runtime.checkers.counterexample import MAX_OPERATIONS
 from planc_runtime.history import Operation, Result
 from support.histories import history, op, unknown
 
@@ -77,12 +77,14 @@ def test_a_cycle_comes_with_its_edges_in_order() -> None:
 
 
 def test_a_picture_is_bounded_and_counts_what_it_leaves_out() -> None:
-    lost = [op(1, "add", "s", n, at=(n, n + 0.5)) for n in range(MOST + 20)]
+    lost = [op(1, "add", "s", n, at=(n, n + 0.5)) for n in range(MAX_OPERATIONS + 20)]
     found = evidence("set-total", *lost, op(2, "final_read", "s", at=(999, 1000), value=[]))
-    assert len(found["operations"]) == MOST
+    assert len(found["operations"]) == MAX_OPERATIONS
     assert found["omitted"] == 21
     # What they are missing from is seen beside them.
-    assert [bar["culprit"] for bar in found["operations"]] == [True] * (MOST - 1) + [False]
+    assert [bar["culprit"] for bar in found["operations"]] == [True] * (MAX_OPERATIONS - 1) + [
+        False
+    ]
     assert found["mark"] == "lost"
 
 

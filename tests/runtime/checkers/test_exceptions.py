@@ -6,9 +6,13 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.checkers.exceptions import Raised, raised_in, told
-from planc_runtime.checkers.logs import Log
-from planc_runtime.history.arrivals import Noted
+from planc_runtime.checkers.log_patterns import Log
+from planc_runtime.checkers.logged_exceptions import (
+    LoggedException,
+    exceptions_in,
+    summarize_exceptions,
+)
+from planc_runtime.history.log_timestamps import LogSizes
 
 ROOT = Path("/project")
 
@@ -30,23 +34,26 @@ Traceback (most recent call last):
 @pytest.mark.parametrize(
     ("text", "found"),
     [
-        (traceback("KeyError: 'bolt'"), [Raised("KeyError: 'bolt'", "plans/shop/stock.py:47")]),
-        (traceback("shop.Gone"), [Raised("shop.Gone", "plans/shop/stock.py:47")]),
+        (
+            traceback("KeyError: 'bolt'"),
+            [LoggedException("KeyError: 'bolt'", "plans/shop/stock.py:47")],
+        ),
+        (traceback("shop.Gone"), [LoggedException("shop.Gone", "plans/shop/stock.py:47")]),
         (traceback("ConnectionResetError: [Errno 104] reset"), []),
         (
             "panic: assignment to entry in nil map\n",
-            [Raised("panic: assignment to entry in nil map")],
+            [LoggedException("panic: assignment to entry in nil map")],
         ),
         (
             "thread 'main' panicked at src/a.rs:7:5:\n",
-            [Raised("thread 'main' panicked at src/a.rs:7:5:")],
+            [LoggedException("thread 'main' panicked at src/a.rs:7:5:")],
         ),
         ("KeyError: 'of nobody'\n", []),
         ("Traceback (most recent call last):\n  File", []),
     ],
 )
-def test_what_was_raised(text: str, found: list[Raised]) -> None:
-    assert list(raised_in(text.splitlines(), ROOT)) == found
+def test_what_was_raised(text: str, found: list[LoggedException]) -> None:
+    assert list(exceptions_in(text.splitlines(), ROOT)) == found
 
 
 def test_one_kind_is_told_once_and_the_most_frequent_first(tmp_path: Path) -> None:
@@ -54,9 +61,9 @@ def test_one_kind_is_told_once_and_the_most_frequent_first(tmp_path: Path) -> No
     for number, kinds in enumerate([["KeyError: 1", "KeyError: 22"], ["KeyError: 3", "Odd: one"]]):
         path = tmp_path / f"n{number}.log"
         path.write_text("".join(map(traceback, kinds)))
-        logs.append(Log(f"n{number}", path, Noted()))
-    logs.append(Log("n9", tmp_path / "never started.log", Noted()))
-    assert told(logs, ROOT) == [
+        logs.append(Log(f"n{number}", path, LogSizes()))
+    logs.append(Log("n9", tmp_path / "never started.log", LogSizes()))
+    assert summarize_exceptions(logs, ROOT) == [
         "n0, n1 logged 3 times: KeyError: 1 (plans/shop/stock.py:47)",
         "n1 logged 1 time: Odd: one (plans/shop/stock.py:47)",
     ]

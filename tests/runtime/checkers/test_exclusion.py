@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.linearizable import MODELS
-from planc_runtime.checkers.order import precedes
+from planc_runtime.checkers.realtime_order import precedes
 from planc_runtime.history import Operation, Outcome, Result, Verdict
 from support.histories import Shape, failed, history, lawful, op, unknown
 

@@ -12,16 +12,16 @@ from hypothesis import strategies as st
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.linearizable import MODELS
-from planc_runtime.checkers.linearizable.answer import Orderable
+from planc_runtime.checkers.linearizable.fastpath.opcodes import NotApplicable
+from planc_runtime.checkers.linearizable.fastpath.registers import in_python, with_numpy
 from planc_runtime.checkers.linearizable.minimize import cut_after, smallest_violation
-from planc_runtime.checkers.linearizable.passes.registers import by_columns, one_by_one
-from planc_runtime.checkers.linearizable.passes.verbs import Unfit
-from planc_runtime.checkers.linearizable.search.attempt import Attempt, Ways
-from planc_runtime.checkers.linearizable.search.prepared import Prepared
+from planc_runtime.checkers.linearizable.result import Linearizable
+from planc_runtime.checkers.linearizable.search.depth_first import CacheWidth, DepthFirstSearch
+from planc_runtime.checkers.linearizable.search.prepared_calls import PreparedCalls
 from planc_runtime.checkers.linearizable.search.search import search
-from planc_runtime.checkers.linearizable.telling import nothing_told, unproven
-from planc_runtime.checkers.linearizable.unique.queue import check_unique_messages
-from planc_runtime.checkers.linearizable.unique.register import check_unique_values
+from planc_runtime.checkers.linearizable.unique_values.queue import check_unique_messages
+from planc_runtime.checkers.linearizable.unique_values.register import check_unique_values
+from planc_runtime.checkers.linearizable.vacuity import vacuity_reason, without_initial_state_reads
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
 from support.histories import (
     Shape,
@@ -264,7 +264,7 @@ def test_a_lawful_history_passes(name: str, seed: int, values: int | None) -> No
     shape = Shape(operations=rng.randrange(1, 30), keys=2, values=values, kinds=KINDS[name])
     made = lawful(rng, MODELS[name], shape)
     assume(any(o.outcome is Outcome.OK for o in made))
-    expected = Result.INCONCLUSIVE if nothing_told(made, {}) else Result.PASSED
+    expected = Result.INCONCLUSIVE if vacuity_reason(made, {}) else Result.PASSED
     assert judge(made, model=name).result is expected
 
 
@@ -279,8 +279,8 @@ def test_a_damaged_history_is_judged_as_by_trying_every_order(
     shape = Shape(operations=rng.randrange(2, 7), values=values, kinds=KINDS[name])
     damaged = _damage(rng, lawful(rng, model, shape))
     assume(any(o.outcome is Outcome.OK for o in damaged))
-    assume(len(list(unproven(damaged, damaged, {}))) == len(damaged))
-    lawful_still = Result.INCONCLUSIVE if nothing_told(damaged, {}) else Result.PASSED
+    assume(len(list(without_initial_state_reads(damaged, damaged, {}))) == len(damaged))
+    lawful_still = Result.INCONCLUSIVE if vacuity_reason(damaged, {}) else Result.PASSED
     expected = lawful_still if brute_force(model, damaged) else Result.FAILED
     assert judge(damaged, model=name).result is expected
 
@@ -376,8 +376,8 @@ def test_the_quick_pass_vouches_for_just_those_registers_that_are_in_order(
     damaged = _damage(rng, lawful(rng, MODELS["register"], shape))
     if numbered:
         number_events(damaged)
-    counts, good = _counts_and_good(one_by_one, damaged.operations)
-    assert _counts_and_good(by_columns, damaged.operations) == (counts, good)
+    counts, good = _counts_and_good(in_python, damaged.operations)
+    assert _counts_and_good(with_numpy, damaged.operations) == (counts, good)
     for key in counts:
         of_key = damaged.where(lambda o, key=key: o.key == key and o.outcome is not Outcome.FAIL)
         made = [MODELS["register"].call(o) for o in of_key]
@@ -387,7 +387,7 @@ def test_the_quick_pass_vouches_for_just_those_registers_that_are_in_order(
         if answer is None:
             assert key not in good or search(MODELS["register"], useful, Budget()) is None
         else:
-            assert (key in good) == isinstance(answer, Orderable)
+            assert (key in good) == isinstance(answer, Linearizable)
         assert counts[key] == sum(call.certain for call in calls)
 
 
@@ -413,8 +413,8 @@ def test_a_walk_vouches_for_repeated_values_only_where_an_order_exists(
     damaged = _damage(rng, made) if rng.random() < 0.7 else made
     if numbered:
         number_events(damaged)
-    counts, good = _counts_and_good(one_by_one, damaged.operations)
-    assert _counts_and_good(by_columns, damaged.operations) == (counts, good)
+    counts, good = _counts_and_good(in_python, damaged.operations)
+    assert _counts_and_good(with_numpy, damaged.operations) == (counts, good)
     known = [MODELS["register"].call(o) for o in damaged if o.outcome is not Outcome.FAIL]
     calls = [call for _, call in filter(None, known) if call.certain or call.f != "read"]
     answer = search(MODELS["register"], calls, Budget())
@@ -423,7 +423,7 @@ def test_a_walk_vouches_for_repeated_values_only_where_an_order_exists(
         assert good == set(counts)
 
 
-@pytest.mark.parametrize("tell", [one_by_one, by_columns])
+@pytest.mark.parametrize("tell", [in_python, with_numpy])
 def test_a_walk_tries_operations_that_meet_in_every_order(tell: Any) -> None:
     meeting = [
         op(1, "write", "x", 2, at=(0, 3)),
@@ -436,7 +436,7 @@ def test_a_walk_tries_operations_that_meet_in_every_order(tell: Any) -> None:
     assert _counts_and_good(tell, [*meeting, late]) == ({"x": 5}, set())
 
 
-@pytest.mark.parametrize("tell", [one_by_one, by_columns])
+@pytest.mark.parametrize("tell", [in_python, with_numpy])
 @pytest.mark.parametrize(("seen", "fine"), [("7", True), (7, True), ("07", False), ("7.0", False)])
 def test_a_number_is_its_text_and_no_other_one(tell: Any, seen: object, fine: bool) -> None:
     made = [op(1, "write", "x", 7, at=(0, 1)), op(1, "read", "x", at=(2, 3), value=seen)]
@@ -445,10 +445,10 @@ def test_a_number_is_its_text_and_no_other_one(tell: Any, seen: object, fine: bo
 
 def test_events_of_which_only_some_are_numbered_are_left_to_the_exact_methods() -> None:
     numbered = op(1, "write", "x", 1, at=(0, 1), began=0, ended=1)
-    for tell in (one_by_one, by_columns):
-        with pytest.raises(Unfit):
+    for tell in (in_python, with_numpy):
+        with pytest.raises(NotApplicable):
             tell([numbered, op(1, "read", "x", at=(2, 3), value=1)])
-        with pytest.raises(Unfit):
+        with pytest.raises(NotApplicable):
             tell([replace(numbered, ended=-1)])
 
 
@@ -566,7 +566,7 @@ def test_the_attempts_that_forget_never_decide_otherwise_than_the_search_in_full
         for o in damaged
         if o.outcome is not Outcome.FAIL and (known := model.call(o)) is not None
     ]
-    in_full = Attempt(Prepared(model, calls), Budget(), Ways.ALL).run()
+    in_full = DepthFirstSearch(PreparedCalls(model, calls), Budget(), CacheWidth.ALL).run()
     assert (search(model, calls, Budget()) is None) == in_full
 
 

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.checkers.logs import Log, no_line_matches
-from planc_runtime.history.arrivals import Noted, read_arrivals
+from planc_runtime.checkers.log_patterns import Log, no_line_matches
+from planc_runtime.history.log_timestamps import LogSizes, read_arrivals
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals
 
@@ -17,7 +17,7 @@ LINES = [(1.0, "started"), (2.0, "PANIC: lost"), (5.0, "\x1b[31mpanic\x1b[0m aga
 
 def log(folder: Path, node: str = "n1", lines: list[tuple[float, str]] = LINES) -> Log:
     path = folder / f"{node}.log"
-    noted, data = Noted(), b""
+    noted, data = LogSizes(), b""
     for moment, text in lines:
         data += f"{text}\n".encode()
         noted.sizes.append(len(data))
@@ -107,23 +107,23 @@ def test_a_line_of_an_unknown_time_may_lie_in_the_window(tmp_path: Path) -> None
     path = tmp_path / "n1.log"
     path.write_text("panic\n")
     part = Intervals(((1.0, 2.0),))
-    verdict = no_line_matches("panic", [Log("n1", path, Noted())], window=part)
+    verdict = no_line_matches("panic", [Log("n1", path, LogSizes())], window=part)
     assert verdict.result is Result.INCONCLUSIVE
     assert verdict.measured == "this line has no timestamp: n1, line 1: panic"
-    other = no_line_matches("fatal", [Log("n1", path, Noted())], window=part)
+    other = no_line_matches("fatal", [Log("n1", path, LogSizes())], window=part)
     assert other.result is Result.PASSED
 
 
 def test_an_endless_line_is_one_line(tmp_path: Path) -> None:
     path = tmp_path / "n1.log"
     path.write_bytes(b"x" * 3_000_000 + b"panic\nshort panic\nno end")
-    verdict = no_line_matches("panic", [Log("n1", path, Noted())])
+    verdict = no_line_matches("panic", [Log("n1", path, LogSizes())])
     assert [line["line"] for line in verdict.data["lines"]] == [2]
     assert verdict.measured.startswith("1 of 3 lines of 1 log")
 
 
 def test_a_log_that_cannot_be_read_leaves_it_open(tmp_path: Path) -> None:
-    gone = Log("n3", tmp_path / "gone.log", Noted())
+    gone = Log("n3", tmp_path / "gone.log", LogSizes())
     verdict = no_line_matches("nothing", [log(tmp_path), gone])
     assert verdict.result is Result.INCONCLUSIVE
     assert "the log of n3 could not be read" in verdict.measured

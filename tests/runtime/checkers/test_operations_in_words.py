@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from planc_runtime.checkers.words import action
-from planc_runtime.history.judged import judged_operation
+from planc_runtime.checkers.describe import action
+from planc_runtime.history.normalize import normalize_operation
 from planc_vocabulary import Meaning
 from support.histories import op, unknown
 
@@ -33,5 +33,5 @@ def test_an_operation_is_told_by_what_it_does(
 ) -> None:
     means = Meaning(verb, tuple(range(len(args)))) if verb else None
     done = replace(op(0, name, *args, at=(0, 1)), means=means)
-    assert action(done) == action(judged_operation(done)) == words
+    assert action(done) == action(normalize_operation(done)) == words
     assert "=" not in action(replace(unknown(0, name, *args, at=0), means=means))

@@ -7,9 +7,9 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.checkers.logs import Log
-from planc_runtime.checkers.reached import was_reached
-from planc_runtime.history.arrivals import Noted
+from planc_runtime.checkers.log_patterns import Log
+from planc_runtime.checkers.reached_states import was_reached
+from planc_runtime.history.log_timestamps import LogSizes
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals
 
@@ -17,7 +17,7 @@ from planc_runtime.history.windows import Intervals
 def judged(folder: Path, text: str, name: str = "two leaders", **options: Any) -> Verdict:
     path = folder / "n1.log"
     path.write_text(text + "\n")
-    noted = Noted([len(text) + 1], [2.0])
+    noted = LogSizes([len(text) + 1], [2.0])
     return was_reached(name, [Log("n1", path, noted)], **options)
 
 

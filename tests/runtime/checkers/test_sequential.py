@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.linearizable import ILLEGAL, MODELS
-from planc_runtime.checkers.linearizable.telling import nothing_told, unproven
+from planc_runtime.checkers.linearizable.vacuity import vacuity_reason, without_initial_state_reads
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
 from support.histories import Shape, history, lawful, op
 
@@ -87,9 +87,9 @@ def test_the_verdict_is_that_of_trying_every_order(seed: int) -> None:
     victim = rng.randrange(len(made))
     made[victim] = replace(made[victim], value=rng.choice([None, 0, 1]))
     assume(any(o.outcome is Outcome.OK for o in made))
-    lawful_still = Result.INCONCLUSIVE if nothing_told(history(*made), {}) else Result.PASSED
+    lawful_still = Result.INCONCLUSIVE if vacuity_reason(history(*made), {}) else Result.PASSED
     expected = lawful_still if _orderable(history(*made)) else Result.FAILED
-    assume(len(list(unproven(made, made, {}))) == len(made))
+    assume(len(list(without_initial_state_reads(made, made, {}))) == len(made))
     assert judge(*made).result is expected
 
 

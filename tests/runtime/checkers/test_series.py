@@ -9,15 +9,15 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc_runtime.checkers.measures import Scraped, of_metric
-from planc_runtime.checkers.measures.series import unit_of
+from planc_runtime.checkers.measures import ScrapedMetric, of_metric
+from planc_runtime.checkers.measures.prometheus import unit_of
 from planc_runtime.history import Intervals
 from planc_runtime.interfaces.unit_formatting import show
 
 WHOLE = Intervals(((0.0, 100.0),))
 
 
-def counter(*values: float | None, start: float = 0.0) -> Scraped:
+def counter(*values: float | None, start: float = 0.0) -> ScrapedMetric:
     """One reading a second; None is a reading that failed."""
     moments = [start + at for at, value in enumerate(values) if value is not None]
     shown = [value for value in values if value is not None]
@@ -26,10 +26,10 @@ def counter(*values: float | None, start: float = 0.0) -> Scraped:
         for at in range(1, len(values))
         if values[at] is not None and values[at - 1] is None and start + at != moments[0]
     }
-    return Scraped(moments, [shown], frozenset(gaps))
+    return ScrapedMetric(moments, [shown], frozenset(gaps))
 
 
-def measured(stat: str, scraped: Scraped, spans: Intervals = WHOLE) -> float | None:
+def measured(stat: str, scraped: ScrapedMetric, spans: Intervals = WHOLE) -> float | None:
     return of_metric("x_total", stat, {"n1": scraped}, spans).value
 
 
@@ -47,20 +47,22 @@ def test_a_gap_is_no_zero() -> None:
 
 
 def test_a_series_that_appears_has_risen_from_zero() -> None:
-    first_error = Scraped([0, 1, 2], [[None, 2, 3], [7, 7, 8]])
+    first_error = ScrapedMetric([0, 1, 2], [[None, 2, 3], [7, 7, 8]])
     assert measured("increase", first_error) == 3 + 1
     assert measured("max", first_error) == 11
 
 
 def test_a_series_that_comes_back_continues_unless_its_node_was_restarted() -> None:
     values = [[1000, None, 1000, 1001]]
-    assert measured("increase", Scraped([0, 1, 2, 3], values)) == 1
-    assert measured("increase", Scraped([0, 1, 2, 3], values, restarted=frozenset({1}))) == 1001
+    assert measured("increase", ScrapedMetric([0, 1, 2, 3], values)) == 1
+    assert (
+        measured("increase", ScrapedMetric([0, 1, 2, 3], values, restarted=frozenset({1}))) == 1001
+    )
 
 
 @pytest.mark.parametrize(("stat", "value"), [("max", 5), ("min", 3), ("mean", 4), ("increase", 5)])
 def test_nan_is_no_observation(stat: str, value: float) -> None:
-    assert measured(stat, Scraped([0, 1, 2, 3], [[nan, 3, nan, 5], [nan] * 4])) == value
+    assert measured(stat, ScrapedMetric([0, 1, 2, 3], [[nan, 3, nan, 5], [nan] * 4])) == value
     never = of_metric("x", stat, {"n1": counter(nan, nan)}, WHOLE)
     assert never.value is None
     assert "always NaN" in never.reason

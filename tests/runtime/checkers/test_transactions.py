@@ -15,8 +15,8 @@ from hypothesis import strategies as st
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.linearizable import MODELS
-from planc_runtime.checkers.order import precedes
-from planc_runtime.checkers.transactions.cycles import cut_out
+from planc_runtime.checkers.realtime_order import precedes
+from planc_runtime.checkers.transactions.cycles import build_components
 from planc_runtime.checkers.transactions.dependencies import Dependencies
 from planc_runtime.checkers.transactions.graph import Graph, Kind, by_scipy, by_tarjan
 from planc_runtime.checkers.transactions.levels import LEVELS
@@ -473,7 +473,8 @@ def test_a_cycle_without_neighbouring_rw_edges_is_found_if_there_is_one(
                          if kind is Kind.RW and x == b)]  # fmt: skip
     expected = any(a == b for a, b in _closure(steps)) or any(a == b for a, b in steps)
     cycles = [
-        component.apart((Kind.WW, Kind.WR)) for component in cut_out(graph, graph.components())
+        component.apart((Kind.WW, Kind.WR))
+        for component in build_components(graph, graph.components())
     ]
     assert any(cycle is not None for cycle in cycles) == expected
     for cycle in cycles:

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
-from planc_runtime.checkers.windowed import windowed
+from planc_runtime.checkers.windowed_history import windowed
 from planc_runtime.history import History, Operation, Outcome, Result
 from planc_runtime.history.windows import Timeline, Window, WindowKind
 from planc_vocabulary.windows import IN_A_WINDOW, OF_SESSIONS

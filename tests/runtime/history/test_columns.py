@@ -7,7 +7,7 @@ import pickle
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc_runtime.history.columns import Ending, Said
+from planc_runtime.history.columnar_buffer import Completion, Invocation
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation, Outcome
 
@@ -20,13 +20,13 @@ def recorded(steps: list[str], *, looks: bool) -> list[Operation]:
     for moment, step in enumerate(steps):
         match step:
             case "begin":
-                said = Said("write", "w")
+                said = Invocation("write", "w")
                 args = (f"w-{moment}", moment)
                 still_open.append(
                     history.columns.begin(said, moment, args, moment - 0.5, float(moment))
                 )
             case "end" if still_open:
-                ending = Ending(Outcome.FAIL, "409", "n1")
+                ending = Completion(Outcome.FAIL, "409", "n1")
                 history.columns.end(still_open.pop(0), float(moment), ending, moment)
             case "object":
                 one = history.begin(Operation(-1, moment, "read", ("w-0",), moment, moment))
@@ -55,8 +55,8 @@ def test_what_never_ended_is_unknown_and_has_no_time() -> None:
 def test_many_operations_are_recorded_whole() -> None:
     history = History()
     for number in range(5000):
-        index = history.columns.begin(Said("read"), 1, (number,), number, number)
-        history.columns.end(index, number + 1, Ending(Outcome.OK, None, "n1"), number)
+        index = history.columns.begin(Invocation("read"), 1, (number,), number, number)
+        history.columns.end(index, number + 1, Completion(Outcome.OK, None, "n1"), number)
     assert [each.value for each in history] == list(range(5000))
 
 

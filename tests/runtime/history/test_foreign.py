@@ -9,8 +9,8 @@ import pytest
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.history import History, Outcome
-from planc_runtime.history.foreign.edn import forms
-from planc_runtime.history.reading import read_histories
+from planc_runtime.history.importers.edn import forms
+from planc_runtime.history.loader import read_histories
 
 SAMPLES = Path(__file__).parents[4] / "shared" / "cases" / "histories" / "foreign"
 

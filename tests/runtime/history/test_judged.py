@@ -8,7 +8,7 @@ import pytest
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.history import History, Operation, Outcome, Result
-from planc_runtime.history.judged import judged_operation
+from planc_runtime.history.normalize import normalize_operation
 from planc_vocabulary import read_meaning
 
 
@@ -37,12 +37,12 @@ def lost_booking() -> History:
 
 def test_one_that_the_judges_understand_is_handed_over_as_it_is() -> None:
     operation = recorded("write", ("k", 1))
-    assert judged_operation(operation) is operation
+    assert normalize_operation(operation) is operation
 
 
 def test_key_first_and_the_judges_word() -> None:
     operation = recorded("book", ("ann", "seat-1"), means="write(value, key)")
-    judged = judged_operation(operation)
+    judged = normalize_operation(operation)
     assert (judged.f, judged.args, judged.key) == ("write", ("seat-1", "ann"), "seat-1")
     assert (judged.called, judged.own) == ("book", operation)
     assert operation.key == "seat-1"
@@ -58,7 +58,7 @@ def test_a_file_says_what_its_operations_mean(tmp_path: Path) -> None:
     lost_booking().write_jsonl(tmp_path / "history.jsonl")
     again = History.read_jsonl(tmp_path / "history.jsonl")
     assert [str(operation.means) for operation in again] == ["write(value, key)", "read(key)"]
-    assert [judged_operation(o).f for o in again] == ["write", "read"]
+    assert [normalize_operation(o).f for o in again] == ["write", "read"]
 
 
 def test_a_model_of_the_users_own_gets_the_clients_words() -> None:

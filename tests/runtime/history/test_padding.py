@@ -7,9 +7,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from planc_runtime.history import History
-from planc_runtime.history.columns import Ending, Said
+from planc_runtime.history.columnar_buffer import Completion, Invocation
 from planc_runtime.history.jsonl import decode, encode
-from planc_runtime.history.reading import read_histories
+from planc_runtime.history.loader import read_histories
 from support.histories import op
 
 PIECES = st.text("x.1ä", max_size=3) | st.sampled_from([255, 256, 4000, 5000]).map("x".__mul__)
@@ -43,8 +43,8 @@ def test_padding_that_makes_no_sense_is_refused(tmp_path, padding):
 def test_reads_of_one_value_share_it_and_a_damaged_one_stays_damaged():
     history = History()
     for last in "xxy":
-        index = history.columns.begin(Said("read"), 0, ("k",), 0, 0)
-        history.columns.end(index, 1, Ending(), "x" * 5000 + last)
+        index = history.columns.begin(Invocation("read"), 0, ("k",), 0, 0)
+        history.columns.end(index, 1, Completion(), "x" * 5000 + last)
     first, second, damaged = (each.value for each in history)
     assert first is second
     assert damaged.endswith("y")

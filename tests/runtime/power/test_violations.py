@@ -17,15 +17,15 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
+from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.linearizable import MODELS
-from planc_runtime.checkers.linearizable.objects import sort_into_objects
-from planc_runtime.checkers.order import precedes
+from planc_runtime.checkers.linearizable.partition import partition_history
+from planc_runtime.checkers.realtime_order import precedes
 from planc_runtime.checkers.transactions.levels import LEVELS
-from planc_runtime.checkers.values import canonical
 from planc_runtime.history import History, Operation, Outcome, Result
-from planc_runtime.power.catalogue import method_of
-from planc_runtime.power.invention import Invention, Recorded
-from planc_runtime.power.measure import inventions, notices
+from planc_runtime.power.anomaly import InjectedAnomaly, RecordedRun
+from planc_runtime.power.measure import detects, generate_anomalies
+from planc_runtime.power.registry import method_of
 from support.histories import Shape, lawful, number_events
 from support.isolation import Judge, scribbled_transactions
 from support.oracle import can_be_ordered
@@ -36,20 +36,22 @@ MOST = 12
 
 def invented(
     name: str, made: History, seed: int, **options: Any
-) -> Iterator[tuple[Invention, History]]:
+) -> Iterator[tuple[InjectedAnomaly, History]]:
     """Yield what counts: noticed, or wrong by its making."""
     method = method_of(name, made, options)
     assert method is not None
-    recorded = Recorded(made.operations, options, random.Random(seed))
-    for invention in islice(inventions((*method.inventors, *method.otherwise), recorded), MOST):
+    recorded = RecordedRun(made.operations, options, random.Random(seed))
+    for invention in islice(
+        generate_anomalies((*method.generators, *method.otherwise), recorded), MOST
+    ):
         latest = {operation.index: operation for operation in invention.operations}
         copy = History([latest[index] for index in sorted(latest)])
-        if notices(name, invention, options, Budget(20_000)) or invention.certain:
+        if detects(name, invention, options, Budget(20_000)) or invention.certain:
             yield invention, copy
 
 
 def orderable(made: History, **options: Any) -> bool:
-    objects = sort_into_objects(made, options)
+    objects = partition_history(made, options)
     assert not isinstance(objects, str)
     return all(can_be_ordered(model, calls) for model, calls in objects.values())
 

@@ -13,7 +13,7 @@ from lxml import etree, html
 from tests.runtime.report.conftest import summary
 
 from planc_runtime.report import assemble, markdown
-from planc_runtime.report.text import totals
+from planc_runtime.report.plain_text import totals
 from planc_runtime.results.summary import ScenarioVerdict
 
 Leave = Callable[..., Path]

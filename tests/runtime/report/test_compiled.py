@@ -8,16 +8,18 @@ from pathlib import Path
 import pytest
 from jinja2 import DictLoader, Environment
 
-from planc_runtime.report import compiled
+from planc_runtime.report import template_cache
 
 
 def test_bytecode_is_kept_where_it_may_be(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     folder = tmp_path / "__pycache__"
-    monkeypatch.setattr(compiled, "FOLDER", folder)
+    monkeypatch.setattr(template_cache, "FOLDER", folder)
 
     def render(text: str) -> str:
         environment = Environment(
-            loader=DictLoader({"page": text}), bytecode_cache=compiled.Compiled(), autoescape=True
+            loader=DictLoader({"page": text}),
+            bytecode_cache=template_cache.TemplateCache(),
+            autoescape=True,
         )
         return environment.get_template("page").render(name="n")
 

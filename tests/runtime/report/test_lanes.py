@@ -9,8 +9,8 @@ import pytest
 from tests.runtime.report.conftest import summary
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.report.exposure import hits
-from planc_runtime.report.lanes import Scene, read_scene
+from planc_runtime.report.fault_coverage import hits
+from planc_runtime.report.node_lanes import ScenarioEvents, read_events
 from planc_runtime.results.summary import FaultSummary, NodeSummary
 
 DIED = 8.351180117904873
@@ -18,7 +18,7 @@ DIED = 8.351180117904873
 
 
 @pytest.fixture
-def scene(tmp_path: Path) -> Scene:
+def scene(tmp_path: Path) -> ScenarioEvents:
     events = [
         {"kind": "node", "t": 0.1, "node": "n1", "state": "running"},
         {"kind": "status", "t": 0.2, "node": "n1", "role": "follower", "fields": {"term": 1}},
@@ -28,7 +28,7 @@ def scene(tmp_path: Path) -> Scene:
     ]
     text = "".join(json.dumps(event) + "\n" for event in events)
     (tmp_path / "events.jsonl").write_text(text)
-    return read_scene(tmp_path, SUMMARY)
+    return read_events(tmp_path, SUMMARY)
 
 
 PAUSED = FaultSummary(
@@ -50,7 +50,7 @@ CRASHED = FaultSummary(
 SUMMARY = summary(nodes=[NodeSummary(name="n1")], faults=[PAUSED, CRASHED], duration=10.0)
 
 
-def test_a_lane_has_no_gaps_and_a_pause_lies_over_the_role(scene: Scene) -> None:
+def test_a_lane_has_no_gaps_and_a_pause_lies_over_the_role(scene: ScenarioEvents) -> None:
     [lane] = scene.lanes
     roles = [segment.role for segment in lane.segments]
     assert roles == [
@@ -61,7 +61,7 @@ def test_a_lane_has_no_gaps_and_a_pause_lies_over_the_role(scene: Scene) -> None
     assert (lane.segments[0].start, lane.segments[-1].end) == (0.0, 10.0)
 
 
-def test_who_was_hit_is_what_it_was_before_the_fault(scene: Scene) -> None:
+def test_who_was_hit_is_what_it_was_before_the_fault(scene: ScenarioEvents) -> None:
     assert [(hit.kind, hit.role) for hit in hits(SUMMARY, scene)] == [
         ("pause", "leader"),
         ("crash", "leader"),

@@ -11,8 +11,8 @@ from coverage import CoverageData
 from lxml import etree, html
 
 from planc_runtime.report import assemble
+from planc_runtime.report.code_coverage import combine_coverage
 from planc_runtime.report.collect import read_plan
-from planc_runtime.report.measured import measure
 
 Leave = Callable[..., Path]
 
@@ -75,7 +75,7 @@ def test_a_data_file_cut_short_is_named_and_the_rest_counts(
     whole = folder / "coverage" / ".coverage.greet"
     cut = folder / "coverage" / ".coverage.cut"
     cut.write_bytes(whole.read_bytes()[:5000])
-    measured = measure(read_plan(reports, reports / "consensus/first"))
+    measured = combine_coverage(read_plan(reports, reports / "consensus/first"))
     assert measured is not None
     assert measured.unreadable == [cut]
     assert 50 < measured.percent < 100
@@ -95,7 +95,7 @@ def test_data_of_lines_joins_data_of_branches(leave: Leave, reports: Path, tmp_p
     node.write_text(NODE)
     run_measured(leave(test="test_a"), node, "greet", branch=True)
     run_measured(leave(test="test_b"), node, "part", branch=False)
-    measured = measure(read_plan(reports, reports / "consensus/first"))
+    measured = combine_coverage(read_plan(reports, reports / "consensus/first"))
     assert measured is not None
     assert measured.unreadable == []
     assert measured.percent == 100

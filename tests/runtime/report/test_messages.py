@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-from planc_runtime.report.messages import FEWEST, read_messages
+from planc_runtime.report.node_messages import FEWEST, read_messages
 
 
 def write(folder: Path, count: int) -> None:

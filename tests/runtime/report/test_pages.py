@@ -16,8 +16,8 @@ from hypothesis import strategies as st
 from lxml import html
 
 from planc_runtime.report import assemble, markdown
-from planc_runtime.report.drawing import DRAWN
-from planc_runtime.report.text import seconds
+from planc_runtime.report.plain_text import seconds
+from planc_runtime.report.timeline_data import DRAWN
 
 Leave = Callable[..., Path]
 BASE64 = set(string.ascii_letters + string.digits + "+/=")

@@ -12,7 +12,7 @@ from lxml import html
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.history import Operation, Result
 from planc_runtime.report import assemble
-from planc_runtime.report.properties import MEANING, meaning
+from planc_runtime.report.property_definitions import MEANING, meaning
 from support.histories import history, op
 
 Leave = Callable[..., Path]

@@ -1,7 +1,7 @@
 """The sentence that explains a lost write."""
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
-from planc_runtime.report.sentences import _loss
+from planc_runtime.report.verdict_explanation import _loss
 from planc_runtime.results.summary import FaultSummary, ScenarioSummary
 
 

@@ -11,8 +11,8 @@ import pytest
 from lxml import html
 
 from planc_runtime.report import assemble, begin_run
-from planc_runtime.report.spark import spark
-from planc_runtime.report.trends import FILE, Run, Trend
+from planc_runtime.report.sparklines import spark
+from planc_runtime.report.trend_store import FILE, Run, Trend
 
 Leave = Callable[..., Path]
 

@@ -4,8 +4,8 @@ locks.
 
 from __future__ import annotations
 
-from planc_runtime.checkers.linearizable.catalogue import MODELS
-from planc_runtime.checkers.linearizable.check import judge_object, linearizable
+from planc_runtime.checkers.linearizable.check import check_object, linearizable
+from planc_runtime.checkers.linearizable.model_registry import MODELS
 from planc_runtime.checkers.linearizable.models import ILLEGAL, Model
 
-__all__ = ["ILLEGAL", "MODELS", "Model", "judge_object", "linearizable"]
+__all__ = ["ILLEGAL", "MODELS", "Model", "check_object", "linearizable"]

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Hashable
 from dataclasses import dataclass
 
-from planc_runtime.checkers.order import Moment, completion, invocation
-from planc_runtime.checkers.values import canonical
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.realtime_order import Moment, completion, invocation
 from planc_runtime.history.operation import Operation, Outcome
 
 

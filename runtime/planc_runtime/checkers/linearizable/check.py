@@ -8,18 +8,27 @@ from collections.abc import Mapping
 from typing import Any
 
 from planc_runtime.checkers.budget import Budget, OutOfBudget
-from planc_runtime.checkers.linearizable.answer import Answer, Orderable, Undecided, Violation
-from planc_runtime.checkers.linearizable.blame import blamed
+from planc_runtime.checkers.describe import plural
 from planc_runtime.checkers.linearizable.call import Call
+from planc_runtime.checkers.linearizable.culprit import with_culprit
+from planc_runtime.checkers.linearizable.fastpath.check import ProvenObjects, run_fast_path
 from planc_runtime.checkers.linearizable.minimize import violation_of
 from planc_runtime.checkers.linearizable.models import Model, ModelFailed
-from planc_runtime.checkers.linearizable.objects import sort_into_objects
-from planc_runtime.checkers.linearizable.passes.vouched import Vouched, vouched
+from planc_runtime.checkers.linearizable.partition import partition_history
+from planc_runtime.checkers.linearizable.result import (
+    CheckResult,
+    Linearizable,
+    Undecided,
+    Violation,
+)
 from planc_runtime.checkers.linearizable.search.search import search
-from planc_runtime.checkers.linearizable.telling import UNCHANGED, nothing_told, unproven
-from planc_runtime.checkers.linearizable.unique.methods import judge_quickly
-from planc_runtime.checkers.results import UNTESTED, inconclusive, passed, violated
-from planc_runtime.checkers.words import plural
+from planc_runtime.checkers.linearizable.unique_values.dispatch import check_without_search
+from planc_runtime.checkers.linearizable.vacuity import (
+    UNCHANGED,
+    vacuity_reason,
+    without_initial_state_reads,
+)
+from planc_runtime.checkers.verdicts import UNTESTED, inconclusive, passed, violated
 from planc_runtime.history import History, Outcome, Verdict
 
 _WANTED = "linearizable"
@@ -34,23 +43,23 @@ def linearizable(history: History, *, options: Mapping[str, Any], budget: Budget
     any time after its invocation, or never.
     """
     first = options.get("initial") is not None
-    sound = Vouched(history) if first else vouched(history, options)
-    rest = unproven(history, sound.rest, options)
-    objects = sort_into_objects(history, options, rest) if sound.rest.operations else {}
+    proven = ProvenObjects(history) if first else run_fast_path(history, options)
+    rest = without_initial_state_reads(history, proven.rest, options)
+    objects = partition_history(history, options, rest) if proven.rest.operations else {}
     if isinstance(objects, str):
         return inconclusive(_WANTED, objects)
     certain = sum(c.certain and not c.given for _, calls in objects.values() for c in calls)
-    certain += sum(sound.counts.values())
+    certain += sum(proven.counts.values())
     if not certain:
         return _nothing_certain(history)
     undecided: list[str] = []
     for model, calls in objects.values():
         try:
-            answer = judge_object(model, calls, budget)
-        except ModelFailed as trouble:
-            return inconclusive(_WANTED, str(trouble))
+            answer = check_object(model, calls, budget)
+        except ModelFailed as error:
+            return inconclusive(_WANTED, str(error))
         if isinstance(answer, Violation):
-            answer = blamed(model, answer, budget)
+            answer = with_culprit(model, answer, budget)
             culprits = {answer.culprit.operation.index} if answer.culprit is not None else None
             proof = [call.operation for call in answer.calls if not call.given]
             against = answer.against
@@ -59,18 +68,18 @@ def linearizable(history: History, *, options: Mapping[str, Any], budget: Budget
         if isinstance(answer, Undecided):
             undecided.append(answer.reason)
     kinds = {model.name for model, _ in objects.values()} | (
-        {sound.kind} if sound.counts else set()
+        {proven.kind} if proven.counts else set()
     )
     noun = kinds.pop() if len(kinds) == 1 else "object"
-    count = len(objects) + len(sound.counts)
+    count = len(objects) + len(proven.counts)
     counted = f"{plural(certain, 'operation')} on {plural(count, noun)}"
     if undecided:
         reason = f"undecided for {len(undecided)} of {counted}: {undecided[0]}"
         return inconclusive(_WANTED, reason)
-    untested = nothing_told(history, options)
+    untested = vacuity_reason(history, options)
     if untested:
-        told = f"{counted} can be ordered trivially"
-        return inconclusive(_WANTED, f"{untested}: {told}", **{UNTESTED: told})
+        summary = f"{counted} can be ordered trivially"
+        return inconclusive(_WANTED, f"{untested}: {summary}", **{UNTESTED: summary})
     data = {"objects": count, "states": budget.spent}
     return passed(_WANTED, f"{counted} can be ordered", checked=certain, **data)
 
@@ -84,9 +93,9 @@ def _nothing_certain(history: History) -> Verdict:
     return inconclusive(_WANTED, "no operation succeeded, so there is nothing to order")
 
 
-def judge_object(model: Model, calls: list[Call], budget: Budget) -> Answer:
+def check_object(model: Model, calls: list[Call], budget: Budget) -> CheckResult:
     """Check the calls of one object. A violation comes with a minimal counterexample."""
-    quick = judge_quickly(model, calls, budget)
+    quick = check_without_search(model, calls, budget)
     if quick is not None:
         return quick
     try:
@@ -94,5 +103,5 @@ def judge_object(model: Model, calls: list[Call], budget: Budget) -> Answer:
     except OutOfBudget as reason:
         return Undecided(str(reason))
     if stuck is None:
-        return Orderable()
+        return Linearizable()
     return violation_of(model, calls, stuck, budget)

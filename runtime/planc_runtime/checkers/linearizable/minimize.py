@@ -15,15 +15,20 @@ from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import replace
 
 from planc_runtime.checkers.budget import Budget, OutOfBudget
-from planc_runtime.checkers.linearizable.answer import Violation
-from planc_runtime.checkers.linearizable.blame import blamed, held_twice, to_blame, weaken
+from planc_runtime.checkers.describe import action, seconds
 from planc_runtime.checkers.linearizable.call import Call
-from planc_runtime.checkers.linearizable.containers import Lock
-from planc_runtime.checkers.linearizable.leases import Lease
-from planc_runtime.checkers.linearizable.models import Model, Register, leaves, refused
-from planc_runtime.checkers.linearizable.search.search import Stuck, search, shown_nearby
-from planc_runtime.checkers.order import NEVER
-from planc_runtime.checkers.words import action, seconds
+from planc_runtime.checkers.linearizable.container_models import Lock
+from planc_runtime.checkers.linearizable.culprit import (
+    find_culprit,
+    held_twice,
+    weaken,
+    with_culprit,
+)
+from planc_runtime.checkers.linearizable.lease_model import Lease
+from planc_runtime.checkers.linearizable.models import Model, Register, refused, written_value
+from planc_runtime.checkers.linearizable.result import Violation
+from planc_runtime.checkers.linearizable.search.search import Refutation, refute_locally, search
+from planc_runtime.checkers.realtime_order import NEVER
 
 _STATES = 300_000
 """The state budget for all shrinking trials together."""
@@ -34,7 +39,7 @@ _LONG = 200
 
 
 def violation_of(
-    model: Model, calls: Sequence[Call], stuck: Stuck, budget: Budget | None = None
+    model: Model, calls: Sequence[Call], stuck: Refutation, budget: Budget | None = None
 ) -> Violation:
     """Return the clearest counterexample for a failed search, within the remaining time budget.
 
@@ -45,29 +50,29 @@ def violation_of(
     budget = budget or Budget()
     lock = isinstance(model, (Lock, Lease))
     if stuck.calls is calls and (lock or len(calls) > _LONG):
-        stuck = shown_nearby(model, calls, stuck.call, budget.aside(_STATES)) or stuck
+        stuck = refute_locally(model, calls, stuck.call, budget.aside(_STATES)) or stuck
     if stuck.model is model:
         return smallest_violation(model, calls, stuck.call, budget)
-    kept = spare(stuck.model, cut_after(stuck.model, stuck.calls, stuck.call), budget)
+    remaining = shrink(stuck.model, cut_after(stuck.model, stuck.calls, stuck.call), budget)
     if lock:
-        return held_twice(kept) or _explained(stuck.model, kept, budget)
-    last = max((call for call in kept if call.certain), key=lambda call: call.end)
-    whole = _with_writers(calls, kept, last)
+        return held_twice(remaining) or _explained(stuck.model, remaining, budget)
+    last = max((call for call in remaining if call.certain), key=lambda call: call.end)
+    whole = _with_writers(calls, remaining, last)
     if len(whole) <= _LONG:
         return smallest_violation(model, whole, last, budget)
-    since = min(call.start for call in kept if call.certain)
+    since = min(call.start for call in remaining if call.certain)
     given = f", whatever the state was at {seconds(since[0])} s"
-    return _explained(stuck.model, kept, budget, given)
+    return _explained(stuck.model, remaining, budget, given)
 
 
-def _with_writers(calls: Sequence[Call], kept: Sequence[Call], last: Call) -> list[Call]:
+def _with_writers(calls: Sequence[Call], remaining: Sequence[Call], last: Call) -> list[Call]:
     """Return `kept` and all earlier register calls that may have written the values it observed."""
-    shown = {id(call.operation) for call in kept}
+    shown = {id(call.operation) for call in remaining}
     begun = [call for call in calls if call.start <= last.end]
     while True:
         chosen = [call for call in begun if id(call.operation) in shown]
         seen = _seen(chosen)
-        left = [c for c in begun if c.f != "read" and (seen is None or leaves(c) in seen)]
+        left = [c for c in begun if c.f != "read" and (seen is None or written_value(c) in seen)]
         if len(chosen) > _LONG or all(id(call.operation) in shown for call in left):
             return chosen
         shown.update(id(call.operation) for call in left)
@@ -78,48 +83,50 @@ def smallest_violation(
 ) -> Violation:
     """Return a violation from which no call can be removed, as far as the budget allows."""
     budget = budget or Budget()
-    return _explained(model, spare(model, cut_after(model, calls, stuck), budget), budget)
+    return _explained(model, shrink(model, cut_after(model, calls, stuck), budget), budget)
 
 
-def _explained(model: Model, kept: Sequence[Call], budget: Budget, given: str = "") -> Violation:
-    culprit = to_blame(model, kept, budget)
+def _explained(
+    model: Model, remaining: Sequence[Call], budget: Budget, given: str = ""
+) -> Violation:
+    culprit = find_culprit(model, remaining, budget)
     assert culprit is not None, "a history with only indeterminate calls is linearizable"
     who = f"client {culprit.operation.process} {action(culprit.operation)}"
     reason = (
         f"no order of the other operations explains that {who} by {seconds(culprit.end[0])} "
         f"s{given}"
     )
-    proof = [call for call in kept if call.answered or isinstance(model, Register)]
-    return blamed(model, Violation(reason, proof, culprit), budget)
+    proof = [call for call in remaining if call.answered or isinstance(model, Register)]
+    return with_culprit(model, Violation(reason, proof, culprit), budget)
 
 
-def spare(model: Model, kept: list[Call], budget: Budget | None = None) -> list[Call]:
+def shrink(model: Model, remaining: list[Call], budget: Budget | None = None) -> list[Call]:
     """Remove ever smaller chunks of an invalid history while it stays invalid.
 
     If the budget runs out, the result is still a counterexample, but it may not be minimal.
     """
     try:
-        for lesser in _reductions(model, kept, (budget or Budget()).aside(_STATES)):
-            kept = lesser
+        for smaller in _reductions(model, remaining, (budget or Budget()).aside(_STATES)):
+            remaining = smaller
     except OutOfBudget:
         pass
-    return kept
+    return remaining
 
 
-def _reductions(model: Model, kept: list[Call], budget: Budget) -> Iterator[list[Call]]:
+def _reductions(model: Model, remaining: list[Call], budget: Budget) -> Iterator[list[Call]]:
     """Yield successively smaller subsets of an invalid history that are still invalid."""
-    chunk = max(1, len(kept) // 2)
+    chunk = max(1, len(remaining) // 2)
     while True:
         reduced = False
         position = 0
-        while position < len(kept):
-            lesser = _without(model, kept, kept[position : position + chunk])
-            if lesser is None or not _violated(model, lesser, budget):
+        while position < len(remaining):
+            smaller = _without(model, remaining, remaining[position : position + chunk])
+            if smaller is None or not _violated(model, smaller, budget):
                 position += chunk
                 continue
-            position += chunk if len(lesser) == len(kept) else 0
-            kept, reduced = lesser, True
-            yield kept
+            position += chunk if len(smaller) == len(remaining) else 0
+            remaining, reduced = smaller, True
+            yield remaining
         if chunk == 1 and not reduced:
             return
         chunk = max(1, chunk // 2)
@@ -129,7 +136,7 @@ def _violated(model: Model, calls: Sequence[Call], budget: Budget) -> bool:
     """Return whether the calls are provably invalid. Raises OutOfBudget when shrinking must
     stop.
     """
-    budget.look_at_clock()
+    budget.check_deadline()
     trial = budget.part((budget.states - budget.spent) // _SHARE)
     try:
         return search(model, calls, trial) is not None
@@ -151,36 +158,36 @@ def cut_after(model: Model, calls: Sequence[Call], stuck: Call) -> list[Call]:
     ]
 
 
-def _without(model: Model, kept: Sequence[Call], dropped: Sequence[Call]) -> list[Call] | None:
+def _without(model: Model, remaining: Sequence[Call], dropped: Sequence[Call]) -> list[Call] | None:
     """Return the history without some calls, or None if that reduction would be unsound."""
     gone = {id(call) for call in dropped}
     if isinstance(model, Register):
-        return _without_unseen(kept, gone)
+        return _without_unseen(remaining, gone)
     if not any(call.answered for call in dropped):
         return None
     return [
         weaken(call) if id(call) in gone and call.answered else call
-        for call in kept
+        for call in remaining
         if id(call) not in gone or not model.pure(call)
     ]
 
 
-def _without_unseen(kept: Sequence[Call], gone: set[int]) -> list[Call] | None:
+def _without_unseen(remaining: Sequence[Call], gone: set[int]) -> list[Call] | None:
     """Remove the given reads, and those given writes whose value no remaining call observed.
 
     A failed cas observed some other value. While one remains, every write must stay.
     """
     while True:
-        rest = [call for call in kept if id(call) not in gone]
+        rest = [call for call in remaining if id(call) not in gone]
         needed = _seen(rest)
         missed = {
             id(call)
-            for call in kept
+            for call in remaining
             if id(call) in gone and call.f != "read" and not refused(call)
-            if needed is None or leaves(call) in needed
+            if needed is None or written_value(call) in needed
         }
         if not missed:
-            return rest if len(rest) < len(kept) else None
+            return rest if len(rest) < len(remaining) else None
         gone = gone - missed
 
 

@@ -127,7 +127,7 @@ class Register(NamedModel):
         seen = {call.value for call in calls if call.f == "read"}
         seen |= {call.args[0] for call in calls if call.f == "cas"}
         differs = any(refused(call) for call in calls)
-        return [c for c in calls if c.certain or differs or leaves(c) in seen]
+        return [c for c in calls if c.certain or differs or written_value(c) in seen]
 
 
 def refused(call: Call) -> bool:
@@ -135,7 +135,7 @@ def refused(call: Call) -> bool:
     return call.f == "cas" and call.answered and call.value == "false"
 
 
-def leaves(call: Call) -> Hashable:
+def written_value(call: Call) -> Hashable:
     """Return the value that a write, cas or delete leaves in a register."""
     return None if call.f == "delete" else call.args[-1]
 
@@ -189,9 +189,9 @@ class Custom:
         try:
             after = self._function(state, call.operation)
             hash(after)
-        except Exception as trouble:
-            said = f"{type(trouble).__name__}: {trouble}"
-            raise ModelFailed(f"the model failed at {call.f}: {said}") from trouble
+        except Exception as error:
+            message = f"{type(error).__name__}: {error}"
+            raise ModelFailed(f"the model failed at {call.f}: {message}") from error
         return ILLEGAL if after is NotImplemented else after
 
     def useful(self, calls: Sequence[Call]) -> Sequence[Call]:

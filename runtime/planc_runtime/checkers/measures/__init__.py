@@ -6,27 +6,27 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from math import inf
 
-from planc_runtime.checkers.measures.blocks import Part, measure_part
+from planc_runtime.checkers.describe import plural
 from planc_runtime.checkers.measures.bounds import Bounds
-from planc_runtime.checkers.measures.growth import Reading, growth, highest
-from planc_runtime.checkers.measures.measurement import Measurement, nothing
+from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
 from planc_runtime.checkers.measures.outages import availability_over_time, downtime, recovery
+from planc_runtime.checkers.measures.prometheus import ScrapedMetric, of_metric
 from planc_runtime.checkers.measures.rates import share_of_requests
-from planc_runtime.checkers.measures.samples import (
+from planc_runtime.checkers.measures.resource_growth import Reading, growth, highest
+from planc_runtime.checkers.measures.sample_selection import (
     DOUBTFUL_REFUSALS,
     as_seen_inside,
-    patience,
+    stall_threshold,
     without_conflicts,
     without_doubtful_refusals,
     without_recent,
     without_refused_connections,
 )
-from planc_runtime.checkers.measures.series import Scraped, of_metric
 from planc_runtime.checkers.measures.staleness import staleness
-from planc_runtime.checkers.words import plural
+from planc_runtime.checkers.measures.time_blocks import Part, measure_part
 from planc_runtime.history import History, Operation, Timeline, Window, WindowKind
-from planc_runtime.history.absent import with_absences
-from planc_runtime.history.judged import judged_form
+from planc_runtime.history.http_not_found import with_absences
+from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.windows import NO_RESPONSE
 from planc_runtime.interfaces.unit_formatting import show
 
@@ -35,7 +35,7 @@ __all__ = [
     "Measurement",
     "Part",
     "Reading",
-    "Scraped",
+    "ScrapedMetric",
     "counted",
     "measure",
     "measure_part",
@@ -103,7 +103,7 @@ def measure(
     window = window or Window()
     spans = timeline.intervals(window)
     if not spans.spans:
-        return nothing(_unit(name), f"the run has no part that is {window}")
+        return no_measurement(_unit(name), f"the run has no part that is {window}")
     match name:
         case "memory growth" | "open files growth":
             return growth(readings or {}, spans, _unit(name))
@@ -112,7 +112,7 @@ def measure(
     operations = counted(name, with_absences(history.operations), of)
     if name == "staleness":
         chosen = {o.index for o in timeline.select(History(operations), window)}
-        everything = judged_form(history if shared is None else shared).operations
+        everything = normalize_history(history if shared is None else shared).operations
         found = staleness(everything, chosen, stat or "max", timeline.disturbed.spans)
     else:
         found = _of_operations(name, operations, timeline, window, of, stat)
@@ -152,7 +152,9 @@ def sampled(
         return timed, f"not counting {' and '.join(notes)}" if notes else ""
     has_edges = window.kind in (WindowKind.DURING_FAULTS, WindowKind.BETWEEN)
     if name in ("availability", "error rate") and has_edges:
-        return list(as_seen_inside(chosen, timeline.intervals(window), patience(operations))), ""
+        return list(
+            as_seen_inside(chosen, timeline.intervals(window), stall_threshold(operations))
+        ), ""
     return chosen, ""
 
 
@@ -171,14 +173,14 @@ def _of_operations(
         return recovery(operations, timeline, faults)
     if name in ("downtime", "availability over time"):
         if not len(timeline.select(History(operations), window)):
-            return nothing(_unit(name), _NOTHING_DUE)
+            return no_measurement(_unit(name), _NOTHING_DUE)
         of_time = downtime if name == "downtime" else availability_over_time
         return of_time(operations, spans, timeline)
     chosen, note = sampled(name, operations, timeline, window)
     if name == "share of requests":
         return share_of_requests(chosen, of)
     if not chosen and operations and timeline.lacks_responses(operations, window):
-        return nothing(_unit(name), NO_RESPONSE.format(window))
+        return no_measurement(_unit(name), NO_RESPONSE.format(window))
     return replace(measure_part(name, Part(chosen, spans), stat), note=note)
 
 

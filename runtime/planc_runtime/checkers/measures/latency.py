@@ -16,9 +16,9 @@ from dataclasses import replace
 from heapq import nlargest
 from math import ceil, inf
 
+from planc_runtime.checkers.describe import describe, plural
 from planc_runtime.checkers.measures.bounds import Bounds
-from planc_runtime.checkers.measures.measurement import Measurement, nothing
-from planc_runtime.checkers.words import describe, plural
+from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
 from planc_runtime.history import Operation, Outcome
 from planc_runtime.interfaces.unit_formatting import show
 
@@ -36,7 +36,7 @@ def latency(operations: Sequence[Operation], stat: str, now: float = -inf) -> Me
     needed = least_samples(stat)
     if len(operations) < needed:
         reason = f"{plural(len(operations), 'operation')} are too few for {stat} latency"
-        return nothing("s", f"{reason}, which needs {needed:,}", len(operations))
+        return no_measurement("s", f"{reason}, which needs {needed:,}", len(operations))
     waits = [
         (max(now, o.intended) if o.completed is None else o.completed) - o.intended
         for o in operations
@@ -76,7 +76,7 @@ def send_lag(operations: Sequence[Operation], stat: str = "p99") -> Measurement:
     that exhausts the load generator's clients raises this measure too.
     """
     if not operations:
-        return nothing("s", "no operation was attempted")
+        return no_measurement("s", "no operation was attempted")
     as_latency = [replace(o, completed=o.invoked, outcome=Outcome.OK) for o in operations]
     return replace(latency(as_latency, stat), evidence=())
 

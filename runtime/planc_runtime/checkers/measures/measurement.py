@@ -66,6 +66,6 @@ class Measurement:
         return replace(self, within=wider, reason="; ".join(reasons))
 
 
-def nothing(unit: str, reason: str, samples: int = 0) -> Measurement:
+def no_measurement(unit: str, reason: str, samples: int = 0) -> Measurement:
     """Return a measurement without a value."""
     return Measurement(None, unit, samples, reason=reason)

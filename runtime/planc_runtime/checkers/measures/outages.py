@@ -12,8 +12,10 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from math import inf, isinf
 
+from planc_runtime.checkers.describe import plural, seconds
 from planc_runtime.checkers.measures.bounds import Bounds
-from planc_runtime.checkers.measures.gaps import (
+from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
+from planc_runtime.checkers.measures.outage_detection import (
     KindService,
     Outage,
     Service,
@@ -21,9 +23,7 @@ from planc_runtime.checkers.measures.gaps import (
     services,
     unrecovered_node,
 )
-from planc_runtime.checkers.measures.measurement import Measurement, nothing
-from planc_runtime.checkers.measures.samples import GRACE
-from planc_runtime.checkers.words import plural, seconds
+from planc_runtime.checkers.measures.sample_selection import GRACE
 from planc_runtime.history import FaultWindow, Intervals, Operation, Timeline
 from planc_runtime.interfaces.unit_formatting import show
 
@@ -56,11 +56,11 @@ def recovery(
     operation served after it, and a paused follower counts next to nothing.
     """
     if not faults:
-        return nothing("s", "no fault was active")
+        return no_measurement("s", "no fault was active")
     whole, kinds = services(operations, timeline)
     found = sorted((_recovery(f, whole, kinds, timeline) for f in faults), key=lambda r: -r.value)
     if not any(whole.was_due(fault.start, inf) for fault in faults) and not found[0].value:
-        return nothing("s", found[0].reason, len(faults))
+        return no_measurement("s", found[0].reason, len(faults))
     widest = max(found, key=lambda each: each.bounds.high)
     bounds = Bounds(max(each.bounds.low for each in found), widest.bounds.high)
     lines = [_recovery_line(each) for each in found]
@@ -183,7 +183,7 @@ def availability_over_time(
     second in which ten requests wait.
     """
     if spans.duration <= 0:
-        return nothing("ratio", "the window has no length", len(operations))
+        return no_measurement("ratio", "the window has no length", len(operations))
     down = downtime(operations, spans, timeline)
     assert down.value is not None
     most, least = (max(0.0, 1 - each / spans.duration) for each in down.interval)

@@ -12,10 +12,10 @@ from collections.abc import Sequence
 from dataclasses import replace
 from statistics import median
 
+from planc_runtime.checkers.describe import describe, plural
 from planc_runtime.checkers.measures.bounds import Bounds
-from planc_runtime.checkers.measures.measurement import Measurement, nothing
-from planc_runtime.checkers.measures.payload import payload
-from planc_runtime.checkers.words import describe, plural
+from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
+from planc_runtime.checkers.measures.payload_size import payload
 from planc_runtime.history import Intervals, Operation
 from planc_runtime.interfaces.unit_formatting import show
 
@@ -35,7 +35,7 @@ def availability(operations: Sequence[Operation]) -> Measurement:
 def error_rate(operations: Sequence[Operation]) -> Measurement:
     """Measure the share of operations that were not served: 1 - availability."""
     if not operations:
-        return nothing("ratio", _NO_OPERATIONS)
+        return no_measurement("ratio", _NO_OPERATIONS)
     errors = [o for o in operations if not o.served]
     found = Measurement(len(errors) / len(operations), "ratio", len(operations), _failures(errors))
     ended = sum(o.completed is not None for o in errors)
@@ -56,12 +56,12 @@ def goodput(operations: Sequence[Operation], intervals: Intervals) -> Measuremen
 def throughput_in_bytes(operations: Sequence[Operation], intervals: Intervals) -> Measurement:
     """Measure the payload bytes per second of the successful operations in a window."""
     if not operations:
-        return nothing("bytes/s", _NO_OPERATIONS)
+        return no_measurement("bytes/s", _NO_OPERATIONS)
     if intervals.duration <= 0:
-        return nothing("bytes/s", "the window has no length", len(operations))
+        return no_measurement("bytes/s", "the window has no length", len(operations))
     done = [o for o in operations if o.succeeded]
     if done and not any(map(payload, done)):
-        return nothing("bytes/s", "no operation wrote or returned a value", len(done))
+        return no_measurement("bytes/s", "no operation wrote or returned a value", len(done))
     inside = _answered_in(intervals, done)
     total = sum(map(payload, inside))
     line = f"{show(total, 'bytes')} of {plural(len(inside), 'operation')}"
@@ -77,9 +77,9 @@ def _rate(
     good: Sequence[Operation], attempted: Sequence[Operation], intervals: Intervals
 ) -> Measurement:
     if not attempted:
-        return nothing("/s", _NO_OPERATIONS)
+        return no_measurement("/s", _NO_OPERATIONS)
     if intervals.duration <= 0:
-        return nothing("/s", "the window has no length", len(attempted))
+        return no_measurement("/s", "the window has no length", len(attempted))
     inside = len(_answered_in(intervals, good))
     line = f"{plural(inside, 'operation')} in {intervals.duration:.3f} s"
     return Measurement(inside / intervals.duration, "/s", inside, [line])
@@ -103,7 +103,7 @@ def share_of_requests(operations: Sequence[Operation], node: str | None) -> Meas
     counts = Counter(o.node for o in operations if o.node is not None)
     total = counts.total()
     if not total:
-        return nothing("ratio", "no operation is known to have been sent to a node")
+        return no_measurement("ratio", "no operation is known to have been sent to a node")
     shares = {name: count / total for name, count in sorted(counts.items())}
     value = max(shares.values()) if node is None else shares.get(node, 0.0)
     evidence = [f"{name}: {show(share, 'ratio')}" for name, share in shares.items()]

@@ -18,13 +18,13 @@ from dataclasses import dataclass
 from itertools import accumulate
 from math import inf
 
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.describe import describe, plural
 from planc_runtime.checkers.measures.bounds import Bounds
 from planc_runtime.checkers.measures.latency import least_samples, statistic
-from planc_runtime.checkers.measures.measurement import Measurement, nothing
-from planc_runtime.checkers.measures.samples import GRACE
-from planc_runtime.checkers.order import changed_nothing
-from planc_runtime.checkers.values import canonical
-from planc_runtime.checkers.words import describe, plural
+from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
+from planc_runtime.checkers.measures.sample_selection import GRACE
+from planc_runtime.checkers.realtime_order import changed_nothing
 from planc_runtime.history import Operation, Outcome
 from planc_runtime.interfaces.unit_formatting import show
 
@@ -76,7 +76,7 @@ def staleness(
     needed = least_samples(stat)
     if len(ages) < needed:
         reason = f"{plural(len(ages), 'read')} are too few for {stat} staleness"
-        return nothing("s", f"{reason}, which needs {needed:,}", len(ages))
+        return no_measurement("s", f"{reason}, which needs {needed:,}", len(ages))
     worst = sorted((age for age in ages if age.low > 0), key=lambda age: -age.low)[:_WORST]
     evidence = [f"overwritten {show(age.low, 's')} earlier: {describe(age.read)}" for age in worst]
     low, high = statistic([a.low for a in ages], stat), statistic([a.high for a in ages], stat)

@@ -7,8 +7,8 @@ from collections import defaultdict
 from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from planc_runtime.checkers.order import BEGINNING, Moment, changed_nothing, invocation
-from planc_runtime.checkers.values import canonical
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.realtime_order import BEGINNING, Moment, changed_nothing, invocation
 from planc_runtime.history import History, Operation, Outcome
 
 _READS = frozenset({"read", "final_read", "get"})

@@ -23,16 +23,16 @@ from dataclasses import dataclass, field
 from typing import Any, Protocol
 
 from planc_runtime.checkers.budget import Budget
-from planc_runtime.checkers.order import precedes
-from planc_runtime.checkers.results import inconclusive, passed, violated
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.describe import action, plural, value_text
+from planc_runtime.checkers.realtime_order import precedes
 from planc_runtime.checkers.sessions.accesses import Access, Session, Sessions, Version
-from planc_runtime.checkers.values import canonical
-from planc_runtime.checkers.words import action, plural, value_text
+from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Verdict
 
 
 @dataclass(frozen=True, slots=True)
-class Demand:
+class Requirement:
     """A version that a session's reads must not be older than, and the reason."""
 
     version: Version
@@ -44,28 +44,28 @@ class Demand:
 
 def read_your_writes(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
     """Check that no read is older than an earlier write of its own session."""
-    return _judge(history, "read-your-writes", OwnAccesses(writes=True))
+    return _check(history, "read-your-writes", OwnAccesses(writes=True))
 
 
 def monotonic_reads(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
     """Check that no read is older than an earlier read of its own session."""
-    return _judge(history, "monotonic-reads", OwnAccesses(writes=False))
+    return _check(history, "monotonic-reads", OwnAccesses(writes=False))
 
 
 def monotonic_writes(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
     """Check that a session which observes a write also observes the writer's earlier writes."""
-    return _judge(history, "monotonic-writes", SeenSessions(writes=True))
+    return _check(history, "monotonic-writes", SeenSessions(writes=True))
 
 
 def writes_follow_reads(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
     """Check that a session which observes a write also observes what the writer had read before."""
-    return _judge(history, "writes-follow-reads", SeenSessions(writes=False))
+    return _check(history, "writes-follow-reads", SeenSessions(writes=False))
 
 
 class Rule(Protocol):
     def demands(
         self, sessions: Sessions, session: Session, key: Hashable, place: int
-    ) -> Iterator[Demand]:
+    ) -> Iterator[Requirement]:
         """Yield the versions that a session's read of a key must not be older than.
 
         It must be called for the reads of each session in session order.
@@ -80,14 +80,14 @@ class OwnAccesses:
 
     def demands(
         self, sessions: Sessions, session: Session, key: Hashable, place: int
-    ) -> Iterator[Demand]:
+    ) -> Iterator[Requirement]:
         for access in session.track(key, writes=self.writes).before(place):
             if access.version is not None:
-                yield Demand(access.version, session, access.place, [access.operation])
+                yield Requirement(access.version, session, access.place, [access.operation])
 
 
 @dataclass(slots=True)
-class _Sight:
+class _ObservedPrefix:
     """The prefix of another session that a session has observed."""
 
     other: Session
@@ -103,33 +103,35 @@ class SeenSessions:
     """
 
     writes: bool
-    _sights: dict[int, dict[int, _Sight]] = field(default_factory=lambda: defaultdict(dict))
-    _looked: dict[int, int] = field(default_factory=dict)
+    _prefixes: dict[int, dict[int, _ObservedPrefix]] = field(
+        default_factory=lambda: defaultdict(dict)
+    )
+    _observed_until: dict[int, int] = field(default_factory=dict)
 
     def demands(
         self, sessions: Sessions, session: Session, key: Hashable, place: int
-    ) -> Iterator[Demand]:
-        self._look(sessions, session, place)
-        for sight in self._sights[id(session)].values():
-            for access in sight.other.track(key, writes=self.writes).before(sight.reach):
+    ) -> Iterator[Requirement]:
+        self._observe(sessions, session, place)
+        for prefix in self._prefixes[id(session)].values():
+            for access in prefix.other.track(key, writes=self.writes).before(prefix.reach):
                 if access.version is not None:
-                    seen = sight.other.accesses[sight.reach][1].operation
-                    because = [access.operation, seen, sight.read]
-                    yield Demand(access.version, sight.other, access.place, because)
+                    seen = prefix.other.accesses[prefix.reach][1].operation
+                    because = [access.operation, seen, prefix.read]
+                    yield Requirement(access.version, prefix.other, access.place, because)
 
-    def _look(self, sessions: Sessions, session: Session, place: int) -> None:
-        sights = self._sights[id(session)]
-        for _, access in session.accesses[self._looked.get(id(session), 0) : place]:
+    def _observe(self, sessions: Sessions, session: Session, place: int) -> None:
+        prefixes = self._prefixes[id(session)]
+        for _, access in session.accesses[self._observed_until.get(id(session), 0) : place]:
             if access.version is None or access.writes:
                 continue
             other, reach = sessions.place[access.version.index]
-            known = sights.get(id(other))
+            known = prefixes.get(id(other))
             if other is not session and (known is None or reach > known.reach):
-                sights[id(other)] = _Sight(other, reach, access.operation)
-        self._looked[id(session)] = place
+                prefixes[id(other)] = _ObservedPrefix(other, reach, access.operation)
+        self._observed_until[id(session)] = place
 
 
-def _judge(history: History, wanted: str, rule: Rule) -> Verdict:
+def _check(history: History, wanted: str, rule: Rule) -> Verdict:
     sessions = Sessions(history)
     compared = 0
     for session in sessions.by_process.values():
@@ -138,8 +140,8 @@ def _judge(history: History, wanted: str, rule: Rule) -> Verdict:
                 continue
             for demand in rule.demands(sessions, session, key, access.place):
                 compared += 1
-                if _behind(access, demand):
-                    return _fallen_behind(wanted, access, demand)
+                if _is_older(access, demand):
+                    return _stale_read(wanted, access, demand)
     if not compared:
         return inconclusive(
             wanted, "no read was required to observe anything, so nothing was tested"
@@ -149,7 +151,7 @@ def _judge(history: History, wanted: str, rule: Rule) -> Verdict:
     )
 
 
-def _behind(access: Access, demand: Demand) -> bool:
+def _is_older(access: Access, demand: Requirement) -> bool:
     """Return whether a read returned an older version than the required one."""
     if access.version is demand.version:
         return False
@@ -170,7 +172,7 @@ _WHY = {
 """The reason why a read had to observe a version, for each guarantee."""
 
 
-def _fallen_behind(wanted: str, access: Access, demand: Demand) -> Verdict:
+def _stale_read(wanted: str, access: Access, demand: Requirement) -> Verdict:
     read, version = access.operation, demand.version
     proof = [*demand.because, version, read]
     proof += [access.version] if access.version is not None else []

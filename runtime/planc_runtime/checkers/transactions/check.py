@@ -11,18 +11,28 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.checkers.budget import Budget, OutOfBudget
-from planc_runtime.checkers.results import inconclusive, passed
-from planc_runtime.checkers.transactions.atomic import fractured
-from planc_runtime.checkers.transactions.cycles import Component, Cycle, cut_out, joined
+from planc_runtime.checkers.describe import plural, value_text
+from planc_runtime.checkers.transactions.cycles import (
+    Component,
+    Cycle,
+    build_components,
+    contract_cycle,
+)
 from planc_runtime.checkers.transactions.dependencies import Dependencies
 from planc_runtime.checkers.transactions.graph import Graph, Kind
 from planc_runtime.checkers.transactions.levels import LEVELS, Level
-from planc_runtime.checkers.transactions.origins import foreseen, take_out
+from planc_runtime.checkers.transactions.read_anomalies import future_reads, remove_aborted_writes
+from planc_runtime.checkers.transactions.read_atomic import find_fractured_read
 from planc_runtime.checkers.transactions.transaction import transactions
-from planc_runtime.checkers.transactions.undecided import unordered
+from planc_runtime.checkers.transactions.version_order import find_unorderable
 from planc_runtime.checkers.transactions.versions import collect
-from planc_runtime.checkers.transactions.violations import CYCLES, cyclic, direct, without_order
-from planc_runtime.checkers.words import plural, value_text
+from planc_runtime.checkers.transactions.violations import (
+    CYCLES,
+    cycle_violation,
+    direct_violation,
+    version_order_violation,
+)
+from planc_runtime.checkers.verdicts import inconclusive, passed
 from planc_runtime.history import History, Verdict
 
 if TYPE_CHECKING:
@@ -45,14 +55,14 @@ def isolated(
     keys, anomalies = collect(txns, options.get("initial"))
     uncommitted = "G1a" not in level.forbidden
     if uncommitted:
-        anomalies += foreseen(txns, keys)
-    anomalies += take_out(txns, keys, uncommitted=uncommitted)
+        anomalies += future_reads(txns, keys)
+    anomalies += remove_aborted_writes(txns, keys, uncommitted=uncommitted)
     aside = next((key for key in keys if key.changed_by), None)
     keys = [key for key in keys if not key.changed_by]
     found = Dependencies(txns, keys, updates="lost-update" in level.forbidden)
     forbidden = [a for a in (*anomalies, *found.anomalies) if a.name in level.forbidden]
     if forbidden:
-        return direct(level, txns, forbidden)
+        return direct_violation(level, txns, forbidden)
     for order in (None, *level.extra):
         if order is Kind.SESSION:
             found.add_sessions()
@@ -60,20 +70,22 @@ def isolated(
             found.add_real_time()
         cycle = _worst(found.graph, level, order)
         if cycle is not None:
-            return cyclic(level, txns, found, order, *cycle)
+            return cycle_violation(level, txns, found, order, *cycle)
     if "fractured-read" in level.forbidden and "G-single" not in level.forbidden:
-        torn = fractured(found)
+        torn = find_fractured_read(found)
         if torn is not None:
-            return cyclic(level, txns, found, None, "G-single", torn)
+            return cycle_violation(level, txns, found, None, "G-single", torn)
     if "no-version-order" in level.forbidden:
         try:
-            some = unordered(txns, found, level.extra, snapshots=level.snapshots, budget=budget)
+            some = find_unorderable(
+                txns, found, level.extra, snapshots=level.snapshots, budget=budget
+            )
         except OutOfBudget as gave_up:
             return inconclusive(
                 level.name, f"the version order of some writes is undecided: {gave_up}"
             )
         if some is not None:
-            return without_order(level, some, budget)
+            return version_order_violation(level, some, budget)
     if aside is not None:
         what = f"{aside.changed_by!r} changes {value_text(aside.name)}"
         reason = f"{what}: only reads, writes and appends can be checked"
@@ -123,7 +135,7 @@ def _worst(graph: Graph, level: Level, order: Kind | None) -> tuple[str, Cycle] 
     nodes = graph.components(without=_beyond(level))
     if not nodes:
         return None
-    found = cut_out(graph, nodes)
+    found = build_components(graph, nodes)
     extra = () if order is None else tuple(k for k in level.extra if k <= order)
     for name in CYCLES:
         if name not in level.forbidden or name == "fractured-read":
@@ -131,7 +143,7 @@ def _worst(graph: Graph, level: Level, order: Kind | None) -> tuple[str, Cycle] 
         for component in found:
             cycle = _cycle(component, name, extra)
             if cycle is not None:
-                return name, joined(cycle, graph.size)
+                return name, contract_cycle(cycle, graph.size)
     return None
 
 

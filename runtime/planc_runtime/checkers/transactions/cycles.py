@@ -48,15 +48,15 @@ class Component:
         self._effort = _EFFORT
         for nodes in self._inner({through, *back}):
             inside = set(nodes)
-            ways = [e for n in nodes for e in self.leaving[n] if e.kind is through]
+            starts = [e for n in nodes for e in self.leaving[n] if e.kind is through]
             # Transactions are numbered by invocation, so an edge far backwards likely closes a
             # cycle.
-            ways.sort(key=lambda edge: min(edge.target, self.size) - edge.source)
+            starts.sort(key=lambda edge: min(edge.target, self.size) - edge.source)
             best: Cycle | None = None
-            for way in islice((w for w in ways if w.target in inside), _TRIES):
-                path = self._path(way.target, way.source, back, inside)
+            for first in islice((w for w in starts if w.target in inside), _TRIES):
+                path = self._path(first.target, first.source, back, inside)
                 if path is not None and (best is None or len(path) + 1 < len(best)):
-                    best = [way, *path]
+                    best = [first, *path]
                 if (best is not None and len(best) == 2) or self._effort <= 0:
                     break
             if best is not None:
@@ -142,7 +142,7 @@ class Component:
                     yield Edge(edge.source, onward.target, Kind.RW, edge.key)
 
 
-def cut_out(graph: Graph, nodes: Sequence[Collection[int]]) -> list[Component]:
+def build_components(graph: Graph, nodes: Sequence[Collection[int]]) -> list[Component]:
     """Build a Component, with its internal edges, for each set of nodes."""
     where = {node: number for number, inside in enumerate(nodes) for node in inside}
     found = [Component(graph.size, sorted(each), {node: [] for node in each}) for each in nodes]
@@ -154,13 +154,13 @@ def cut_out(graph: Graph, nodes: Sequence[Collection[int]]) -> list[Component]:
     return found
 
 
-def joined(cycle: Sequence[Edge], size: int) -> Cycle:
+def contract_cycle(cycle: Sequence[Edge], size: int) -> Cycle:
     """Contract the waypoints of a cycle, so that only transactions remain."""
     start = next(place for place, edge in enumerate(cycle) if edge.source < size)
-    return joined_path((*cycle[start:], *cycle[:start]), size)
+    return contract_path((*cycle[start:], *cycle[:start]), size)
 
 
-def joined_path(path: Sequence[Edge], size: int) -> Cycle:
+def contract_path(path: Sequence[Edge], size: int) -> Cycle:
     """Contract the waypoints of a path between transactions."""
     found: Cycle = []
     for edge in path:

@@ -10,9 +10,9 @@ from collections.abc import Hashable, Sequence
 from copy import copy
 from itertools import accumulate
 
-from planc_runtime.checkers.order import completion, invocation
+from planc_runtime.checkers.realtime_order import completion, invocation
 from planc_runtime.checkers.transactions.graph import Graph, Kind
-from planc_runtime.checkers.transactions.origins import is_, strange
+from planc_runtime.checkers.transactions.read_anomalies import corrupt_reads, format_version
 from planc_runtime.checkers.transactions.transaction import Transaction
 from planc_runtime.checkers.transactions.versions import Anomaly, Key, successions
 
@@ -44,7 +44,7 @@ class Dependencies:
         self._readers: dict[tuple[int, Hashable], list[int]] = defaultdict(list)
         """The readers by key and value, built lazily."""
         for number, key in enumerate(keys):
-            self.anomalies += strange(key)
+            self.anomalies += corrupt_reads(key)
             self._lost_updates(key)
             self._add_key(number, key)
 
@@ -56,7 +56,7 @@ class Dependencies:
         """
         happened = list(self._committed)
         for key in self.keys:
-            for _, seen in key.telling():
+            for _, seen in key.covering_reads():
                 for value in seen:
                     writer = key.sole_writer(value)
                     if writer >= 0 and not self._txns[writer].aborted:
@@ -75,7 +75,9 @@ class Dependencies:
             known = key.sole_writer(version) >= 0 or (version is None and not key.deleted)
             other = replaced.setdefault(version, number) if known else number
             if other != number:
-                sentence = f"two transactions read {is_(key, version)} and both overwrote it"
+                sentence = (
+                    f"two transactions read {format_version(key, version)} and both overwrote it"
+                )
                 found_lost = Anomaly("lost-update", sentence, (other, number), str(key.name))
                 self.anomalies.append(found_lost)
 
@@ -89,7 +91,9 @@ class Dependencies:
             if writer < 0 or not self.happened[writer] or writer == reader:
                 continue
             if version in key.overwritten:
-                sentence = f"{is_(key, version)} was read, but it is an intermediate value"
+                sentence = (
+                    f"{format_version(key, version)} was read, but it is an intermediate value"
+                )
                 self.anomalies.append(Anomaly("G1b", sentence, (writer, reader)))
             add(writer, reader, Kind.WR, number)
         for earlier, values in successions(key, self.happened):

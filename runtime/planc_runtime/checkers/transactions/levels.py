@@ -66,7 +66,7 @@ ALSO_KNOWN_AS = {
 }
 
 
-def broken_by(anomaly: str, order: Kind | None, at: Level | None = None) -> list[str]:
+def violated_levels(anomaly: str, order: Kind | None, at: Level | None = None) -> list[str]:
     """Return the levels that an anomaly violates, given the additional edge kind that it needs.
 
     A no-version-order anomaly violates only the level `at` which it was found and stronger ones.

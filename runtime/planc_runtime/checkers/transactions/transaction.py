@@ -13,8 +13,8 @@ from collections.abc import Hashable
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
-from planc_runtime.checkers.order import changed_nothing
-from planc_runtime.checkers.values import canonical
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.realtime_order import changed_nothing
 from planc_runtime.history import History, Operation, Outcome
 
 _READS = frozenset({"r", "read", "get", "final_read"})

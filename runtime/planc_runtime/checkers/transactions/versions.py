@@ -12,9 +12,9 @@ from collections.abc import Collection, Hashable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.describe import value_text
 from planc_runtime.checkers.transactions.transaction import OTHER, Step, Transaction
-from planc_runtime.checkers.values import canonical
-from planc_runtime.checkers.words import value_text
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,7 +81,7 @@ class Key:
             return canonical(found[-1]) if found else None
         return canonical(found)
 
-    def telling(self) -> Iterator[tuple[int, tuple[Hashable, ...]]]:
+    def covering_reads(self) -> Iterator[tuple[int, tuple[Hashable, ...]]]:
         """Yield reads that together show all observed values, skipping prefixes of the longest
         read.
         """
@@ -143,8 +143,8 @@ def collect(txns: Sequence[Transaction], initial: Any = None) -> tuple[list[Key]
                 continue
             if step.f != "r":
                 _write(key, number, step, before)
-            elif trouble := _read_again(key, number, step, before):
-                anomalies.append(Anomaly("internal", trouble, [number]))
+            elif problem := _read_again(key, number, step, before):
+                anomalies.append(Anomaly("internal", problem, [number]))
             before.append(step)
     for key in keys.values():
         for value, number in key.foreseen:

@@ -5,19 +5,23 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from planc_runtime.checkers.budget import Budget
-from planc_runtime.checkers.evidence import Dependency
-from planc_runtime.checkers.results import violated
+from planc_runtime.checkers.counterexample import Dependency
+from planc_runtime.checkers.describe import describe, plural, value_text
 from planc_runtime.checkers.transactions.cycles import Edge
 from planc_runtime.checkers.transactions.dependencies import Dependencies
-from planc_runtime.checkers.transactions.excerpt import Excerpt
-from planc_runtime.checkers.transactions.explain import also_known_as, because, special_case
+from planc_runtime.checkers.transactions.explain_dependency import (
+    also_known_as,
+    explain_edge,
+    special_case,
+)
+from planc_runtime.checkers.transactions.explain_order import OrderExplanation
 from planc_runtime.checkers.transactions.graph import Kind
-from planc_runtime.checkers.transactions.levels import ALSO_KNOWN_AS, Level, broken_by
-from planc_runtime.checkers.transactions.nowhere import Told
-from planc_runtime.checkers.transactions.smallest import smallest
+from planc_runtime.checkers.transactions.levels import ALSO_KNOWN_AS, Level, violated_levels
+from planc_runtime.checkers.transactions.minimize import minimize
+from planc_runtime.checkers.transactions.subhistory import Subhistory
 from planc_runtime.checkers.transactions.transaction import Transaction
 from planc_runtime.checkers.transactions.versions import Anomaly, Key
-from planc_runtime.checkers.words import describe, plural, value_text
+from planc_runtime.checkers.verdicts import violated
 from planc_runtime.history import Operation, Verdict
 
 CYCLES = {
@@ -30,7 +34,9 @@ CYCLES = {
 """The description of each kind of cycle, most severe first."""
 
 
-def direct(level: Level, txns: Sequence[Transaction], anomalies: Sequence[Anomaly]) -> Verdict:
+def direct_violation(
+    level: Level, txns: Sequence[Transaction], anomalies: Sequence[Anomaly]
+) -> Verdict:
     worst = anomalies[0]
     names = sorted({anomaly.name for anomaly in anomalies})
     operations = [txns[number].operation for number in worst.transactions]
@@ -40,7 +46,7 @@ def direct(level: Level, txns: Sequence[Transaction], anomalies: Sequence[Anomal
     return violated(
         level.name, measured, operations, cycle=cycle,
         culprits=() if cycle else {operations[-1].index},
-        anomaly=worst.name, anomalies=names, also=also, rules_out=broken_by(worst.name, None),
+        anomaly=worst.name, anomalies=names, also=also, rules_out=violated_levels(worst.name, None),
     )  # fmt: skip
 
 
@@ -54,7 +60,7 @@ def _both_first(operations: Sequence[Operation], lost: Anomaly) -> list[Dependen
     ]
 
 
-def cyclic(
+def cycle_violation(
     level: Level,
     txns: Sequence[Transaction],
     found: Dependencies,
@@ -64,7 +70,7 @@ def cyclic(
 ) -> Verdict:
     numbers = [edge.source for edge in cycle]
     label = {number: f"T{place}" for place, number in enumerate(numbers, start=1)}
-    why = [because(edge, found.keys) for edge in cycle]
+    why = [explain_edge(edge, found.keys) for edge in cycle]
     lines = [f"{label[n]}: {describe(txns[n].operation)}" for n in numbers]
     lines += [
         f"{label[edge.source]} comes before {label[edge.target]}: {reason}"
@@ -78,11 +84,11 @@ def cyclic(
         level.name, measured, [txns[number].operation for number in numbers], lines,
         cycle=list(_arrows(cycle, txns, found.keys, why)),
         anomaly=full, anomalies=[full], also=also,
-        rules_out=broken_by("fractured-read" if also == "fractured read" else name, order),
+        rules_out=violated_levels("fractured-read" if also == "fractured read" else name, order),
     )  # fmt: skip
 
 
-def without_order(level: Level, excerpt: Excerpt, budget: Budget) -> Verdict:
+def version_order_violation(level: Level, excerpt: Subhistory, budget: Budget) -> Verdict:
     """Return the verdict for transactions that no version order explains."""
     orders: tuple[Kind, ...] = level.extra
     for fewer in range(len(level.extra)):
@@ -90,22 +96,22 @@ def without_order(level: Level, excerpt: Excerpt, budget: Budget) -> Verdict:
         if excerpt.refuted(weaker, snapshots=level.snapshots, budget=budget) is not None:
             orders = weaker
             break
-    excerpt = smallest(excerpt, orders, snapshots=level.snapshots, budget=budget)
+    excerpt = minimize(excerpt, orders, snapshots=level.snapshots, budget=budget)
     found = excerpt.dependencies(orders)
     why = excerpt.refuted(orders, snapshots=level.snapshots, budget=budget, reasons=True)
     assert why is not None
-    told = Told(found, excerpt.txns, why)
+    explanation = OrderExplanation(found, excerpt.txns, why)
     order = orders[-1] if orders else None
     full = "no-version-order" if order is None else f"no-version-order-{order.name.lower()}"
-    about = value_text(found.keys[told.about].name)
-    also = also_known_as(told.cycle)
+    about = value_text(found.keys[explanation.about].name)
+    also = also_known_as(explanation.cycle)
     titled = f"{full} ({also})" if also else full
     measured = f"{titled}: no order of the writes to {about} explains what was read"
-    cycle = _arrows(told.cycle, excerpt.txns, found.keys, told.reasons())
+    cycle = _arrows(explanation.cycle, excerpt.txns, found.keys, explanation.reasons())
     return violated(
-        level.name, measured, [txn.operation for txn in excerpt.txns], told.lines(),
+        level.name, measured, [txn.operation for txn in excerpt.txns], explanation.lines(),
         cycle=list(cycle), anomaly=full, anomalies=[full], also=also,
-        rules_out=broken_by("no-version-order", order, level),
+        rules_out=violated_levels("no-version-order", order, level),
     )  # fmt: skip
 
 

@@ -7,7 +7,7 @@ from collections.abc import Hashable, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
-from planc_runtime.checkers.values import canonical
+from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.controls.boundary import Origin, Request
 from planc_runtime.controls.run import ControlledNode, Run
 from planc_runtime.faults.active import ActiveFault

@@ -6,12 +6,12 @@ from collections import Counter
 from collections.abc import Hashable
 from dataclasses import replace
 
-from planc_runtime.checkers.values import canonical
+from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.controls.boundary import Request
 from planc_runtime.controls.defects.base import Defect, elements, succeeded
 from planc_runtime.controls.defects.transactions import drop_write_steps, has_write_steps
 from planc_runtime.controls.run import Run
-from planc_runtime.history.absent import NOT_THERE
+from planc_runtime.history.http_not_found import NOT_FOUND
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_vocabulary.controls.settings import ControlSettings
@@ -58,7 +58,7 @@ class StaleReads(Defect):
     async def alter(self, request: Request) -> Reply:
         start = self.now()
         reply = await request.send()
-        if reply.outcome is not Outcome.OK and reply.error not in NOT_THERE:
+        if reply.outcome is not Outcome.OK and reply.error not in NOT_FOUND:
             return reply
         old = self._cache.setdefault((request.name, canonical(request.args)), reply)
         changed = canonical(old.value) != canonical(reply.value)

@@ -7,7 +7,7 @@ import math
 from collections.abc import Collection, Hashable, Sequence
 from itertools import permutations
 
-from planc_runtime.checkers.values import canonical
+from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.controls.boundary import Request
 from planc_runtime.controls.defects.base import Defect, Effect, elements, succeeded
 from planc_runtime.controls.defects.snapshots import Snapshots

@@ -7,7 +7,7 @@ from collections.abc import Hashable, Sequence
 from dataclasses import replace
 from typing import Any
 
-from planc_runtime.checkers.values import canonical
+from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.controls.boundary import Request
 from planc_runtime.controls.defects.base import Defect
 from planc_runtime.controls.run import Run

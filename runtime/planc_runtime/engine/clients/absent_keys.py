@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.checkers.order import changed_nothing
-from planc_runtime.checkers.values import canonical
-from planc_runtime.history.absent import NOT_THERE
-from planc_runtime.history.judged import judged_operation
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.realtime_order import changed_nothing
+from planc_runtime.history.http_not_found import NOT_FOUND
+from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.entities import Client
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 def is_not_found(client: Client, name: str, reply: Reply) -> bool:
     """Return whether a reply is a 404 or 410 response to a read."""
-    not_found = reply.outcome is Outcome.FAIL and reply.error in NOT_THERE
+    not_found = reply.outcome is Outcome.FAIL and reply.error in NOT_FOUND
     return not_found and client.operations[name].meaning.verb == "read"
 
 
@@ -75,7 +75,7 @@ class AbsentKeys:
         changes = [
             change
             for called in self._stage.called.values()
-            for change in map(judged_operation, called.history)
+            for change in map(normalize_operation, called.history)
             if canonical(change.key) == key
             and change.f != "read"
             and change.outcome is not Outcome.FAIL

@@ -21,7 +21,7 @@ from planc_runtime.engine.nodes.templates import (
 )
 from planc_runtime.engine.usercode.dispatcher import TESTER
 from planc_runtime.errors import CannotRun
-from planc_runtime.history.absent import can_be_absent
+from planc_runtime.history.http_not_found import can_be_absent
 from planc_runtime.plan.builtin_functions import uses_tls
 from planc_runtime.plan.compiled_expr import compile_expr, compile_unguarded
 from planc_runtime.plan.compound_expr import Text

@@ -17,7 +17,7 @@ from planc_runtime.engine.loads.load_worker import LoadWorker
 from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.startup.cluster_launcher import first_error
 from planc_runtime.errors import CannotRun, PlancError
-from planc_runtime.history.columns import Columns
+from planc_runtime.history.columnar_buffer import Columns
 from planc_runtime.history.history import History
 from planc_runtime.linux.forked_worker import Channel, forked
 from planc_runtime.workloads.client import Load

@@ -16,7 +16,7 @@ from dataclasses import dataclass, field
 from itertools import takewhile
 from typing import TYPE_CHECKING
 
-from planc_runtime.checkers.measures import Scraped
+from planc_runtime.checkers.measures import ScrapedMetric
 from planc_runtime.clients.bodies import fields_of
 from planc_runtime.engine.monitor.observer import Bell
 from planc_runtime.engine.monitor.prometheus import (
@@ -131,13 +131,13 @@ class MetricsScraper:
 
     def scraped(
         self, nodes: Iterable[ClusterNode], name: str, labels: Mapping[str, str]
-    ) -> dict[str, Scraped]:
+    ) -> dict[str, ScrapedMetric]:
         """Return the series of a metric for each node. Raises Missing if no node exposed it.
 
         A metric that has a label with other values only has counted nothing for this value yet.
         A label that no series has at all is probably misspelt, so that raises Missing as well.
         """
-        found: dict[str, Scraped] = {}
+        found: dict[str, ScrapedMetric] = {}
         reasons: list[str] = []
         shown = False
         texts: list[str] = []
@@ -251,7 +251,7 @@ def _check_labels(pages: list[str], name: str, labels: Mapping[str, str]) -> Non
     raise Missing(f"no series of {name} has a label {unknown}; {fix}")
 
 
-def _scraped(readings: list[Reading], values: list[dict[Labels, float]]) -> Scraped:
+def _scraped(readings: list[Reading], values: list[dict[Labels, float]]) -> ScrapedMetric:
     """Align the samples of each label set with the times of the scrapes."""
     moments: list[float] = []
     behind_gap: set[int] = set()
@@ -268,4 +268,4 @@ def _scraped(readings: list[Reading], values: list[dict[Labels, float]]) -> Scra
     rows = [[shown.get(key) for shown in values] for key in keys]
     starts = [reading.incarnation for reading in readings if reading.page is not None]
     restarted = {at for at in range(1, len(starts)) if starts[at] != starts[at - 1]}
-    return Scraped(moments, rows, frozenset(behind_gap), frozenset(restarted))
+    return ScrapedMetric(moments, rows, frozenset(behind_gap), frozenset(restarted))

@@ -7,7 +7,7 @@ import re
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from planc_runtime.checkers.exceptions import Raised, raised_in
+from planc_runtime.checkers.logged_exceptions import LoggedException, exceptions_in
 from planc_runtime.clients.ways_out import way_out
 from planc_runtime.engine.nodes.http_requests import describe_request, quoted
 from planc_runtime.engine.nodes.log_tail import last_lines
@@ -109,10 +109,10 @@ def _describe_exit(status: int) -> str:
     return f"signal {-status}" if status < 0 else f"exit status {status}"
 
 
-def _fatal_exception(node: ClusterNode, stage: Stage) -> Raised | None:
+def _fatal_exception(node: ClusterNode, stage: Stage) -> LoggedException | None:
     """Return the exception at the end of a node's log, with its location in user code."""
     lines = [line for line in last_lines(node.placement.log, _OF_A_STACK) if line.strip()]
-    found = list(raised_in(lines, stage.root))
+    found = list(exceptions_in(lines, stage.root))
     return found[-1] if found and found[-1].said == lines[-1] else None
 
 

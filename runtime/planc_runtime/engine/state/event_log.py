@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import IO, Any
 
 from planc_runtime.engine.scenario_folder import writing
-from planc_runtime.history.jsonl import HALVES
+from planc_runtime.history.jsonl import SURROGATE_ERRORS
 from planc_runtime.plan.value_text import as_text
 from planc_vocabulary.formats import EVENTS
 
@@ -28,7 +28,7 @@ class EventLog:
         with writing(path):
             # Line buffering preserves the last events if the run is killed.
             self._file: IO[str] = path.open(
-                "w", encoding="utf-8", errors=HALVES, newline="\n", buffering=1
+                "w", encoding="utf-8", errors=SURROGATE_ERRORS, newline="\n", buffering=1
             )
 
     def add(self, kind: str, **fields: Any) -> None:

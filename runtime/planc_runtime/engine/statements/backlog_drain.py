@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from planc_runtime.engine.statements.run_block import Block
-from planc_runtime.history.absent import with_absences
+from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.operation import Operation
 from planc_runtime.plan.entities import Workload
 

@@ -13,16 +13,7 @@ from math import inf
 from typing import TYPE_CHECKING
 
 from planc_runtime.checkers.measures import Measurement, counted, measure_part, sampled, show
-from planc_runtime.checkers.measures.blocks import (
-    HIGHER_IS_BETTER,
-    IN_BLOCKS,
-    Part,
-    intervals,
-    least_operations,
-    values,
-)
-from planc_runtime.checkers.measures.bounds import Bounds
-from planc_runtime.checkers.measures.compare import (
+from planc_runtime.checkers.measures.baseline_comparison import (
     Answer,
     Ratio,
     block_length,
@@ -31,11 +22,23 @@ from planc_runtime.checkers.measures.compare import (
     times,
     widened,
 )
-from planc_runtime.checkers.measures.samples import DOUBTFUL_REFUSALS, without_doubtful_refusals
+from planc_runtime.checkers.measures.bounds import Bounds
+from planc_runtime.checkers.measures.sample_selection import (
+    DOUBTFUL_REFUSALS,
+    without_doubtful_refusals,
+)
+from planc_runtime.checkers.measures.time_blocks import (
+    HIGHER_IS_BETTER,
+    IN_BLOCKS,
+    Part,
+    intervals,
+    least_operations,
+    values,
+)
 from planc_runtime.engine.verdicts.baseline_store import BaselineStore, Runs
 from planc_runtime.engine.verdicts.load_timeline import no_mark, timeline_of
 from planc_runtime.engine.verdicts.overload_correction import OverloadCorrection
-from planc_runtime.history.absent import with_absences
+from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import NO_RESPONSE, Intervals, Timeline, Window, WindowKind

@@ -7,7 +7,7 @@ from collections.abc import AsyncIterator, Callable, Hashable
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from planc_runtime.checkers.values import canonical
+from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.verdicts.final_reads import read_again
 from planc_runtime.history.verdict import Result, Verdict
 

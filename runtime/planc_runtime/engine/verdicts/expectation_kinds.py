@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from planc_runtime.errors import StepFailed
-from planc_runtime.history.judged import judged_operation
+from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern
 from planc_runtime.plan.call_conditions import CallCondition
@@ -82,7 +82,7 @@ def compares_data(expectation: Any, calls: Sequence[Operation]) -> bool:
     """
     match expectation:
         case CallCondition(has=Binary(symbol="==") as has) if any(map(_is_value, has.parts())):
-            sent = map(judged_operation, calls)
+            sent = map(normalize_operation, calls)
             return bool(calls) and all(o.f == "read" and o.value is not None for o in sent)
         case Binary(symbol="=="):
             return any(map(_is_data, expectation.parts()))

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from planc_runtime.checkers.durability_evidence import Evidence, Fault
 from planc_runtime.checkers.fencing import is_accepted
-from planc_runtime.checkers.spans import Evidence, Fault
 from planc_runtime.faults.active import HEALED_BY_START
 from planc_runtime.history.history import History
-from planc_runtime.history.judged import judged_form
+from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.operation import READS
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
@@ -48,7 +48,7 @@ def durable_across(
     """Return a verdict on durability if data from before each fault was read after it."""
     if verdict.result is not Result.PASSED or not faults:
         return verdict
-    evidence = Evidence(map(judged_form, histories))
+    evidence = Evidence(map(normalize_history, histories))
     if unspanned := evidence.unspanned(faults):
         return _inconclusive(verdict, _not_read_back(unspanned[0], evidence))
     if early := evidence.premature(faults):
@@ -60,7 +60,7 @@ def durable_across(
 def lacks_survivors(history: History, faults: Sequence[Fault]) -> bool:
     """Return whether some restart is not followed by a read of data from before it."""
     restarts = _restarts(faults)
-    return bool(restarts) and bool(Evidence([judged_form(history)]).unspanned(restarts))
+    return bool(restarts) and bool(Evidence([normalize_history(history)]).unspanned(restarts))
 
 
 def holds_across(prop: str, verdict: Verdict, history: History, faults: Sequence[Fault]) -> Verdict:
@@ -72,7 +72,7 @@ def holds_across(prop: str, verdict: Verdict, history: History, faults: Sequence
     if verdict.result is not Result.PASSED or not restarts:
         return verdict
     if prop in _OF_DATA:
-        evidence = Evidence([judged_form(history)])
+        evidence = Evidence([normalize_history(history)])
         threats = [fault for fault in restarts if evidence.threatens(fault)]
         tested = {fault.line for fault in threats if evidence.spans(fault, healed=False)}
         untested = [fault for fault in threats if fault.line not in tested]
@@ -82,7 +82,7 @@ def holds_across(prop: str, verdict: Verdict, history: History, faults: Sequence
     if noun := _OF_SEQUENCES.get(prop):
         issued = [
             o.invoked
-            for o in judged_form(history)
+            for o in normalize_history(history)
             if is_accepted(o) and o.value is not None and o.f not in READS
             if prop != "fenced" or o.f == "acquire"
         ]

@@ -12,10 +12,10 @@ from collections.abc import Collection, Hashable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.counter_bounds import COUNTS
 from planc_runtime.checkers.final_reads import NO_NEW_KEYS
-from planc_runtime.checkers.order import changed_nothing
-from planc_runtime.checkers.tally import COUNTS
-from planc_runtime.checkers.values import canonical
+from planc_runtime.checkers.realtime_order import changed_nothing
 from planc_runtime.clients.connect import connect
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.engine.clients.absent_keys import is_not_found
@@ -28,9 +28,9 @@ from planc_runtime.engine.loads.reserved_keys import (
     operation_of,
     reader_of,
 )
-from planc_runtime.history.absent import NOT_THERE
 from planc_runtime.history.history import History
-from planc_runtime.history.judged import judged_operation
+from planc_runtime.history.http_not_found import NOT_FOUND
+from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation as Recorded
 from planc_runtime.interfaces.client import Connection
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -235,7 +235,9 @@ def _of_calls_alone(stage: Stage) -> Iterator[tuple[_Reader, list[_Arguments]]]:
     """In a scenario without a load, yield a reader for each client and the keys that it changed."""
     for cluster, called in () if stage.workloads else stage.called.items():
         written: dict[Client, dict[Hashable, _Arguments]] = {}
-        for call, client in zip(map(judged_operation, called.history), called.clients, strict=True):
+        for call, client in zip(
+            map(normalize_operation, called.history), called.clients, strict=True
+        ):
             if call.f in _VERIFIABLE and _keyed_read(client):
                 written.setdefault(client, {})[canonical(call.key)] = (call.key,)
         for client, keys in written.items():
@@ -299,7 +301,7 @@ async def read_called(stage: Stage) -> list[History]:
     found = []
     for cluster, called in list(stage.called.items()):
         loads = [each for each in _driven(stage) if each.on.name == cluster]
-        calls = [judged_operation(each) for each in called.history]
+        calls = [normalize_operation(each) for each in called.history]
         others = {
             canonical(key) for each in loads for args in _written(each, stage) for key in args
         }
@@ -344,7 +346,7 @@ async def read_called(stage: Stage) -> list[History]:
                 )
                 await reader.read([(write.key,)], patience=deadline - stage.world.now())
                 # A 404 shows a loss only if the read can find a key at all, which the probe tests.
-                unproven = history.operations[-1].error in NOT_THERE and reader.client not in probed
+                unproven = history.operations[-1].error in NOT_FOUND and reader.client not in probed
                 if unproven:
                     probed.add(reader.client)
                     await reader.probe(_SILENCE)

@@ -6,9 +6,9 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from planc_runtime.checkers import NEED_FINAL_READS, NEED_FINAL_READS_OF_EACH_NODE
-from planc_runtime.checkers.spans import Evidence, Fault
-from planc_runtime.checkers.values import canonical
-from planc_runtime.checkers.windowed import windowed
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.durability_evidence import Evidence, Fault
+from planc_runtime.checkers.windowed_history import windowed
 from planc_runtime.engine.loads.reserved_keys import keeps_evidence
 from planc_runtime.engine.usercode.loader import load_reference
 from planc_runtime.engine.verdicts.combinators import OPPOSITE, worst
@@ -32,7 +32,7 @@ from planc_runtime.engine.verdicts.queue_drain import drain
 from planc_runtime.engine.verdicts.run_checker import run_checker
 from planc_runtime.engine.verdicts.window_checks import unless_silent
 from planc_runtime.history.history import History
-from planc_runtime.history.judged import judged_form, judged_operation
+from planc_runtime.history.normalize import normalize_history, normalize_operation
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
@@ -129,7 +129,7 @@ def _may_be_leased(wanted: HistoryIs) -> bool:
 
 
 def _is_unnamed(operation: Operation, verb: str, arguments: int) -> bool:
-    judged = judged_operation(operation)
+    judged = normalize_operation(operation)
     return judged.f == verb and len(judged.args) == arguments
 
 
@@ -220,7 +220,7 @@ def _durable_in_each_cluster(verdict: Verdict, histories: list[History], stage: 
             for fault in _faults(stage)
             if fault.restarts and fault.start > began and nodes.issuperset(fault.targets)
         ]
-        if Evidence(map(judged_form, own)).changes:
+        if Evidence(map(normalize_history, own)).changes:
             verdict = durable_across(verdict, own, restarts)
     return verdict
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 from planc_runtime.clients.bodies import TRUNCATED
-from planc_runtime.history.absent import NOT_THERE
+from planc_runtime.history.http_not_found import NOT_FOUND
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.verdict import Concern
 from planc_runtime.plan.entities import Workload
@@ -50,7 +50,7 @@ def status_remarks(workload: Workload, operations: Sequence[Operation]) -> Itera
         got = f"{count:,} `{name}` of {workload.name} got {error}"
         if error == "202" and "202" not in workload.client.unknown_on:
             yield f"{got} and count as unknown; add `ok on 202` if that acknowledges them"
-        elif error in NOT_THERE and verb == "read" and not _ever_ok(name, operations):
+        elif error in NOT_FOUND and verb == "read" and not _ever_ok(name, operations):
             yield f"{got} and none found a key; add `absent on {error}` if the URL is right"
 
 

@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from planc_runtime.history.history import History
-from planc_runtime.history.judged import judged_operation
+from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.entities import Client
@@ -56,7 +56,7 @@ def with_lease_hint(verdict: Verdict, history: History) -> Verdict:
     if verdict.result is not Result.FAILED:
         return verdict
     proof = set(verdict.data.get("operations", ()))
-    shown = (judged_operation(o) for o in history if o.index in proof)
+    shown = (normalize_operation(o) for o in history if o.index in proof)
     if any(o.f == "acquire" and len(o.args) < 3 for o in shown):
         return replace(verdict, evidence=[*verdict.evidence, _HINT])
     return verdict

@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.checkers.logs import Log, no_line_matches
-from planc_runtime.checkers.reached import was_reached
-from planc_runtime.history.arrivals import Noted, read_arrivals
+from planc_runtime.checkers.log_patterns import Log, no_line_matches
+from planc_runtime.checkers.reached_states import was_reached
+from planc_runtime.history.log_timestamps import LogSizes, read_arrivals
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals, Timeline, Window
 from planc_runtime.plan.expectations import NoLogLine, Reached
@@ -85,7 +85,7 @@ def _logs(nodes: Sequence[ClusterNode], stage: Stage) -> list[Log]:
         stage.arrivals.look(node)
     noted = read_arrivals(stage.folder / "arrivals.jsonl")
     return [
-        Log(node.name, node.placement.log, noted.get(node.placement.log.name, Noted()))
+        Log(node.name, node.placement.log, noted.get(node.placement.log.name, LogSizes()))
         for node in nodes
         # A spare that was never started has no log yet.
         if node.starts or node.placement.log.exists()

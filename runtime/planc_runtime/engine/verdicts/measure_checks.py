@@ -9,8 +9,8 @@ from math import inf, isinf
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.checkers.measures import Measurement, measure, of_metric, show
-from planc_runtime.checkers.measures.blocks import better_when
 from planc_runtime.checkers.measures.bounds import Bounds, decide, decide_within
+from planc_runtime.checkers.measures.time_blocks import better_when
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.verdicts.load_timeline import no_mark, shared_history, timeline_of
 from planc_runtime.engine.verdicts.overload_correction import (

@@ -6,8 +6,8 @@ import traceback
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.checkers import exceptions
-from planc_runtime.checkers.logs import Log
+from planc_runtime.checkers import logged_exceptions
+from planc_runtime.checkers.log_patterns import Log
 from planc_runtime.engine import replay_command
 from planc_runtime.engine.nodes.templates import plain, render_template
 from planc_runtime.engine.options import Options, Test
@@ -22,7 +22,7 @@ from planc_runtime.errors import (
     PlancError,
     StepFailed,
 )
-from planc_runtime.history.arrivals import Noted
+from planc_runtime.history.log_timestamps import LogSizes
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.interfaces.backend import HasRemarks, ReportsBreakage, ReportsUnsupported
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -226,8 +226,10 @@ def conclude(stage: Stage) -> None:
         summary.verdict, summary.because = ScenarioVerdict.PASSED, ""
     _mention_expected_exits(stage)
     if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
-        logs = [Log(node.name, node.placement.log, Noted()) for node in stage.patients()]
-        summary.because = "\n".join([summary.because, *exceptions.told(logs, stage.root)])
+        logs = [Log(node.name, node.placement.log, LogSizes()) for node in stage.patients()]
+        summary.because = "\n".join(
+            [summary.because, *logged_exceptions.summarize_exceptions(logs, stage.root)]
+        )
 
 
 def _refusal(trouble: NotSupported) -> str:

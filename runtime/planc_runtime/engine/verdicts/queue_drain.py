@@ -6,7 +6,7 @@ from collections.abc import Hashable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.checkers.messages import Channel, channels, handed_out
+from planc_runtime.checkers.message_channels import Channel, channels, delivered_messages
 from planc_runtime.clients.connect import connect
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.engine.clients.call_recording import complete_operation
@@ -14,7 +14,7 @@ from planc_runtime.engine.clients.factory import client_spec, served_by
 from planc_runtime.engine.loads.reserved_keys import operation_of
 from planc_runtime.engine.verdicts.convergence import CONVERGENCE, retries
 from planc_runtime.engine.verdicts.final_reads import endpoints_of
-from planc_runtime.history.judged import judged_form
+from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.operation import Operation as Recorded
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.entities import Client, Operation, Workload
@@ -59,7 +59,7 @@ async def drain(stage: Stage) -> None:
 
 def _queues(stage: Stage) -> list[tuple[Channel, _Consumer]]:
     found = []
-    for channel in channels(judged_form(stage.history)):
+    for channel in channels(normalize_history(stage.history)):
         put = next(iter(channel.puts.values()))[0]
         if put.f == "enqueue" and not channel.reads and (consumer := _consumer(put, stage)):
             found.append((channel, consumer))
@@ -104,7 +104,7 @@ async def _empty(
             operation = Recorded(-1, process, name, consumer.args, now(), now(), means=means)
             stage.history.begin(operation)
             complete_operation(operation, await connection.invoke(name, consumer.args), stage)
-            messages = handed_out(operation) if operation.outcome is Outcome.OK else []
+            messages = delivered_messages(operation) if operation.outcome is Outcome.OK else []
             if not messages:
                 return
             repeats = repeats + 1 if seen.issuperset(messages) else 0

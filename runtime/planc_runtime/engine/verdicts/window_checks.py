@@ -7,8 +7,8 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.verdicts.load_timeline import no_mark
-from planc_runtime.history.absent import with_absences
 from planc_runtime.history.history import History
+from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import NO_RESPONSE, Timeline, Window
 from planc_runtime.plan.builtin_functions import CountBy

@@ -13,9 +13,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from planc_runtime.checkers.linearizable import MODELS
-from planc_runtime.checkers.linearizable.passes import columns
-from planc_runtime.checkers.linearizable.passes.registers import by_columns, one_by_one
-from planc_runtime.checkers.linearizable.passes.verbs import Unfit
+from planc_runtime.checkers.linearizable.fastpath import register_columns
+from planc_runtime.checkers.linearizable.fastpath.opcodes import NotApplicable
+from planc_runtime.checkers.linearizable.fastpath.registers import in_python, with_numpy
 from planc_runtime.history import Operation, Outcome
 from support.histories import Shape, lawful, number_events
 
@@ -43,8 +43,8 @@ def test_columns_vouch_for_what_single_operations_vouch_for(
     rng = random.Random(seed)
     made = _drawn(rng, numbered)
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(columns, "BLOCK", block)
-        assert _told(by_columns, made) == _told(one_by_one, made)
+        patch.setattr(register_columns, "BLOCK", block)
+        assert _told(with_numpy, made) == _told(in_python, made)
 
 
 def _drawn(rng: random.Random, numbered: bool) -> list[Operation]:
@@ -97,6 +97,6 @@ def _spoil(rng: random.Random, operation: Operation) -> None:
 def _told(tell: Any, operations: list[Operation]) -> object:
     try:
         told = tell(operations)
-    except Unfit:
+    except NotApplicable:
         return "unfit"
     return told.counts, told.good, {operation.index for operation in told.rest}

@@ -11,10 +11,10 @@ from hypothesis import strategies as st
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.linearizable import MODELS, Model
-from planc_runtime.checkers.linearizable.answer import Answer, Orderable, Violation
 from planc_runtime.checkers.linearizable.call import Call
-from planc_runtime.checkers.linearizable.containers import Element
-from planc_runtime.checkers.linearizable.unique.methods import judge_quickly
+from planc_runtime.checkers.linearizable.container_models import Element
+from planc_runtime.checkers.linearizable.result import CheckResult, Linearizable, Violation
+from planc_runtime.checkers.linearizable.unique_values.dispatch import check_without_search
 from planc_runtime.history import Operation, Result, Verdict
 from support.histories import history, op, unknown
 from support.oracle import calls_of, can_be_ordered, scribbled_element, scribbled_reads
@@ -26,12 +26,12 @@ def judge(*operations: Operation) -> Verdict:
     return HISTORY_CHECKS["linearizable"](made, options={}, budget=Budget(0))
 
 
-def compared(model: Model, operations: Sequence[Operation]) -> Answer | None:
+def compared(model: Model, operations: Sequence[Operation]) -> CheckResult | None:
     """Return the answer, held against the oracle's; and so is the evidence."""
     calls: list[Call] = calls_of(model, operations)
-    answer = judge_quickly(model, calls)
+    answer = check_without_search(model, calls)
     if answer is not None:
-        assert isinstance(answer, Orderable) == can_be_ordered(model, calls)
+        assert isinstance(answer, Linearizable) == can_be_ordered(model, calls)
     if isinstance(answer, Violation):
         assert not can_be_ordered(model, answer.calls)
     return answer

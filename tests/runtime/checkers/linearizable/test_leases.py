@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.linearizable import MODELS
-from planc_runtime.checkers.linearizable.telling import nothing_told
+from planc_runtime.checkers.linearizable.vacuity import vacuity_reason
 from planc_runtime.history import Operation, Outcome, Result, Verdict
 from support.histories import brute_force, history, op
 
@@ -116,7 +116,7 @@ def test_the_verdict_is_that_of_trying_every_order(seed: int) -> None:
     made = _leased(random.Random(seed), broken=True)
     assume(any(o.outcome is Outcome.OK for o in made))
     assume(any(o.f == "renew" or len(o.args) == 3 for o in made))
-    lawful_still = Result.INCONCLUSIVE if nothing_told(history(*made), {}) else Result.PASSED
+    lawful_still = Result.INCONCLUSIVE if vacuity_reason(history(*made), {}) else Result.PASSED
     expected = lawful_still if brute_force(MODELS["lease"], made) else Result.FAILED
     assert judge(*made).result is expected
     if judge(*made, name="mutually-exclusive").result is Result.FAILED:

@@ -15,11 +15,11 @@ from planc_runtime.checkers.budget import OutOfBudget
 from planc_runtime.checkers.linearizable import MODELS
 from planc_runtime.checkers.linearizable import minimize as minimizing
 from planc_runtime.checkers.linearizable.call import Call
-from planc_runtime.checkers.linearizable.search import attempt, nearby
+from planc_runtime.checkers.linearizable.search import depth_first, local_refutation
 from planc_runtime.checkers.linearizable.search import search as searching
-from planc_runtime.checkers.linearizable.search.attempt import Attempt, Ways
-from planc_runtime.checkers.linearizable.search.nearby import RegisterInAnyState
-from planc_runtime.checkers.linearizable.search.prepared import Prepared
+from planc_runtime.checkers.linearizable.search.depth_first import CacheWidth, DepthFirstSearch
+from planc_runtime.checkers.linearizable.search.local_refutation import RegisterInAnyState
+from planc_runtime.checkers.linearizable.search.prepared_calls import PreparedCalls
 from planc_runtime.checkers.linearizable.search.search import search
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
 from support.histories import Shape, brute_force, history, lawful, op, unknown
@@ -39,9 +39,9 @@ def calls_of(operations: Any) -> list[Call]:
 @pytest.fixture
 def narrow(monkeypatch: pytest.MonkeyPatch) -> None:
     """Let the search forget, lose patience and look nearby after a handful of calls."""
-    monkeypatch.setattr(attempt, "_STRETCH", 4)
+    monkeypatch.setattr(depth_first, "_STRETCH", 4)
     monkeypatch.setattr(searching, "_PATIENCE", 3)
-    monkeypatch.setattr(nearby, "_LENGTHS", (1, 2, 4, 8))
+    monkeypatch.setattr(local_refutation, "_LENGTHS", (1, 2, 4, 8))
     monkeypatch.setattr(minimizing, "_LONG", 8)
 
 
@@ -70,7 +70,7 @@ def busy(rng: random.Random, operations: int) -> History:
 def test_what_is_forgotten_and_shown_nearby_never_changes_the_answer(seed: int) -> None:
     rng = random.Random(seed)
     calls = calls_of(busy(rng, rng.randrange(10, 50)))
-    in_full = Attempt(Prepared(REGISTER, calls), Budget(), Ways.ALL).run()
+    in_full = DepthFirstSearch(PreparedCalls(REGISTER, calls), Budget(), CacheWidth.ALL).run()
     assert (search(REGISTER, calls, Budget()) is None) == in_full
 
 
@@ -106,8 +106,10 @@ def _as_shown(operation: Operation, since: float, last: float) -> Operation:
     return replace(operation, outcome=Outcome.UNKNOWN) if begins_before else operation
 
 
-@pytest.mark.parametrize("ways", [Ways.SOME, Ways.ALL])
-def test_of_two_ways_to_a_configuration_the_one_that_used_less_is_tried_as_well(ways: Ways) -> None:
+@pytest.mark.parametrize("ways", [CacheWidth.SOME, CacheWidth.ALL])
+def test_of_two_ways_to_a_configuration_the_one_that_used_less_is_tried_as_well(
+    ways: CacheWidth,
+) -> None:
     """Going round over 1 back to 2 uses two unknown calls that are needed later."""
     made = history(
         unknown(50, "write", "x", 2, at=0),
@@ -117,7 +119,7 @@ def test_of_two_ways_to_a_configuration_the_one_that_used_less_is_tried_as_well(
         op(2, "cas", "x", 2, 2, at=(2, 3.5), value=True),
     )
     assert brute_force(REGISTER, made)
-    assert Attempt(Prepared(REGISTER, calls_of(made)), Budget(), ways).run()
+    assert DepthFirstSearch(PreparedCalls(REGISTER, calls_of(made)), Budget(), ways).run()
 
 
 def long_register(rng: random.Random, operations: int) -> History:
@@ -130,13 +132,15 @@ def long_register(rng: random.Random, operations: int) -> History:
 def test_a_long_register_of_few_values_needs_no_more_budget_than_a_short_one(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(attempt, "_STRETCH", 50)
+    monkeypatch.setattr(depth_first, "_STRETCH", 50)
     made = long_register(random.Random(3), 6_000)
     budget = Budget(1_000)
     verdict = judge(made, budget)
     assert verdict.result is Result.PASSED
     with pytest.raises(OutOfBudget):
-        Attempt(Prepared(REGISTER, calls_of(made)), Budget(1_000), Ways.SOME).run()
+        DepthFirstSearch(
+            PreparedCalls(REGISTER, calls_of(made)), Budget(1_000), CacheWidth.SOME
+        ).run()
 
 
 def test_a_late_violation_of_a_long_register_is_shown_by_its_last_operations() -> None:
@@ -197,8 +201,8 @@ def test_a_refused_cas_that_proves_the_violation_is_shown() -> None:
 def test_an_attempt_goes_on_where_its_patience_ended() -> None:
     writes = [op(n, "write", "x", n % 3, at=(0, 100)) for n in range(6)]
     reads = [op(9, "read", "x", at=(101 + n, 101.5 + n), value=v) for n, v in enumerate((0, 1))]
-    prepared = Prepared(REGISTER, calls_of(history(*writes, *reads)))
-    walk = Attempt(prepared, Budget(), Ways.ONE)
+    prepared = PreparedCalls(REGISTER, calls_of(history(*writes, *reads)))
+    walk = DepthFirstSearch(prepared, Budget(), CacheWidth.ONE)
     answers = [walk.run(patience=1) for _ in range(200)]
     assert answers[0] is None
     assert next(answer for answer in answers if answer is not None) is False

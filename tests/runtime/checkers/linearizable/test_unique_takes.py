@@ -12,17 +12,17 @@ from hypothesis import strategies as st
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.linearizable import MODELS
-from planc_runtime.checkers.linearizable.answer import Answer, Orderable, Violation
 from planc_runtime.checkers.linearizable.call import Call
-from planc_runtime.checkers.linearizable.unique import lost
-from planc_runtime.checkers.linearizable.unique.queue import check_unique_messages
-from planc_runtime.checkers.linearizable.unique.stack import check_unique_pushes
+from planc_runtime.checkers.linearizable.result import CheckResult, Linearizable, Violation
+from planc_runtime.checkers.linearizable.unique_values import indeterminate_pops
+from planc_runtime.checkers.linearizable.unique_values.queue import check_unique_messages
+from planc_runtime.checkers.linearizable.unique_values.stack import check_unique_pushes
 from planc_runtime.history import Operation, Outcome, Result, Verdict
 from support.histories import Shape, history, lawful, op, unknown
 from support.oracle import calls_of, can_be_ordered, scribbled
 
 WORDS = {"queue": ("enqueue", "dequeue"), "stack": ("push", "pop")}
-Method = Callable[[str, Sequence[Call]], Answer | None]
+Method = Callable[[str, Sequence[Call]], CheckResult | None]
 METHODS: dict[str, Method] = {"queue": check_unique_messages, "stack": check_unique_pushes}
 
 
@@ -31,7 +31,7 @@ def judge(*operations: Operation) -> Verdict:
     return HISTORY_CHECKS["linearizable"](made, options={}, budget=Budget())
 
 
-def judged(name: str, operations: Sequence[Operation]) -> Answer | None:
+def judged(name: str, operations: Sequence[Operation]) -> CheckResult | None:
     return METHODS[name]("it", calls_of(MODELS[name], operations))
 
 
@@ -57,7 +57,7 @@ def _compare(name: str, calls: Sequence[Call]) -> None:
         assert name == "stack"
         assert any(call.f == "pop" and not call.certain for call in calls)
     else:
-        assert isinstance(answer, Orderable) == lawfully
+        assert isinstance(answer, Linearizable) == lawfully
     if isinstance(answer, Violation):
         assert not can_be_ordered(MODELS[name], answer.calls), "the evidence proves it"
 
@@ -87,7 +87,7 @@ def _tangle(rng: random.Random) -> Violation:
 def test_long_lawful_histories_need_no_search(name: str, lost: float, seed: int) -> None:
     shape = Shape(processes=8, operations=300, unknown=lost, kinds=WORDS[name])
     answer = judged(name, list(lawful(random.Random(seed), MODELS[name], shape)))
-    assert isinstance(answer, Orderable) or (answer is None and name == "stack" and lost)
+    assert isinstance(answer, Linearizable) or (answer is None and name == "stack" and lost)
 
 
 def test_values_popped_in_the_order_of_their_pushes_are_not_from_a_stack() -> None:
@@ -253,14 +253,14 @@ def test_lost_pops_of_lawful_stacks_are_accounted_for(kinds: str) -> None:
     for seed in range(10):
         shape = Shape(processes=10, operations=500, unknown=0.1, kinds=tuple(kinds.split()))
         made = lawful(random.Random(seed), MODELS["stack"], shape)
-        assert isinstance(judged("stack", list(made)), Orderable)
+        assert isinstance(judged("stack", list(made)), Linearizable)
 
 
 def test_values_long_gone_cost_nothing_when_deadlines_are_looked_for(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Each value is shifted past those that are inside with it, not past all there ever were."""
-    monkeypatch.setattr(lost, "_MOST_MOVED", 1_000)
+    monkeypatch.setattr(indeterminate_pops, "_MOST_MOVED", 1_000)
     shape = Shape(processes=10, operations=4_000, unknown=0.05, kinds=("push", "pop"))
     made = lawful(random.Random(1), MODELS["stack"], shape)
-    assert isinstance(judged("stack", list(made)), Orderable)
+    assert isinstance(judged("stack", list(made)), Linearizable)

@@ -11,10 +11,10 @@ from hypothesis import strategies as st
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.linearizable import MODELS
-from planc_runtime.checkers.linearizable.answer import Orderable
-from planc_runtime.checkers.linearizable.containers import Element
-from planc_runtime.checkers.linearizable.passes.vouched import vouched
-from planc_runtime.checkers.linearizable.unique.methods import judge_quickly
+from planc_runtime.checkers.linearizable.container_models import Element
+from planc_runtime.checkers.linearizable.fastpath.check import run_fast_path
+from planc_runtime.checkers.linearizable.result import Linearizable
+from planc_runtime.checkers.linearizable.unique_values.dispatch import check_without_search
 from planc_runtime.history import Operation, Result
 from support.histories import history, number_events, op, unknown
 from support.oracle import calls_of, scribbled, scribbled_element
@@ -44,8 +44,8 @@ def test_what_is_vouched_for_is_what_the_exact_method_finds_in_order(
         calls = calls_of(model, list(made))
         if not calls:
             continue
-        sound = vouched(made, {})
-        in_order = isinstance(judge_quickly(model, calls), Orderable)
+        sound = run_fast_path(made, {})
+        in_order = isinstance(check_without_search(model, calls), Linearizable)
         assert list(sound.counts.values()) == ([sum(c.certain for c in calls)] if in_order else [])
         assert len(sound.rest) == (0 if in_order else len(made))
 
@@ -54,7 +54,7 @@ def test_objects_that_are_not_in_order_are_left_over_whole() -> None:
     good = [op(1, "push", "a", 1, at=(0, 1)), op(1, "pop", "a", at=(2, 3), value=1)]
     bad = [op(1, "push", "b", 1, at=(0, 1)), op(1, "pop", "b", at=(2, 3), value=7)]
     other = [op(1, "push", "c", 1, at=(0, 1)), unknown(2, "pop", "c", at=5)]
-    sound = vouched(history(*good, *bad, *other), {})
+    sound = run_fast_path(history(*good, *bad, *other), {})
     assert dict(sound.counts) == {"a": 2, "c": 1}
     assert [o.key for o in sound.rest] == ["b", "b"]
 
@@ -73,15 +73,15 @@ def test_objects_that_are_not_in_order_are_left_over_whole() -> None:
 )
 def test_histories_of_anything_else_are_left_over(operations: list[Operation]) -> None:
     made = history(*operations)
-    sound = vouched(made, {})
+    sound = run_fast_path(made, {})
     assert (sound.rest, sound.counts) == (made, {})
 
 
 def test_a_model_of_another_kind_is_not_second_guessed() -> None:
     made = history(op(1, "push", "a", 1, at=(0, 1)))
     for model in ("queue", lambda state, operation: state, 7):
-        assert vouched(made, {"model": model}).rest is made
-    assert not len(vouched(made, {"model": "stack"}).rest)
+        assert run_fast_path(made, {"model": model}).rest is made
+    assert not len(run_fast_path(made, {"model": "stack"}).rest)
 
 
 def test_the_same_value_as_number_and_as_text_came_out_of_what_it_was_put_in() -> None:

@@ -27,9 +27,9 @@ from dataclasses import dataclass
 from planc_runtime.checkers.budget import Budget, OutOfBudget
 from planc_runtime.checkers.linearizable.call import Call
 from planc_runtime.checkers.linearizable.models import Model
-from planc_runtime.checkers.linearizable.search.attempt import Attempt, Ways
-from planc_runtime.checkers.linearizable.search.nearby import excerpts, in_any_state
-from planc_runtime.checkers.linearizable.search.prepared import Prepared
+from planc_runtime.checkers.linearizable.search.depth_first import CacheWidth, DepthFirstSearch
+from planc_runtime.checkers.linearizable.search.local_refutation import excerpts, in_any_state
+from planc_runtime.checkers.linearizable.search.prepared_calls import PreparedCalls
 
 _SHARE = 4
 """One attempt may spend the remaining budget divided by this number."""
@@ -38,7 +38,7 @@ _PATIENCE = 2_000
 
 
 @dataclass(frozen=True, slots=True)
-class Stuck:
+class Refutation:
     """Proof that no linearization exists: `call` cannot return in any order of the calls before
     it.
     """
@@ -49,18 +49,18 @@ class Stuck:
     """The calls that suffice for the proof under `model`."""
 
 
-def search(model: Model, calls: Sequence[Call], budget: Budget) -> Stuck | None:
+def search(model: Model, calls: Sequence[Call], budget: Budget) -> Refutation | None:
     """Return None if the calls of one object are linearizable, or else where the search got stuck.
 
     Raises OutOfBudget if neither can be shown.
     """
-    prepared = Prepared(model, calls, budget)
+    prepared = PreparedCalls(model, calls, budget)
     share = _share(budget)
-    attempt = Attempt(prepared, share, Ways.ONE)
+    attempt = DepthFirstSearch(prepared, share, CacheWidth.ONE)
     try:
         found = attempt.run(_PATIENCE)
         if found is None or (found is False and attempt.incomplete):
-            shown = shown_nearby(model, calls, attempt.returns[attempt.deepest].call, budget)
+            shown = refute_locally(model, calls, attempt.returns[attempt.deepest].call, budget)
             if shown is not None:
                 return shown
             found = attempt.run()
@@ -76,25 +76,25 @@ def search(model: Model, calls: Sequence[Call], budget: Budget) -> Stuck | None:
 
 
 def _search_further(
-    prepared: Prepared, model: Model, calls: Sequence[Call], budget: Budget
-) -> Stuck | None:
+    prepared: PreparedCalls, model: Model, calls: Sequence[Call], budget: Budget
+) -> Refutation | None:
     """Continue with more thorough attempts after the first one was undecided."""
-    for ways in (Ways.UNLIMITED, Ways.SOME) if prepared.groups else ():
-        if ways is Ways.UNLIMITED and not model.bounded:
+    for cache_width in (CacheWidth.UNLIMITED, CacheWidth.SOME) if prepared.groups else ():
+        if cache_width is CacheWidth.UNLIMITED and not model.bounded:
             continue
         share = _share(budget)
-        attempt = Attempt(prepared, share, ways)
+        attempt = DepthFirstSearch(prepared, share, cache_width)
         try:
             found = attempt.run()
         except OutOfBudget:
             continue
         finally:
             budget.spent += share.spent
-        if found and ways is not Ways.UNLIMITED:
+        if found and cache_width is not CacheWidth.UNLIMITED:
             return None
         if not found and not attempt.incomplete:
             return _stuck(attempt, model, calls)
-    attempt = Attempt(prepared, budget, Ways.ALL)
+    attempt = DepthFirstSearch(prepared, budget, CacheWidth.ALL)
     return None if attempt.run() else _stuck(attempt, model, calls)
 
 
@@ -102,11 +102,13 @@ def _share(budget: Budget) -> Budget:
     return budget.part((budget.states - budget.spent) // _SHARE)
 
 
-def _stuck(attempt: Attempt, model: Model, calls: Sequence[Call]) -> Stuck:
-    return Stuck(attempt.returns[attempt.deepest].call, model, calls)
+def _stuck(attempt: DepthFirstSearch, model: Model, calls: Sequence[Call]) -> Refutation:
+    return Refutation(attempt.returns[attempt.deepest].call, model, calls)
 
 
-def shown_nearby(model: Model, calls: Sequence[Call], stuck: Call, budget: Budget) -> Stuck | None:
+def refute_locally(
+    model: Model, calls: Sequence[Call], stuck: Call, budget: Budget
+) -> Refutation | None:
     """Return a refutation that uses only the calls just before `stuck`.
 
     Return None if there is none, or if it would need too many calls.

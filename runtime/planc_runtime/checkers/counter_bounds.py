@@ -1,0 +1,72 @@
+"""Lower and upper bounds on the value that a read of a counter may return."""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Iterable
+from itertools import accumulate
+
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.linearizable.container_models import number
+from planc_runtime.checkers.realtime_order import Moment, completion, invocation
+from planc_runtime.history import Operation
+
+COUNTS = frozenset({"increment", "decrement"})
+
+
+class CounterBounds:
+    """Prefix sums of one counter's changes, by invocation and by completion."""
+
+    def __init__(self, operations: Iterable[Operation]) -> None:
+        changes = [(operation, _amount(operation)) for operation in operations]
+        self._begun = _Sums((invocation(o), amount) for o, amount in changes)
+        self._ended = _Sums((completion(o), amount) for o, amount in changes)
+
+    def least(self, read: Operation) -> float:
+        """Return the lower bound: of the concurrent and indeterminate changes, only decrements
+        count.
+        """
+        return self._ended.gains(invocation(read)) + self._begun.losses(completion(read))
+
+    def most(self, read: Operation) -> float:
+        return self._ended.losses(invocation(read)) + self._begun.gains(completion(read))
+
+    def acknowledged(self, before: Moment) -> float:
+        """Return the sum of the changes that were acknowledged before a moment."""
+        return self._ended.gains(before) + self._ended.losses(before)
+
+    def counted(self, read: Operation) -> bool:
+        """Return whether any change was acknowledged before a read was invoked."""
+        return self._ended.any(invocation(read))
+
+    def sums(self, read: Operation) -> list[str]:
+        sure = self.acknowledged(invocation(read))
+        low, high = self.least(read) - sure, self.most(read) - sure
+        return [
+            f"changes acknowledged before it began: {sure:+g}",
+            f"changes concurrent with it or of unknown outcome: {low:+g} to {high:+g}",
+        ]
+
+
+class _Sums:
+    """Separate prefix sums of a counter's increments and decrements over time."""
+
+    def __init__(self, changes: Iterable[tuple[Moment, float]]) -> None:
+        ordered = sorted(changes)
+        self._moments = [moment for moment, _ in ordered]
+        self._gains = list(accumulate((max(0.0, a) for _, a in ordered), initial=0.0))
+        self._losses = list(accumulate((min(0.0, a) for _, a in ordered), initial=0.0))
+
+    def gains(self, before: Moment) -> float:
+        return self._gains[bisect_left(self._moments, before)]
+
+    def any(self, before: Moment) -> bool:
+        return bool(bisect_left(self._moments, before))
+
+    def losses(self, before: Moment) -> float:
+        return self._losses[bisect_left(self._moments, before)]
+
+
+def _amount(operation: Operation) -> float:
+    amount = number(canonical(operation.args[1])) if len(operation.args) > 1 else 1
+    return amount if operation.f == "increment" else -amount

@@ -1,0 +1,70 @@
+"""Selection and execution of the fast path for a history.
+
+Most histories use one kind of object, and most of those objects are linearizable. A fast path
+proves that without creating Call objects, and only the other objects are checked call by call.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Hashable, Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import partial
+from typing import Any
+
+from planc_runtime.checkers.linearizable.fastpath.opcodes import CODES, NotApplicable
+from planc_runtime.checkers.linearizable.fastpath.queues_and_stacks import takes_in_order
+from planc_runtime.checkers.linearizable.fastpath.registers import in_order
+from planc_runtime.checkers.linearizable.fastpath.result import FastPathResult
+from planc_runtime.checkers.linearizable.fastpath.set_elements import elements_in_order
+from planc_runtime.history import History, Operation
+
+
+@dataclass(frozen=True, slots=True)
+class _Pass:
+    """A fast path for one kind of object. It raises NotApplicable for any other kind."""
+
+    kind: str
+    check: Callable[[Sequence[Operation]], FastPathResult]
+
+
+_REGISTERS = _Pass("register", in_order)
+_ELEMENTS = _Pass("set", elements_in_order)
+_QUEUES = _Pass("queue", partial(takes_in_order, kind="queue"))
+_STACKS = _Pass("stack", partial(takes_in_order, kind="stack"))
+_PASSES: dict[str, _Pass] = {
+    **dict.fromkeys(CODES, _REGISTERS),
+    **dict.fromkeys(("add", "remove", "contains"), _ELEMENTS),
+    **dict.fromkeys(("enqueue", "dequeue"), _QUEUES),
+    **dict.fromkeys(("push", "pop"), _STACKS),
+}
+_KINDS = {"key-value": "register"}
+
+
+@dataclass(frozen=True, slots=True)
+class ProvenObjects:
+    """The objects that a fast path has proven, and the history of the remaining ones."""
+
+    rest: History
+    kind: str = ""
+    counts: Mapping[Hashable, int] = field(default_factory=dict)
+    """The number of ok operations on each proven object."""
+
+
+def run_fast_path(history: History, options: Mapping[str, Any]) -> ProvenObjects:
+    """Prove as many objects linearizable as possible, if all objects are of one kind.
+
+    As in the exact check, a register without an ok operation is not counted.
+    """
+    operations = history.operations
+    chosen = _PASSES.get(operations[0].f) if operations else None
+    if chosen is None:
+        return ProvenObjects(history)
+    wanted = options.get("model", chosen.kind)
+    if not isinstance(wanted, str) or _KINDS.get(wanted, wanted) != chosen.kind:
+        return ProvenObjects(history)
+    try:
+        result = chosen.check(operations)
+    except NotApplicable:
+        return ProvenObjects(history)
+    counts = {key: count for key, count in result.counts.items() if key in result.good}
+    return ProvenObjects(History(result.rest), chosen.kind, counts)

@@ -1,0 +1,45 @@
+"""Registry of the built-in models, and selection of a model from the names of operations."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from planc_runtime.checkers.linearizable.container_models import (
+    Counter,
+    List,
+    Lock,
+    Queue,
+    Set,
+    Stack,
+    Text,
+)
+from planc_runtime.checkers.linearizable.lease_model import Lease, is_lease
+from planc_runtime.checkers.linearizable.models import Model, NamedModel, Register
+from planc_runtime.history.operation import Operation
+
+MODELS: dict[str, Model] = {
+    model.name: model
+    for model in (Register(), Set(), List(), Text(), Counter(), Queue(), Stack(), Lock(), Lease())
+}
+MODELS["key-value"] = MODELS["register"]
+
+
+def choose_model(operations: Iterable[Operation]) -> Model | None:
+    """Return the first model that defines all of the operations, or None.
+
+    Failed operations count too, because they show equally well what kind of object is under test.
+    """
+    all_operations = list(operations)
+    names = frozenset(operation.f for operation in all_operations)
+    for model in MODELS.values():
+        if isinstance(model, NamedModel) and names <= model.verbs.keys():
+            if model.name == "lock" and any(map(is_lease, all_operations)):
+                return MODELS["lease"]
+            if model.name == "list" and any(map(_reads_text, all_operations)):
+                return MODELS["text"]
+            return model
+    return None
+
+
+def _reads_text(operation: Operation) -> bool:
+    return operation.f != "append" and isinstance(operation.value, str)

@@ -1,0 +1,34 @@
+"""Result types for the check of one object: linearizable, violated or undecided."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from planc_runtime.checkers.linearizable.call import Call
+
+
+@dataclass(frozen=True, slots=True)
+class Linearizable:
+    """The calls have a linearization: an order that both the model and real time allow."""
+
+
+@dataclass(frozen=True, slots=True)
+class Violation:
+    reason: str
+    """One sentence that explains why `calls` cannot be linearized."""
+    calls: Sequence[Call]
+    culprit: Call | None = None
+    """The call to highlight. None selects the call that completed last."""
+    against: Call | None = None
+    """The call that most directly contradicts the culprit, such as an earlier acknowledged
+    write.
+    """
+
+
+@dataclass(frozen=True, slots=True)
+class Undecided:
+    reason: str
+
+
+CheckResult = Linearizable | Violation | Undecided

@@ -1,0 +1,159 @@
+"""Checker for forbidden log lines, such as panics, data races and failed assertions.
+
+A line's timestamp is the time at which the engine saw it, a few tenths of a second after it was
+written. An excepted window is therefore extended by one second: the effects of a fault are often
+logged just after it ends.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+from planc_runtime.checkers.describe import plural, seconds
+from planc_runtime.history.log_timestamps import LogSizes
+from planc_runtime.history.verdict import Result, Verdict
+from planc_runtime.history.windows import Intervals
+
+SETTLE = 1.0
+"""The number of seconds by which an excepted window is extended."""
+_SHOWN = 20
+"""The maximum number of lines in the evidence."""
+_MAX_LINE_BYTES = 20_000
+"""The number of bytes of a line that are searched."""
+_MAX_SHOWN_WIDTH = 300
+_BEFORE = 100
+"""The number of characters of a long line that are shown before the match."""
+_ESCAPES = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]|[\x00-\x08\x0b-\x1f\x7f]")
+
+
+@dataclass(frozen=True, slots=True)
+class Log:
+    """The log file of one node, with the times at which it grew."""
+
+    node: str
+    path: Path
+    noted: LogSizes
+
+
+@dataclass(frozen=True, slots=True)
+class Line:
+    node: str
+    number: int
+    moment: float | None
+    text: str
+
+    @property
+    def shown(self) -> str:
+        when = "" if self.moment is None else f" at {seconds(self.moment)} s"
+        return f"{self.node}, line {self.number}{when}: {self.text}"
+
+    def around(self, place: int) -> Line:
+        """Return the line with its text trimmed to the context of a character position."""
+        if len(self.text) <= _MAX_SHOWN_WIDTH:
+            return self
+        start = max(min(place - _BEFORE, len(self.text) - _MAX_SHOWN_WIDTH), 0)
+        part = self.text[start : start + _MAX_SHOWN_WIDTH]
+        more = "…" if start + _MAX_SHOWN_WIDTH < len(self.text) else ""
+        return replace(self, text=f"{'…' if start else ''}{part}{more}")
+
+    def data(self) -> dict[str, Any]:
+        return {"node": self.node, "line": self.number, "t": self.moment, "text": self.text}
+
+
+def no_line_matches(
+    pattern: str,
+    logs: Sequence[Log],
+    *,
+    ignoring_case: bool = False,
+    window: Intervals | None = None,
+    excepted: Sequence[Intervals] = (),
+    wanted: str = "",
+) -> Verdict:
+    """Check that no log line inside `window` and outside `excepted` matches a pattern.
+
+    Without a window, every line counts. An unreadable log makes the verdict inconclusive, unless
+    another log has a matching line.
+    """
+    try:
+        matches = re.compile(pattern, re.IGNORECASE if ignoring_case else 0).search
+    except (re.error, OverflowError, RecursionError) as error:
+        reason = f"the pattern {pattern!r} is not a valid regular expression: {error}"
+        return Verdict(Result.INCONCLUSIVE, reason, wanted)
+    wider = [_wider(spans) for spans in excepted]
+    found: list[Line] = []
+    undated: list[Line] = []
+    unread: list[str] = []
+    count = 0
+    for log in logs:
+        try:
+            for line in lines_of(log):
+                known = line.moment is not None or window is None
+                if not known or _counts(line, window, wider):
+                    count += known
+                    if match := matches(line.text):
+                        (found if known else undated).append(line.around(match.start()))
+        except OSError as trouble:
+            unread.append(f"the log of {log.node} could not be read: {trouble.strerror or trouble}")
+    unread += [f"this line has no timestamp: {line.shown}" for line in undated[:_SHOWN]]
+    return _verdict(found, unread, count, len(logs), wanted)
+
+
+def _verdict(
+    found: Sequence[Line], unread: Sequence[str], count: int, logs: int, wanted: str
+) -> Verdict:
+    looked = f"{plural(count, 'line')} of {plural(logs, 'log')}"
+    if not found:
+        if unread:
+            return Verdict(Result.INCONCLUSIVE, unread[0], wanted, unread)
+        if not logs:
+            return Verdict(Result.INCONCLUSIVE, "there is no log to read", wanted)
+        if not count:
+            return Verdict(Result.PASSED, f"no line was written to {plural(logs, 'log')}", wanted)
+        return Verdict(Result.PASSED, f"none of {looked} matches", wanted)
+    found = sorted(found, key=lambda line: (line.moment is None, line.moment or 0.0))
+    evidence = [line.shown for line in found[:_SHOWN]]
+    if len(found) > _SHOWN:
+        evidence.append(f"and {plural(len(found) - _SHOWN, 'more line')}")
+    nodes = list(dict.fromkeys(line.node for line in found))
+    verb = "matches" if len(found) == 1 else "match"
+    text = f"{len(found):,} of {looked} {verb}, on {', '.join(nodes)}; the first: {found[0].shown}"
+    data = {"count": len(found), "lines": [line.data() for line in found[:_SHOWN]]}
+    return Verdict(Result.FAILED, text, wanted, [*evidence, *unread], data)
+
+
+def lines_of(log: Log) -> Iterator[Line]:
+    """Yield the lines of a log without terminal escape sequences. Raises OSError."""
+    offset = 0
+    with log.path.open("rb") as file:
+        for number, raw in enumerate(_rows(file.readline), 1):
+            offset += raw[1]
+            text = raw[0].decode("utf-8", "replace").rstrip("\r\n")
+            yield Line(log.node, number, log.noted.when(offset), _ESCAPES.sub("", text))
+
+
+def _rows(read: Callable[[int], bytes]) -> Iterator[tuple[bytes, int]]:
+    """Yield the start and the full length of each line, using bounded memory for endless lines."""
+    while row := read(_MAX_LINE_BYTES):
+        length = len(row)
+        while not row.endswith(b"\n") and (more := read(_MAX_LINE_BYTES)):
+            length += len(more)
+            if more.endswith(b"\n"):
+                break
+        yield row, length
+
+
+def _counts(line: Line, window: Intervals | None, excepted: Sequence[Intervals]) -> bool:
+    if line.moment is None:
+        return window is None
+    moment = line.moment
+    if window is not None and not window.contains(moment):
+        return False
+    return not any(spans.contains(moment) for spans in excepted)
+
+
+def _wider(spans: Intervals) -> Intervals:
+    return Intervals.union((start, end + SETTLE) for start, end in spans.spans)

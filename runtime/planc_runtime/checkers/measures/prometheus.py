@@ -1,0 +1,197 @@
+"""Measures of Prometheus metrics over a window: increase, rate, maximum, minimum and mean.
+
+The engine scrapes each node repeatedly during a scenario. Counters are cumulative, so nothing is
+lost between two scrapes, but they reset when the process restarts. As in Prometheus, a decrease is
+treated as a reset, and the new value counts in full. A series that first appears between two
+scrapes, such as `errors_total{code="500"}`, has risen from zero. A series that disappears and
+returns continues from its last value, unless the node was restarted. NaN is not an observation. A
+failed scrape is a gap and never a zero: `increase` spans it, and `rate` excludes its time.
+
+Nothing is extrapolated. The value at a window's edge is the first scrape at or after the edge. The
+engine scrapes at every fault and mark, so the error is at most the duration of one scrape. After a
+gap, the last scrape before the edge is used instead.
+"""
+
+from __future__ import annotations
+
+import math
+from bisect import bisect_left, bisect_right
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+from itertools import pairwise
+
+from planc_runtime.checkers.describe import plural, seconds
+from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
+from planc_runtime.history import Intervals
+from planc_runtime.interfaces.unit_formatting import show
+
+STATS = ("increase", "rate", "max", "min", "mean")
+_POINTS = 500
+"""The maximum number of points per node that a verdict stores for the chart."""
+_STEPS = 3
+
+
+@dataclass(frozen=True)
+class ScrapedMetric:
+    """The scrapes of one metric on one node."""
+
+    moments: Sequence[float]
+    """The time of each successful scrape, in order."""
+    series: Sequence[Sequence[float | None]]
+    """One series per label set, parallel to `moments`. An entry is None if the series was
+    absent.
+    """
+    behind_gap: frozenset[int] = frozenset()
+    """The indices of the scrapes that follow a failed scrape."""
+    restarted: frozenset[int] = frozenset()
+    """The indices of the first scrapes after a restart of the node."""
+
+    @cached_property
+    def rises(self) -> list[float]:
+        """The total increase of all series at each scrape."""
+        rises = [0.0] * len(self.moments)
+        for values in self.series:
+            last = 0.0
+            for at, value in enumerate(values):
+                if value is not None and math.isfinite(value):
+                    rises[at] += value if value < last else value - last
+                    last = value
+                elif at in self.restarted:
+                    last = 0.0
+        return rises
+
+    @property
+    def is_nan(self) -> bool:
+        """Return whether there were samples, and all of them were NaN."""
+        samples = [value for values in self.series for value in values if value is not None]
+        return bool(samples) and all(map(math.isnan, samples))
+
+    @property
+    def is_infinite(self) -> bool:
+        """Return whether some sample was infinite, so that no difference can be taken."""
+        return any(math.isinf(value or 0.0) for values in self.series for value in values)
+
+    def total(self, at: int) -> float | None:
+        """Return the sum of all series at a scrape, or None if it has no sample."""
+        samples = (values[at] for values in self.series)
+        shown = [value for value in samples if value is not None and not math.isnan(value)]
+        return None if not shown or math.isnan(total := sum(shown)) else total
+
+    def steps(self, start: float, end: float) -> Iterator[tuple[int, float]]:
+        """Yield the index of each scrape in a window except the first, with its increase."""
+        first = bisect_left(self.moments, start)
+        if first == len(self.moments) or (first and first in self.behind_gap):
+            first -= 1
+        last = bisect_left(self.moments, end)
+        if last == len(self.moments) or last in self.behind_gap:
+            last = bisect_right(self.moments, end) - 1
+        for at in range(max(first, 0) + 1, last + 1):
+            yield at, self.rises[at]
+
+    def inside(self, spans: Intervals) -> list[tuple[float, float]]:
+        """Return the readings within some spans of time, as (moment, value)."""
+        return [
+            (moment, total)
+            for at, moment in enumerate(self.moments)
+            if spans.contains(moment) and (total := self.total(at)) is not None
+        ]
+
+
+def of_metric(
+    name: str, stat: str, nodes: Mapping[str, ScrapedMetric], spans: Intervals
+) -> Measurement:
+    """Measure one of STATS per node, in the metric's base unit. The value is the greatest of them.
+
+    A node without a scrape in the window is excluded and named in the evidence. Raises ValueError
+    for an unknown statistic.
+    """
+    unit = unit_of(name, stat)
+    if stat in ("increase", "rate") and any(scraped.is_infinite for scraped in nodes.values()):
+        return no_measurement(unit, f"{name} was infinite, so it has no {stat}: use `max` or `min`")
+    found: dict[str, float] = {}
+    lines: list[str] = []
+    for node, scraped in nodes.items():
+        value = None if scraped.is_nan else _value(stat, scraped, spans)
+        if value is None:
+            lines.append(f"{node}: no reading in this part of the run")
+            continue
+        found[node] = value
+        lines.append(f"{node}: {show(value, unit)}{_when(stat, scraped, spans)}")
+    count = sum(len(scraped.inside(spans)) for scraped in nodes.values())
+    if not found and any(scraped.is_nan for scraped in nodes.values()):
+        return no_measurement(
+            unit, f"{name} was always NaN: make the service observe a value first"
+        )
+    if not found:
+        return no_measurement(unit, f"no node could be read in this part of the run: {name}", count)
+    data = {
+        "metric": name,
+        "stat": stat,
+        "nodes": found,
+        "series": {node: _thinned(scraped) for node, scraped in nodes.items()},
+    }
+    return Measurement(max(found.values()), unit, count, lines, data=data, each=found)
+
+
+def _value(stat: str, scraped: ScrapedMetric, spans: Intervals) -> float | None:
+    match stat:
+        case "increase":
+            steps = [rise for a, b in spans.spans for _, rise in scraped.steps(a, b)]
+            return sum(steps) if steps else None
+        case "rate":
+            return _rate(scraped, spans)
+    values = [value for _, value in scraped.inside(spans)]
+    if not values:
+        return None
+    match stat:
+        case "max":
+            return max(values)
+        case "min":
+            return min(values)
+        case "mean":
+            return sum(values) / len(values)
+    raise ValueError(f"a metric has no statistic {stat!r}; the statistics are {', '.join(STATS)}")
+
+
+def _rate(scraped: ScrapedMetric, spans: Intervals) -> float | None:
+    rise = length = 0.0
+    for start, end in spans.spans:
+        for at, risen in scraped.steps(start, end):
+            if at not in scraped.behind_gap:
+                rise += risen
+                length += scraped.moments[at] - scraped.moments[at - 1]
+    return rise / length if length > 0 else None
+
+
+def _when(stat: str, scraped: ScrapedMetric, spans: Intervals) -> str:
+    """Describe the largest increases of a counter."""
+    if stat != "increase":
+        return ""
+    rises = [(rise, at) for a, b in spans.spans for at, rise in scraped.steps(a, b) if rise > 0]
+    most = sorted(rises, key=lambda found: (-found[0], found[1]))[:_STEPS]
+    steps = ", ".join(f"{rise:g} up to {seconds(scraped.moments[at])} s" for rise, at in most)
+    more = f" and {plural(len(rises) - _STEPS, 'smaller step')}" if len(rises) > _STEPS else ""
+    return f" ({steps}{more})" if steps else ""
+
+
+def _thinned(scraped: ScrapedMetric) -> list[list[float | None]]:
+    """Return evenly thinned [time, value] points for a chart, with None in the middle of a gap."""
+    points: list[list[float | None]] = []
+    edges = [None, *scraped.moments]
+    for at, (before, moment) in enumerate(pairwise(edges)):
+        if at in scraped.behind_gap and before is not None and moment is not None:
+            points.append([round((before + moment) / 2, 6), None])
+        total = scraped.total(at)
+        points.append([moment, None if total is None or math.isinf(total) else total])
+    step = -(-len(points) // _POINTS) or 1
+    return points[::step]
+
+
+def unit_of(name: str, stat: str) -> str:
+    """Return the unit from the suffix of a metric's name, following the Prometheus convention."""
+    base = name.removesuffix("_total").rpartition("_")[2]
+    unit = {"bytes": "bytes", "seconds": "s", "ratio": "ratio"}.get(base, "")
+    if stat != "rate":
+        return unit
+    return {"bytes": "bytes/s", "s": "ratio", "": "/s"}.get(unit, unit)

@@ -1,0 +1,113 @@
+"""Detection of read anomalies: garbage reads, aborted reads, future reads and incompatible orders.
+
+A value written by an aborted transaction is not a version. It is removed from the reads, so that
+the rest can be checked independently. Under read uncommitted, all uncommitted values are removed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Hashable, Iterator, Sequence
+from typing import Any
+
+from planc_runtime.checkers.describe import value_text
+from planc_runtime.checkers.transactions.transaction import Transaction
+from planc_runtime.checkers.transactions.versions import Anomaly, Key
+
+
+def remove_aborted_writes(
+    txns: Sequence[Transaction], keys: Sequence[Key], *, uncommitted: bool
+) -> Iterator[Anomaly]:
+    """Remove aborted writes from all reads, and yield a G1a anomaly for each such read."""
+    left_out = [
+        number
+        for number, txn in enumerate(txns)
+        if txn.aborted or (uncommitted and not txn.committed)
+    ]
+    if not left_out:
+        return
+    named = {key.name: key for key in keys}
+    gone: dict[Hashable, set[Hashable]] = {}
+    for number in left_out:
+        for step in txns[number].steps:
+            writers = named[step.key].twice.get(step.value, ())
+            if all(txns[writer].aborted or uncommitted for writer in writers) and step.f != "r":
+                gone.setdefault(step.key, set()).add(step.value)
+    for name, values in gone.items():
+        yield from _without(named[name], values, {*left_out})
+
+
+def _without(key: Key, gone: Collection[Hashable], left_out: Collection[int]) -> Iterator[Anomaly]:
+    if not any(value in gone for _, seen in key.covering_reads() for value in seen):
+        return
+    remaining: list[tuple[int, Any]] = []
+    for number, found in key.reads:
+        seen = key.listed(found)
+        dirty = next((value for value in seen if value in gone), None)
+        if dirty is None or len({*seen}) < len(seen):
+            remaining.append((number, found))
+            continue
+        sentence = f"{format_version(key, dirty)} was read, but its writer aborted"
+        yield Anomaly("G1a", sentence, (key.writers[dirty], number))
+        if key.is_list:
+            rest = [value for value in seen if value not in gone]
+            while rest and key.writers.get(rest[-1]) == number:
+                rest.pop()
+            remaining.append((number, rest))
+    key.reads = remaining
+    if key.is_list:
+        key.line_up()
+
+
+def future_reads(txns: Sequence[Transaction], keys: Sequence[Key]) -> Iterator[Anomaly]:
+    """Yield reads of a value that the same transaction wrote later, at any position in a list."""
+    named = {key.name: key for key in keys}
+    for number, txn in enumerate(txns):
+        seen: dict[Hashable, set[Hashable]] = {}
+        for step in txn.steps:
+            key = named[step.key]
+            if step.f == "r":
+                seen.setdefault(step.key, set()).update(key.listed(step.value))
+            elif step.value in seen.get(step.key, ()) and key.sole_writer(step.value) == number:
+                sentence = f"{format_version(key, step.value)} was read before the same transaction wrote it"
+                yield Anomaly("future-read", sentence, [number])
+
+
+def corrupt_reads(key: Key) -> Iterator[Anomaly]:
+    """Yield a key's garbage reads, duplicate elements and incompatible orders."""
+    name = value_text(key.name)
+    for number, seen in key.strays:
+        sentence = f"two reads of {name} disagree: {_difference(seen, key.chain)}"
+        yield Anomaly("incompatible-order", sentence, (number, key.owner))
+    for number, seen in key.covering_reads():
+        if key.is_list and len(set(seen)) < len(seen):
+            yield Anomaly("duplicate-elements", f"{name} holds an element twice", (number,))
+        for value in seen:
+            if value not in key.writers:
+                sentence = f"{format_version(key, value)} was read, but no transaction wrote it"
+                yield Anomaly("garbage-read", sentence, (number,))
+    if key.overwritten:
+        yield from _out_of_turn(key)
+
+
+def _out_of_turn(key: Key) -> Iterator[Anomaly]:
+    """Yield list elements that appear without their transaction's earlier append before them."""
+    place = {value: position for position, value in enumerate(key.chain)}
+    name = value_text(key.name)
+    for before, after in key.overwritten.items() if key.is_list else ():
+        writer = key.sole_writer(after)
+        known = writer >= 0 and key.sole_writer(before) == writer
+        if known and after in place and place.get(before, len(place)) > place[after]:
+            shown = f"{name} contains {value_text(after)}, but it is not preceded by"
+            sentence = f"{shown} {value_text(before)}, which the same transaction appended first"
+            yield Anomaly("incompatible-order", sentence, (writer, key.owner))
+
+
+def format_version(key: Key, value: Hashable) -> str:
+    return f"{value_text(key.name)} = {key.text(value)}"
+
+
+def _difference(one: Sequence[Hashable], other: Sequence[Hashable]) -> str:
+    """Describe the first position at which two lists differ."""
+    place = next(n for n, (a, b) in enumerate(zip(one, other, strict=False), 1) if a != b)
+    first, second = value_text(one[place - 1]), value_text(other[place - 1])
+    return f"element {place} is {first} in one and {second} in the other"

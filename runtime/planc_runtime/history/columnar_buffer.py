@@ -1,0 +1,159 @@
+"""Columnar buffer in which a load records its operations.
+
+A million operations take a few arrays instead of a million objects, which would fill memory and
+cause garbage collection pauses in the load generator. Invocations and completions are buffered
+separately and moved into the arrays in batches.
+"""
+
+from __future__ import annotations
+
+from array import array
+from collections.abc import Callable, Iterator
+from typing import Any, NamedTuple
+
+from planc_runtime.history.operation import Operation, Outcome
+from planc_runtime.history.value_padding import LARGE, InternTable
+from planc_vocabulary import Meaning
+
+
+class Invocation(NamedTuple):
+    """The fields of an invocation that many operations share."""
+
+    f: str
+    workload: str = ""
+    means: Meaning | None = None
+
+
+class Completion(NamedTuple):
+    """The fields of a completion that many operations share."""
+
+    outcome: Outcome = Outcome.UNKNOWN
+    error: str | None = None
+    node: str | None = None
+
+
+Late = Callable[[int, float, Completion, Any], None]
+
+_OPEN = Completion()
+_BLOCK = 256
+"""The number of operations per batch."""
+
+
+class Columns:
+    """Operations that are not yet materialized. Those before index `first` are already objects."""
+
+    def __init__(self, late: Late) -> None:
+        """Create a buffer. `late` completes an operation that was materialized while it was in
+        flight.
+        """
+        self.first = 0
+        self.events = 0
+        """The number of invocations and completions so far, which is the next event ordinal."""
+        self._late = late
+        self._copies = InternTable()
+        self._rows = 0
+        self._clear()
+
+    def __len__(self) -> int:
+        return self._rows
+
+    def __getstate__(self) -> dict[str, Any]:
+        """Pickle the columns without the callback, which refers to the history."""
+        self._flush()
+        return {**vars(self), "_late": None}
+
+    def begin(
+        self,
+        invocation: Invocation,
+        process: int,
+        args: tuple[Any, ...],
+        intended: float,
+        invoked: float,
+    ) -> int:
+        """Record an invocation before its request is sent, and return its index."""
+        event, row = self.events, self._rows
+        self.events, self._rows = event + 1, row + 1
+        self._begun.append((invocation, process, args, intended, invoked, event))
+        if not row % _BLOCK:
+            self._flush()
+        return self.first + row
+
+    def end(self, index: int, completed: float, ending: Completion, value: Any) -> None:
+        """Record the completion of an operation."""
+        if type(value) is str and len(value) >= LARGE:
+            value = self._copies.shared(value)
+        if (row := index - self.first) < 0:
+            self._late(index, completed, ending, value)
+            return
+        event = self.events
+        self.events = event + 1
+        self._over.append((row, completed, ending, value, event))
+
+    def go_on(
+        self,
+        index: int,
+        now: float,
+        ending: Completion,
+        value: Any,
+        invocation: Invocation,
+        process: int,
+        args: tuple[Any, ...],
+    ) -> int:
+        """Complete one operation and invoke the next at the same time."""
+        if (over := index - self.first) < 0:
+            self._late(index, now, ending, value)
+            return self.begin(invocation, process, args, now, now)
+        event, row = self.events, self._rows
+        self.events, self._rows = event + 2, row + 1
+        self._over.append((over, now, ending, value, event))
+        self._begun.append((invocation, process, args, now, now, event + 1))
+        if not row % _BLOCK:
+            self._flush()
+        return self.first + row
+
+    def take(self) -> Iterator[Operation]:
+        """Yield the operations as objects and empty the buffer."""
+        self._flush()
+        begun = zip(*self._of_begun, strict=True)
+        rows, completed, endings, values, ended = self._of_over
+        places = array("q", [-1]) * self._rows
+        for place, row in enumerate(rows):
+            places[row] = place
+        first = self.first
+        self.first += self._rows
+        self._clear()
+        for index, (place, row) in enumerate(zip(places, begun, strict=True), first):
+            invocation, process, args, intended, invoked, began = row
+            over = place >= 0
+            end = endings[place] if over else _OPEN
+            yield Operation(
+                index,
+                process,
+                invocation.f,
+                args,
+                intended,
+                invoked,
+                completed[place] if over else None,
+                end.outcome,
+                values[place] if over else None,
+                end.error,
+                invocation.workload,
+                end.node,
+                began=began,
+                ended=ended[place] if over else -1,
+                means=invocation.means,
+            )
+
+    def _flush(self) -> None:
+        """Move the buffered events into the columns."""
+        for noted, columns in ((self._begun, self._of_begun), (self._over, self._of_over)):
+            for column, parts in zip(columns, zip(*noted, strict=True), strict=False):
+                column.extend(parts)
+            noted.clear()
+
+    def _clear(self) -> None:
+        self._rows = 0
+        self._begun: list[tuple[Invocation, int, tuple[Any, ...], float, float, int]] = []
+        self._over: list[tuple[int, float, Completion, Any, int]] = []
+        self._of_begun: tuple[Any, ...] = ([], array("q"), [], array("d"), array("d"), array("q"))
+        self._of_over: tuple[Any, ...] = (array("q"), array("d"), [], [], array("q"))

@@ -1,0 +1,93 @@
+"""Interpretation of HTTP 404 and 410 for a client that does not declare what "absent" looks like.
+
+A read that gets such a response found nothing. A delete or cas was refused because its key does
+not exist, so it was served. A write needs no existing key, so it was not served.
+
+A client with a wrong URL gets the same status every time. The status therefore means "absent" only
+where an operation of the same kind has also ended ok. With `fail on 404` the client records another
+error, and this module leaves the operation as it is.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from dataclasses import replace
+
+from planc_runtime.history.operation import READS, Operation, Outcome
+from planc_vocabulary import verb_called
+from planc_vocabulary.operations import VERBS
+
+NOT_FOUND = frozenset({"404", "410"})
+CREATING_VERBS = frozenset(
+    {"write", "add", "append", "increment", "decrement", "enqueue", "push", "acquire"}
+    | {"transfer", "txn"}
+)
+"""Verbs for which "absent" is no valid response."""
+READING_VERBS = frozenset({"read", "read_all", "contains", "dequeue", "pop", "watch"})
+"""Verbs for which checkers take the value none to mean that nothing is there."""
+_STORING_METHODS = ("POST", "PUT", "PATCH")
+
+
+def can_be_absent(verb: str, method: object) -> bool:
+    """Return whether "absent" is a valid response; the HTTP method decides for an unknown verb."""
+    if verb in VERBS:
+        return verb not in CREATING_VERBS
+    return not (isinstance(method, str) and method.upper() in _STORING_METHODS)
+
+
+def with_absences(operations: list[Operation], *, as_data: bool = False) -> list[Operation]:
+    """Return the operations with 404 and 410 interpreted.
+
+    While writes get 404 too, the routes are gone and a read that gets 404 was not served. For
+    consistency checkers (`as_data`) such a read still shows that the key cannot be found.
+    """
+    if NOT_FOUND.isdisjoint({operation.error for operation in operations}):
+        return operations
+    working = {_kind(o) for o in operations if o.outcome is Outcome.OK} - CREATING_VERBS
+    routes = _Routes([] if as_data else operations)
+    return [
+        _interpreted(o) if _is_not_found(o) and _kind(o) in working and routes.exist(o) else o
+        for o in operations
+    ]
+
+
+def is_assumed_absent(operation: Operation) -> bool:
+    """Return whether `with_absences` has turned the 404 or 410 of this read into the value none."""
+    own = operation.own
+    return operation.outcome is Outcome.OK and own is not None and _is_not_found(own)
+
+
+class _Routes:
+    """Tracks for each node whether the latest write that it answered got 404."""
+
+    def __init__(self, operations: list[Operation]) -> None:
+        self._writes: dict[tuple[str, str | None], list[tuple[float, bool]]] = {}
+        for o in operations:
+            answered = o.outcome is Outcome.OK or _is_not_found(o)
+            if answered and o.completed is not None and _kind(o) == "write":
+                seen = self._writes.setdefault((o.workload, o.node), [])
+                seen.append((o.completed, o.outcome is Outcome.OK))
+        for seen in self._writes.values():
+            seen.sort()
+
+    def exist(self, operation: Operation) -> bool:
+        seen = self._writes.get((operation.workload, operation.node), [])
+        earlier = bisect_right(seen, (operation.completed or operation.invoked, True))
+        return not earlier or seen[earlier - 1][1]
+
+
+def _is_not_found(operation: Operation) -> bool:
+    return operation.outcome is Outcome.FAIL and operation.error in NOT_FOUND
+
+
+def _kind(operation: Operation) -> str:
+    means = operation.means
+    verb = verb_called(operation.f) if means is None else means.verb
+    return "read" if verb in READS else verb
+
+
+def _interpreted(operation: Operation) -> Operation:
+    own = operation.own or operation
+    if _kind(operation) == "read":
+        return replace(operation, outcome=Outcome.OK, value=None, error=None, own=own)
+    return replace(operation, error=None, own=own)

@@ -1,0 +1,9 @@
+"""Importers for the history formats of Jepsen, Knossos, Elle, elle-cli and Porcupine."""
+
+from __future__ import annotations
+
+from planc_runtime.history.importers.events import Import, history_of
+from planc_runtime.history.importers.formats import events_in, is_importable
+from planc_runtime.history.importers.value_decoding import Undecided
+
+__all__ = ["Import", "Undecided", "events_in", "history_of", "is_importable"]

@@ -1,0 +1,194 @@
+"""Pairing of Jepsen's invocation and completion events into operations.
+
+Jepsen records an operation as two maps with `type`, `f`, `value` and `process`. An operation that
+completes as `info`, or never completes, is indeterminate. The order of the events in the file takes
+precedence over their timestamps.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from itertools import count
+from typing import Any
+
+from planc_runtime.history.history import History
+from planc_runtime.history.importers.drains import with_drains_expanded
+from planc_runtime.history.importers.edn import text_of
+from planc_runtime.history.importers.value_decoding import Encoding, infer_encoding
+from planc_runtime.history.operation import Operation, Outcome
+from planc_vocabulary import VERBS, verb_called
+
+_ENDINGS = {"ok": Outcome.OK, "fail": Outcome.FAIL, "info": Outcome.UNKNOWN}
+TYPES = ("invoke", *_ENDINGS)
+_NANOSECONDS = 1e9
+_STEP = 0.001
+"""The interval in seconds between events that have no timestamps."""
+_NAMED = 5
+
+
+@dataclass(slots=True)
+class Import:
+    """The options of one import, and its notes on what was left out or assumed."""
+
+    ignored: Collection[str] = ()
+    """Names of operations to leave out."""
+    verbatim: bool = False
+    """Whether drains stay single operations, as a custom model expects."""
+    notes: list[str] = field(default_factory=list)
+
+
+def name_of(f: str) -> str:
+    """Return the name of an operation; `compare-and-set` is Clojure's spelling of a known one."""
+    plain = f.replace("-", "_")
+    return plain if plain == "final_read" or verb_called(plain) in VERBS else f
+
+
+@dataclass(slots=True)
+class Event:
+    type: str
+    f: str
+    value: Any = None
+    process: Any = None
+    key: Any = None
+    """The key, in formats that store it separately from the value, as Porcupine's does."""
+    time: float | None = None
+    error: Any = None
+    node: Any = None
+
+    @classmethod
+    def of_row(cls, row: Mapping[str, Any]) -> Event:
+        value, time = row.get("value"), row.get("time")
+        process = row.get("process")
+        return cls(
+            type=row["type"],
+            f=name_of(str(row.get("f") or ("txn" if isinstance(value, list) else "unnamed"))),
+            value=value,
+            process=text_of(process) if isinstance(process, list | dict) else process,
+            key=row.get("key"),
+            time=time if isinstance(time, (int, float)) else None,
+            error=row.get("error"),
+            node=row.get("node"),
+        )
+
+
+@dataclass(slots=True)
+class _Pair:
+    invoked: Event | None
+    began: int
+    process: int
+    ended: int = -1
+    completed: Event | None = None
+
+
+def history_of(
+    events: Iterable[Event], *, keyed: bool | None = None, importing: Import | None = None
+) -> History:
+    """Build a history from events, omitting those of the nemesis.
+
+    `keyed` states whether values are pairs of a key and a value, as in `jepsen.independent`. Raises
+    ValueError if it is None and cannot be inferred.
+    """
+    importing = importing or Import()
+    retained = _client_events(events, importing)
+    pairs = _paired(retained, _numbers(retained, importing.notes))
+    if not pairs:
+        raise ValueError("it contains no operations")
+    spelling = infer_encoding([(pair.invoked, pair.completed) for pair in pairs], keyed)
+    if keyed is None and spelling.keyed:
+        importing.notes.append(
+            "values were read as pairs of a key and a value; --keyed no reads them whole"
+        )
+    moments = _moments(retained)
+    operations = [_operation(n, pair, spelling, moments) for n, pair in enumerate(pairs)]
+    return History(operations if importing.verbatim else with_drains_expanded(operations))
+
+
+def _client_events(events: Iterable[Event], importing: Import) -> list[Event]:
+    """Return the events of the clients, and note which others were left out."""
+    retained, left_out = [], Counter[str]()
+    ignored = set(map(name_of, importing.ignored))
+    for event in events:
+        if event.process == "nemesis":
+            left_out["the nemesis"] += 1
+        elif event.f in ignored:
+            left_out[f"`{event.f}`"] += 1
+        else:
+            retained.append(event)
+    for name, times in left_out.items():
+        events_were = f"event of {name} was" if times == 1 else f"events of {name} were"
+        importing.notes.append(f"{times:,} {events_were} left out")
+    return retained
+
+
+def _numbers(events: Sequence[Event], notes: list[str]) -> dict[Any, int]:
+    """Return a number for each process, keeping its own number if it has one."""
+    names = dict.fromkeys(event.process for event in events if event.process is not None)
+    numbers: dict[Any, int] = {name: name for name in names if type(name) is int}
+    for name in names:
+        if isinstance(name, str) and name.isdecimal() and int(name) not in numbers:
+            numbers[name] = int(name)
+    others = [name for name in names if name not in numbers]
+    numbers |= zip(others, count(max(numbers.values(), default=-1) + 1), strict=False)
+    if others:
+        renamed = ", ".join(f"{name} is client {numbers[name]}" for name in others[:_NAMED])
+        notes.append(f"process {renamed}{', and so on' * (len(others) > _NAMED)}")
+    return numbers
+
+
+def _paired(events: Iterable[Event], numbers: Mapping[Any, int]) -> list[_Pair]:
+    """Pair each completion with its invocation. One without an invocation starts at the first
+    event.
+    """
+    pairs: list[_Pair] = []
+    open_: dict[Any, _Pair] = {}
+    # An operation without a process gets a client of its own.
+    spare = count(max(numbers.values(), default=-1) + 1)
+    for place, event in enumerate(events):
+        pair = None if event.type == "invoke" else open_.pop(event.process, None)
+        if pair is None:
+            pair = _Pair(None, 0, next(spare) if event.process is None else numbers[event.process])
+            pairs.append(pair)
+        if event.type == "invoke":
+            pair.invoked, pair.began = event, place
+            open_[event.process] = pair
+        else:
+            pair.completed, pair.ended = event, place
+    return sorted(pairs, key=lambda pair: pair.began)
+
+
+def _moments(events: list[Event]) -> list[float]:
+    """Return the time of each event in seconds, made monotonic."""
+    if any(event.time is None for event in events):
+        return [place * _STEP for place in range(len(events))]
+    moments, latest = [], 0.0
+    for event in events:
+        latest = max(latest, (event.time or 0.0) / _NANOSECONDS)
+        moments.append(latest)
+    return moments
+
+
+def _operation(index: int, pair: _Pair, spelling: Encoding, moments: list[float]) -> Operation:
+    invoked, completed = pair.invoked, pair.completed
+    outcome = Outcome.UNKNOWN if completed is None else _ENDINGS[completed.type]
+    event = invoked or completed
+    assert event is not None
+    decoded = spelling.read(event, completed if outcome is Outcome.OK else None)
+    error = None if completed is None or completed.error is None else str(completed.error)
+    began = moments[pair.began]
+    return Operation(
+        index=index,
+        process=pair.process,
+        f=decoded.f,
+        args=decoded.args,
+        intended=began,
+        invoked=began,
+        completed=None if completed is None else moments[pair.ended],
+        outcome=outcome,
+        value=decoded.value,
+        error=error,
+        node=None if event.node is None else str(event.node),
+        began=pair.began,
+        ended=pair.ended,
+    )

@@ -1,0 +1,101 @@
+"""Detection of an imported history's file format, and parsing of its events."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator
+from typing import Any
+
+from planc_runtime.history.importers.edn import forms
+from planc_runtime.history.importers.events import TYPES, Event, name_of
+
+_LOGGED = re.compile(
+    r"^(?:.*?\s)??:?(?P<process>\d+|nemesis)\s+:(?P<type>invoke|ok|fail|info)\s+:(?P<f>\S+)"
+    r"(?:\s+(?P<rest>.*\S))?\s*$"
+)
+"""A line of Jepsen's log or history.txt: process, type, operation, value and an optional error."""
+_EVENT = re.compile(r"\t:(invoke|ok|fail|info)\t")
+_WHITE = re.compile(r"\s*")
+_LOOKED_AT = 100
+"""A log is recognized if one of this many initial lines is an operation."""
+
+
+def is_importable(head: str) -> bool:
+    """Return whether a file that starts with `head` holds the events of another tool."""
+    begins = head.lstrip()
+    return _is_json(begins) or _is_edn(begins) or _is_log(begins)
+
+
+def events_in(text: str) -> Iterator[Event]:
+    """Return the events of an imported file. Iteration raises ValueError for malformed input."""
+    begins = text.lstrip()
+    if _is_json(begins):
+        return _of_rows(_json(begins))
+    return _of_rows(forms(text)) if _is_edn(begins) else _logged(text)
+
+
+def _is_json(begins: str) -> bool:
+    """Return whether the text is JSON with events, which have a `type`, and not a planc history."""
+    if not re.match(r'(\[\s*)?\{\s*"', begins):
+        return False
+    try:
+        row, _ = json.JSONDecoder().raw_decode(begins, begins.index("{"))
+    except ValueError:
+        return False
+    return "type" in row and "outcome" not in row
+
+
+def _is_edn(begins: str) -> bool:
+    return begins[:1] in {*"[({#;"} and ":type" in begins
+
+
+def _is_log(begins: str) -> bool:
+    return any(map(_LOGGED.match, begins.splitlines()[:_LOOKED_AT]))
+
+
+def _json(text: str) -> Iterator[Any]:
+    decoder, position = json.JSONDecoder(), 0
+    while (position := _WHITE.match(text, position).end()) < len(text):  # type: ignore[union-attr]
+        element, position = decoder.raw_decode(text, position)
+        yield element
+
+
+def _of_rows(elements: Iterator[Any]) -> Iterator[Event]:
+    """Yield events from a sequence of maps, or from a single list of maps."""
+    number = 0
+    for element in elements:
+        for row in element if isinstance(element, list) else (element,):
+            number += 1
+            if not isinstance(row, dict) or row.get("type") not in TYPES:
+                raise ValueError(
+                    f"entry {number} is not an operation: its `type` is not one of {TYPES}"
+                )
+            yield Event.of_row(row)
+
+
+def _logged(text: str) -> Iterator[Event]:
+    """Yield the events in a Jepsen log, skipping all other lines."""
+    for number, line in enumerate(text.split("\n"), start=1):
+        if (found := _LOGGED.match(line)) is None:
+            if _EVENT.search(line):
+                raise ValueError(
+                    f"line {number} is an operation without a process number or an `f`"
+                )
+            continue
+        process = found["process"]
+        value, *error = [*_parse_values(found["rest"] or "nil"), None][:2]
+        yield Event(
+            type=found["type"],
+            f=name_of(found["f"]),
+            value=value,
+            process=int(process) if process.isdecimal() else process,
+            error=error[0] if error else None,
+        )
+
+
+def _parse_values(rest: str) -> list[Any]:
+    try:
+        return list(forms(rest))
+    except ValueError:
+        return [rest]

@@ -1,0 +1,94 @@
+"""Detection of imported workloads that no checker supports, so that they are rejected by name."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Any
+
+from planc_runtime.history.importers.drains import DRAIN
+from planc_runtime.history.importers.value_decoding import is_transaction
+from planc_runtime.history.operation import Operation, Outcome
+from planc_vocabulary import VERBS, verb_called
+
+GENERATE = "generate"
+"""The operation of Jepsen's unique-ids workload."""
+_KNOWN = frozenset({*VERBS, DRAIN, GENERATE, "final_read"})
+_WORKLOADS = {
+    "assign": "kafka",
+    "subscribe": "kafka",
+    "read-init": "causal",
+    "broadcast": "broadcast",
+    "echo": "echo",
+}
+"""Workloads of Jepsen and Maelstrom by an operation that only they have."""
+_KAFKA_STEPS = frozenset({"send", "poll"})
+_NAMED = 5
+
+
+def unknown_names(operations: Iterable[Operation]) -> Counter[str]:
+    """Count the operations whose name means nothing to the checkers."""
+    return Counter(each.f for each in operations if verb_called(each.f) not in _KNOWN)
+
+
+def unsupported(operations: Sequence[Operation]) -> str | None:
+    """Return what keeps the checkers from understanding a history, as the end of a sentence."""
+    possible = [each for each in operations if each.outcome is not Outcome.FAIL]
+    steps = {name for each in operations for name in _step_names(each)}
+    names = unknown_names(possible)
+    if steps & _KAFKA_STEPS:
+        return "the `kafka` workload"
+    if workload := next((_WORKLOADS[name] for name in names if name in _WORKLOADS), None):
+        return f"the `{workload}` workload"
+    if names:
+        return f"the operation{'s' * (len(names) > 1)} {_listed(names)}"
+    for each in possible:
+        if not _is_well_formed(each):
+            if strange := set(_step_names(each)) - {"r", "w", "append", "read", "write"}:
+                return f"transactions with the step{'s' * (len(strange) > 1)} {_listed(strange)}"
+            return f"`{each.f}` with the value {_shown(each.args)}"
+    if _reads_all_writes(possible):
+        return "the `comments` workload: it writes single values, and reads collections of them"
+    return None
+
+
+def _step_names(operation: Operation) -> Iterator[str]:
+    """Yield the names of the steps in a transaction, or in an operation of the kafka workload."""
+    if verb_called(operation.f) not in ("txn", "enqueue", "dequeue"):
+        return
+    for value in (*operation.args[-1:], operation.value):
+        for step in value if isinstance(value, list) else ():
+            if isinstance(step, list) and step and isinstance(step[0], str):
+                yield step[0]
+
+
+def _is_well_formed(operation: Operation) -> bool:
+    args = operation.args
+    match verb_called(operation.f):
+        case "txn":
+            parts = (*args, operation.value)
+            return len(args) <= 1 and all(not part or is_transaction(part) for part in parts)
+        case "cas":
+            return len(args) >= 2
+        case "transfer":
+            return len(args) == 3 and None not in args
+    return True
+
+
+def _reads_all_writes(operations: Sequence[Operation]) -> bool:
+    if {verb_called(each.f) for each in operations} != {"read", "write"}:
+        return False
+    written = [each.args[-1] for each in operations if verb_called(each.f) == "write" and each.args]
+    read = [each.value for each in operations if each.value is not None]
+    collections = bool(read) and all(isinstance(value, list) for value in read)
+    return collections and not any(isinstance(value, list) for value in written)
+
+
+def _listed(names: Iterable[str]) -> str:
+    ordered = sorted(names)
+    return ", ".join(f"`{name}`" for name in ordered[:_NAMED]) + ", ..." * (len(ordered) > _NAMED)
+
+
+def _shown(args: tuple[Any, ...]) -> str:
+    text = repr(args[0] if len(args) == 1 else list(args))
+    return text if len(text) <= 80 else f"{text[:77]}..."

@@ -1,0 +1,177 @@
+"""Decoding of Jepsen's `f` and `value` fields into planc's operation names and arguments.
+
+The single `value` field holds what is written, what was read, and possibly the key. Its meaning is
+inferred from all operations together. If every read is invoked with a pair such as `[3 nil]`,
+values are pairs of a key and a value. `add 5` is an increment if reads return a number, and inserts
+an element if they return a collection.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.history.importers.edn import EdnSet, text_of
+from planc_vocabulary import VERBS, verb_called
+
+if TYPE_CHECKING:
+    from planc_runtime.history.importers.events import Event
+
+_RETURNS = frozenset({"read", "dequeue", "pop", "acquire", "release", "read_all", "watch", "drain"})
+"""Verbs whose completion carries a result."""
+_COUNTS = frozenset({"increment", "decrement"})
+_STEPS = ("r", "w", "append", "read", "write")
+_LEAST, _MOST = 2, 3
+"""The length of a transaction step: the function, the key and an optional value."""
+
+
+class Undecided(ValueError):
+    """The history has two possible interpretations, and the user must choose one."""
+
+
+@dataclass(slots=True)
+class DecodedOperation:
+    f: str
+    args: tuple[Any, ...]
+    value: Any = None
+
+
+@dataclass(frozen=True, slots=True)
+class Encoding:
+    """The conventions by which one history encodes its operations."""
+
+    keyed: bool
+    """Whether values are pairs of a key and a value."""
+    counts: bool
+    """Whether `add` is an increment."""
+    lists_are_messages: bool = False
+    """Whether a dequeued list is one message and not a batch."""
+
+    def read(self, event: Event, ok: Event | None) -> DecodedOperation:
+        """Decode an invocation and its ok completion, if it has one."""
+        asked, found = event.value, None if ok is None else ok.value
+        if is_transaction(asked) or is_transaction(found):
+            steps = _steps(asked or found)
+            # A completion without a value confirms the writes but gives no read results.
+            written = [step for step in steps if step[0] != "r"] if is_transaction(steps) else []
+            return DecodedOperation(
+                "txn", (steps,), None if ok is None else _steps(found or written)
+            )
+        key: tuple[Any, ...] = () if event.key is None else (event.key,)
+        if self.keyed:
+            key, asked = _split_pair(asked)
+            found = None if ok is None else _split_pair(found)[1]
+        if self.counts and not key:
+            # The amount is the second argument, so the counter needs a key.
+            key = ("counter",)
+        return self._decode(event.f, key, asked, found)
+
+    def _decode(self, f: str, key: tuple[Any, ...], asked: Any, found: Any) -> DecodedOperation:
+        verb = verb_called(f)
+        if asked is None and verb not in _RETURNS and verb in VERBS:
+            asked = found  # The client chose the value, and recorded it with the completion.
+        if verb in _COUNTS or (f == "add" and self.counts):
+            name = "increment" if f == "add" else f
+            return DecodedOperation(name, key if asked is None else (*key, asked))
+        if self.lists_are_messages:
+            asked, found = _messages(verb, asked, found)
+        if verb in _RETURNS:
+            return DecodedOperation(f, key, found)
+        if verb == "cas" and _is_pair(asked):
+            return DecodedOperation(f, (*key, *asked), True if found is not None else None)
+        if verb == "cas":
+            return DecodedOperation(f, ([*key, asked] if key else asked,))
+        if verb == "transfer" and isinstance(asked, dict):
+            return DecodedOperation(f, tuple(asked.get(name) for name in ("from", "to", "amount")))
+        if verb == "delete" and key:
+            return DecodedOperation(f, key)
+        if verb in VERBS:
+            return DecodedOperation(f, (*key, asked) if asked is not None or key else ())
+        return DecodedOperation(f, key if asked is None else (*key, asked), found)
+
+
+def _messages(verb: str, asked: Any, found: Any) -> tuple[Any, Any]:
+    """Replace messages that are lists with their string form."""
+
+    def message(value: Any) -> Any:
+        return text_of(value) if isinstance(value, list) else value
+
+    if verb == "drain" and isinstance(found, list):
+        return asked, type(found)(map(message, found))
+    return (message(asked), message(found)) if verb in ("enqueue", "dequeue") else (asked, found)
+
+
+def infer_encoding(
+    pairs: Sequence[tuple[Event | None, Event | None]], keyed: bool | None
+) -> Encoding:
+    """Infer a history's conventions. Raises ValueError if they are ambiguous."""
+    events = [event for pair in pairs for event in pair if event is not None]
+    found = [each.value for each in events if each.type == "ok" and verb_called(each.f) == "read"]
+    if keyed is None:
+        keyed = _keyed([invoked for invoked, _ in pairs if invoked is not None])
+        if keyed and not all(value is None or _is_pair(value) for value in found):
+            raise Undecided(
+                "its requests look like pairs of a key and a value, but not its results"
+            )
+
+    def values(of: Iterable[Any]) -> list[Any]:
+        return [_split_pair(value)[1] if keyed else value for value in of]
+
+    names = {event.f for event in events}
+    numbers = any(type(value) in (int, float) for value in values(found))
+    counts = bool(names & _COUNTS) or ("add" in names and numbers)
+    messages = values(event.value for event in events if verb_called(event.f) == "enqueue")
+    lists = any(isinstance(each, list) and not _has_steps(each) for each in messages)
+    return Encoding(keyed, counts, lists)
+
+
+def _has_steps(message: list[Any]) -> bool:
+    """Return whether a message is really a list of steps, as in the kafka workload."""
+    return any(isinstance(step, list) and step[:1] in (["send"], ["poll"]) for step in message)
+
+
+def _is_pair(value: Any) -> bool:
+    return isinstance(value, list) and len(value) == 2 and not isinstance(value, EdnSet)
+
+
+def _keyed(invoked: Iterable[Event]) -> bool:
+    """Return whether all values are pairs of a key and a value."""
+    values = [(verb_called(event.f), event.value) for event in invoked]
+    if not values or not all(_is_pair(value) for _, value in values):
+        return False
+    if all(is_transaction(value) or _has_steps(value) for _, value in values):
+        return False
+    if any(verb == "txn" and isinstance(value[0], list) for verb, value in values):
+        return False
+    reads = [value for verb, value in values if verb in _RETURNS]
+    if reads:
+        return all(value[1] is None for value in reads)
+    swaps = [value for verb, value in values if verb == "cas"]
+    if swaps:
+        return all(isinstance(value[1], list) for value in swaps)
+    raise Undecided("its values may be pairs of a key and a value, or values of two parts")
+
+
+def _split_pair(value: Any) -> tuple[tuple[Any, ...], Any]:
+    """Split a pair into its key and its value."""
+    if _is_pair(value):
+        return (value[0],), value[1]
+    return (), value
+
+
+def is_transaction(value: Any) -> bool:
+    """Return whether a value is a list of steps such as `[r x nil]`."""
+    return isinstance(value, list) and bool(value) and all(map(_is_step, value))
+
+
+def _is_step(step: Any) -> bool:
+    return isinstance(step, list) and _LEAST <= len(step) <= _MOST and step[0] in _STEPS
+
+
+def _steps(value: Any) -> Any:
+    """Normalize the steps of a transaction. Any other value is returned unchanged."""
+    names = {"read": "r", "write": "w"}
+    if not is_transaction(value):
+        return value
+    return [[names.get(step[0], step[0]), step[1], (*step[2:], None)[0]] for step in value]

@@ -1,0 +1,48 @@
+"""Timestamps of node log lines, reconstructed from the log sizes that the engine recorded.
+
+The engine records each log's size at every poll in `arrivals.jsonl`. A line's time is the first
+poll at which it was complete. Logs from other sources have no such records.
+"""
+
+from __future__ import annotations
+
+import bisect
+import json
+from dataclasses import dataclass, field
+from pathlib import Path
+
+
+@dataclass(slots=True)
+class LogSizes:
+    """The sizes of one log, with the time at which each was observed."""
+
+    sizes: list[int] = field(default_factory=list)
+    times: list[float] = field(default_factory=list)
+
+    def when(self, offset: int) -> float | None:
+        """Return when the log was first seen to reach an offset, or None if it never was."""
+        place = bisect.bisect_left(self.sizes, offset)
+        return self.times[place] if place < len(self.times) else None
+
+
+def read_arrivals(path: Path) -> dict[str, LogSizes]:
+    """Return the recorded sizes by log file name, skipping malformed lines."""
+    found: dict[str, LogSizes] = {}
+    try:
+        lines = path.read_text("utf-8", "replace").splitlines()
+    except OSError:
+        return found
+    for line in lines:
+        try:
+            row = json.loads(line)
+            name, size, time = str(row["log"]), int(row["size"]), float(row["t"])
+        except (ValueError, TypeError, KeyError):
+            continue
+        noted = found.setdefault(name, LogSizes())
+        # The log was truncated (`copytruncate`), so the earlier sizes describe other lines.
+        if noted.sizes and size < noted.sizes[-1]:
+            noted.sizes.clear()
+            noted.times.clear()
+        noted.sizes.append(size)
+        noted.times.append(time)
+    return found

@@ -1,0 +1,59 @@
+"""Normalization of a history into the operation names and argument order that checkers expect.
+
+A normalized operation has the standard verb in `f` and its arguments in standard order, such as
+(key, value) or (key, old, new). The recorded operation stays available in `own`, and evidence shows
+that one.
+"""
+
+from __future__ import annotations
+
+from planc_runtime.history.collection_reads import ADDS, normalize_collections
+from planc_runtime.history.history import History
+from planc_runtime.history.http_not_found import with_absences
+from planc_runtime.history.operation import Operation
+from planc_vocabulary import verb_called
+
+
+def normalize_history(history: History) -> History:
+    """Return a normalized history, or the same object if it is already normalized."""
+    operations = with_absences(history.operations, as_data=True)
+    # Two comprehensions are much faster than a function call per operation.
+    names = {operation.f for operation in operations}
+    declared = [operation for operation in operations if operation.means is not None]
+    if declared or any(verb_called(name) != name for name in names):
+        operations = [normalize_operation(operation) for operation in operations]
+        names = {operation.f for operation in operations}
+    if not names.isdisjoint(ADDS):
+        operations = normalize_collections(operations)
+    return history if operations is history.operations else History(operations)
+
+
+def normalize_operation(operation: Operation) -> Operation:
+    """Return an operation in normalized form."""
+    means = operation.means
+    if means is None:
+        verb = verb_called(operation.f)
+        return operation if verb == operation.f else _with_verb(operation, verb, operation.args)
+    args = tuple(operation.args[place] for place in means.order)
+    return _with_verb(operation, means.verb, args)
+
+
+def _with_verb(own: Operation, verb: str, args: tuple[object, ...]) -> Operation:
+    return Operation(
+        index=own.index,
+        process=own.process,
+        f=verb,
+        args=args,
+        intended=own.intended,
+        invoked=own.invoked,
+        completed=own.completed,
+        outcome=own.outcome,
+        value=own.value,
+        error=own.error,
+        workload=own.workload,
+        node=own.node,
+        extra=own.extra,
+        began=own.began,
+        ended=own.ended,
+        own=own,
+    )

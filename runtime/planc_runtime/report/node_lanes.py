@@ -1,0 +1,171 @@
+"""Reconstruction of each node's role over time, and of the plan's steps, from the event log.
+
+The log records role changes, node starts and exits, and faults as separate events. A lane combines
+them into gapless segments, which the timeline and the fault coverage table share.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.report.jsonl_reader import read_records
+from planc_runtime.results.summary import FaultSummary, ScenarioSummary
+from planc_vocabulary.faults import FAULTS
+
+ROUNDED = 1e-6
+"""The tolerance in seconds between a time in the event log and the same time in a summary."""
+DOWN = "down"
+PAUSED = "paused"
+UNKNOWN = "unknown"
+"""The role of a running node that has no roles or does not respond."""
+
+CLASSES = {
+    "node": "process", "link": "network", "clock": "clock", "disk": "disk",
+    "resources": "resource", "names": "resource", "byzantine": "honesty",
+}  # fmt: skip
+"""The colour class of each fault category."""
+
+
+@dataclass(frozen=True, slots=True)
+class Segment:
+    """An interval in which a node had one role, in seconds on the controller's clock."""
+
+    start: float
+    end: float
+    role: str
+    detail: str = ""
+    """Details such as the node's term or the evidence that it exited."""
+
+
+@dataclass(frozen=True, slots=True)
+class Moment:
+    """An event of the plan at one instant."""
+
+    at: float
+    kind: str
+    """"step", "mark", "workload", "passed", "failed" or "inconclusive"."""
+    text: str
+    line: str = ""
+
+
+@dataclass(slots=True)
+class Lane:
+    node: str
+    service: str = ""
+    segments: list[Segment] = field(default_factory=list)
+
+    def at(self, time: float) -> Segment | None:
+        """Return the node's segment just before a time."""
+        before = time - ROUNDED
+        return next((s for s in self.segments if s.start < before <= s.end), None)
+
+
+@dataclass(slots=True)
+class ScenarioEvents:
+    """The content of a scenario's event log, prepared for drawing."""
+
+    length: float
+    lanes: list[Lane] = field(default_factory=list)
+    moments: list[Moment] = field(default_factory=list)
+    reached: set[str] = field(default_factory=set)
+    """The plan lines that produced an event."""
+
+    def lane(self, node: str | None) -> Lane | None:
+        return next((lane for lane in self.lanes if lane.node == node), None)
+
+
+def class_of(fault: FaultSummary) -> str:
+    """Return a fault's colour class: process, network, clock, disk, resource or honesty."""
+    kind = fault.kind or fault.name.split(" ", 1)[0]
+    return CLASSES[FAULTS[kind].category] if kind in FAULTS else "network"
+
+
+def read_events(folder: Path, summary: ScenarioSummary) -> ScenarioEvents:
+    """Read `events.jsonl`. A missing or truncated file gives a partial result."""
+    events = list(read_records(folder / "events.jsonl", "t"))
+    times = [float(event["t"]) for event in events]
+    ends = [fault.end or fault.start for fault in summary.faults]
+    scene = ScenarioEvents(max([summary.duration, *times, *ends], default=0.0))
+    named = {node.name: node.service for node in summary.nodes}
+    mentioned = {e["node"]: "" for e in events if isinstance(e.get("node"), str)}
+    pauses = [f for f in summary.faults if _is_pause(f)]
+    for name, service in {**mentioned, **named}.items():
+        own = [e for e in events if e.get("node") == name]
+        scene.lanes.append(Lane(name, service, _segments(own, pauses, name, scene.length)))
+    scene.lanes.sort(key=lambda lane: list({**named, **mentioned}).index(lane.node))
+    scene.moments = [moment for event in events if (moment := _moment(event)) is not None]
+    scene.reached = {e["line"] for e in events if isinstance(e.get("line"), str)}
+    return scene
+
+
+def _is_pause(fault: FaultSummary) -> bool:
+    return (
+        fault.hold is InjectionStatus.INSTALLED
+        and (fault.kind or fault.name.split(" ")[0]) == "pause"
+    )
+
+
+def _segments(
+    events: Sequence[dict[str, Any]], pauses: Sequence[FaultSummary], node: str, length: float
+) -> list[Segment]:
+    """Return a node's segments. Being down overrides being paused, which overrides the role."""
+    changes: list[tuple[float, str, str, str]] = []
+    for event in events:
+        at = float(event["t"])
+        if event.get("kind") == "node":
+            down = "" if event.get("state") in ("running", "paused") else DOWN
+            changes.append((at, "state", down, str(event.get("proof", ""))))
+        elif event.get("kind") == "status":
+            role = event.get("role") or ""
+            changes.append((at, "role", str(role), _fields(event.get("fields"))))
+    for fault in pauses:
+        if node in fault.targets:
+            changes.append((fault.start, "pause", PAUSED, fault.proof))
+            changes.append((length if fault.end is None else fault.end, "pause", "", ""))
+    return _merged(sorted(changes, key=lambda change: change[0]), length)
+
+
+def _merged(changes: Sequence[tuple[float, str, str, str]], length: float) -> list[Segment]:
+    now = {"state": DOWN, "role": "", "pause": ""}
+    detail = dict.fromkeys(now, "")
+    found: list[Segment] = []
+    since, shown, shown_detail = 0.0, DOWN, ""
+    for at, what, value, words in [*changes, (length, "", "", "")]:
+        if what:
+            if what == "state":
+                now["role"] = detail["role"] = ""
+            now[what], detail[what] = value, words
+        by = next((key for key in ("state", "pause", "role") if now[key]), "role")
+        role = now[by] or UNKNOWN
+        if role != shown or not what:
+            if at > since:
+                found.append(Segment(since, at, shown, shown_detail))
+            since, shown, shown_detail = at, role, detail[by]
+    return found
+
+
+def _fields(fields: Any) -> str:
+    """Format the scalar fields of a status on one line."""
+    if not isinstance(fields, dict):
+        return ""
+    simple = {k: v for k, v in fields.items() if isinstance(v, int | float | str | bool)}
+    return ", ".join(f"{key} {str(value)[:40]}" for key, value in list(simple.items())[:8])
+
+
+def _moment(event: dict[str, Any]) -> Moment | None:
+    at, line = float(event["t"]), str(event.get("line", ""))
+    match event.get("kind"):
+        case "step":
+            return Moment(at, "step", str(event.get("text", "")), line)
+        case "mark":
+            return Moment(at, "mark", str(event.get("name", "")), line)
+        case "workload":
+            return Moment(at, "workload", f"{event.get('name')}: {event.get('phase')}", line)
+        case "expectation":
+            text = f"{event.get('text', '')}: {event.get('measured', '')}"
+            return Moment(at, str(event.get("result", "")), text, line)
+    return None

@@ -1,0 +1,68 @@
+"""Messages between nodes, as columns for the report's sequence diagram.
+
+If a page cannot hold all messages, it keeps those nearest to a failed expectation, a fault or an
+operation in a counterexample.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Collection
+from pathlib import Path
+from typing import Any
+
+from planc_runtime.report.jsonl_reader import read_records
+from planc_runtime.report.operation_columns import StringTable
+from planc_vocabulary.quoting import without_orders
+
+LIMIT = 4_000
+"""The maximum number of messages on a page."""
+FEWEST = 200
+_MICRO = 1_000_000
+_LOST = -1
+
+
+def read_messages(
+    folder: Path, around: Collection[float], share: float = 1.0
+) -> dict[str, Any] | None:
+    """Return the columns of a scenario's most relevant messages, or None if none were recorded."""
+    rows = [row for row in read_records(folder / "messages.jsonl", "t") if _is_whole(row)]
+    if not rows:
+        return None
+    limit = max(FEWEST, int(LIMIT * share))
+    if len(rows) > limit:
+        moments = sorted(around) or [rows[-1]["t"]]
+        nearest = sorted(rows, key=lambda row: _distance(row["t"], moments))[:limit]
+        kept = sorted(nearest, key=lambda row: row["t"])
+    else:
+        kept = rows
+    words = StringTable()
+    return {
+        "total": len(rows),
+        "sent": [round(row["t"] * _MICRO) for row in kept],
+        "took": [_took(row) for row in kept],
+        "source": [words.number(row["from"]) for row in kept],
+        "target": [words.number(row["to"]) for row in kept],
+        "text": [words.number(_text(row)) for row in kept],
+        "words": words.texts,
+    }
+
+
+def _is_whole(row: dict[str, Any]) -> bool:
+    arrived = row.get("arrived")
+    texts = (row.get("from"), row.get("to"), row.get("text", ""))
+    return all(isinstance(text, str) for text in texts) and isinstance(arrived, int | float | None)
+
+
+def _took(row: dict[str, Any]) -> int:
+    arrived = row.get("arrived")
+    return _LOST if arrived is None else max(0, round((arrived - row["t"]) * _MICRO))
+
+
+def _text(row: dict[str, Any]) -> str:
+    return without_orders(row.get("text") or f"{row.get('size', 0)} bytes")
+
+
+def _distance(time: float, moments: list[float]) -> float:
+    place = bisect_left(moments, time)
+    return min(abs(time - moment) for moment in moments[max(0, place - 1) : place + 1])

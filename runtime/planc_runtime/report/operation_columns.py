@@ -1,0 +1,197 @@
+"""A history as compact columns that a page can embed, draw and search.
+
+A history of a million operations is hundreds of megabytes of text. A page shows at most `LIMIT`
+operations individually: those in counterexamples, those that were not ok, the slowest, and an even
+sample of the rest. The throughput, error and percentile bands are computed here from all
+operations, so they do not depend on the sample.
+"""
+
+from __future__ import annotations
+
+import json
+import math
+from array import array
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from planc_runtime.report.jsonl_reader import read_records
+
+LIMIT = 100_000
+"""The maximum number of individually shown operations per scenario."""
+FEWEST_SLICES, PER_SLICE = 30, 25
+"""The minimum number of time slices for percentiles, and the target operation count per slice."""
+BINS = 600
+"""The number of time bins for the throughput bands."""
+SLOWEST = 0.02
+"""The fraction of the shown operations that is reserved for the slowest."""
+LONGEST = 200
+"""The maximum length of an argument, a value or an error."""
+OUTCOMES = ("ok", "fail", "unknown")
+MICRO = 1_000_000
+NEVER = -1
+
+
+@dataclass(slots=True)
+class StringTable:
+    """A table of distinct strings, indexed by number."""
+
+    texts: list[str] = field(default_factory=list)
+    _numbers: dict[str, int] = field(default_factory=dict)
+
+    def number(self, text: str) -> int:
+        found = self._numbers.get(text)
+        if found is None:
+            found = self._numbers[text] = len(self.texts)
+            self.texts.append(text)
+        return found
+
+
+@dataclass(slots=True)
+class Columns:
+    """Operations as columns, with times in microseconds."""
+
+    index: array[int] = field(default_factory=lambda: array("q"))
+    due: array[int] = field(default_factory=lambda: array("q"))
+    lag: array[int] = field(default_factory=lambda: array("q"))
+    """The time from the intended start until the request was sent."""
+    took: array[int] = field(default_factory=lambda: array("q"))
+    """The time from the intended start until the response, or NEVER if there was none."""
+    outcome: array[int] = field(default_factory=lambda: array("b"))
+    process: array[int] = field(default_factory=lambda: array("q"))
+    node: array[int] = field(default_factory=lambda: array("l"))
+    call: array[int] = field(default_factory=lambda: array("l"))
+    answer: array[int] = field(default_factory=lambda: array("l"))
+    workload: array[int] = field(default_factory=lambda: array("l"))
+    words: StringTable = field(default_factory=StringTable)
+
+    def __len__(self) -> int:
+        return len(self.due)
+
+
+NAMES = (
+    "index", "due", "lag", "took", "outcome", "process", "node", "call", "answer", "workload",
+)  # fmt: skip
+SORTED = ("index", "due")
+"""The columns that are delta-encoded. They grow slowly, and small numbers compress well."""
+
+
+def read_columns(path: Path) -> Columns:
+    """Read `history.jsonl` line by line, skipping malformed lines."""
+    columns = Columns()
+    for row in read_records(path, "intended"):
+        due = float(row["intended"])
+        completed = row.get("completed")
+        took = NEVER if completed is None else round((float(completed) - due) * MICRO)
+        outcome = row.get("outcome")
+        columns.index.append(int(row.get("index", len(columns))))
+        columns.due.append(round(due * MICRO))
+        columns.lag.append(max(0, round((float(row.get("invoked", due)) - due) * MICRO)))
+        columns.took.append(took)
+        columns.outcome.append(OUTCOMES.index(outcome) if outcome in OUTCOMES else 2)
+        columns.process.append(int(row.get("process", 0)))
+        number = columns.words.number
+        columns.node.append(number(str(row.get("node") or "")))
+        columns.call.append(number(_call(row)))
+        columns.answer.append(number(_answer(row)))
+        columns.workload.append(number(str(row.get("workload") or "")))
+    return columns
+
+
+def count_rows(path: Path) -> int:
+    """Count the lines of a history file without parsing them."""
+    try:
+        with path.open("rb") as file:
+            return sum(block.count(b"\n") for block in iter(lambda: file.read(1 << 20), b""))
+    except OSError:
+        return 0
+
+
+def _call(row: dict[str, Any]) -> str:
+    args = ", ".join(_shown(each) for each in row.get("args") or ())
+    return f"{row.get('f', '')}({args})"[:LONGEST]
+
+
+def _answer(row: dict[str, Any]) -> str:
+    if row.get("error"):
+        return str(row["error"])[:LONGEST]
+    return _shown(row.get("value"))
+
+
+def _shown(value: Any) -> str:
+    if value is None:
+        return "nothing"
+    text = value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
+    return text if len(text) <= LONGEST else text[: LONGEST - 1] + "…"
+
+
+def chosen(columns: Columns, evidence: Collection[int], limit: int) -> Sequence[int]:
+    """Return the positions of the operations to show, in order of intended start."""
+    order = sorted(range(len(columns)), key=lambda i: (columns.due[i], columns.index[i]))
+    if len(order) <= limit:
+        return order
+    kept = {i for i in order if columns.index[i] in evidence}
+    notable = [i for i in order if columns.outcome[i] != 0 and i not in kept]
+    kept.update(_spread(notable, max(0, limit // 2 - len(kept))))
+    slowest = sorted(order, key=lambda i: columns.took[i], reverse=True)
+    kept.update(slowest[: math.ceil(limit * SLOWEST)])
+    rest = [i for i in order if i not in kept]
+    kept.update(_spread(rest, max(0, limit - len(kept))))
+    return [i for i in order if i in kept]
+
+
+def _spread(positions: Sequence[int], most: int) -> Sequence[int]:
+    """Return at most `most` evenly spaced positions."""
+    if len(positions) <= most:
+        return positions
+    return [positions[i * len(positions) // most] for i in range(most)]
+
+
+def encoded(columns: Columns, evidence: Collection[int], limit: int = LIMIT) -> dict[str, Any]:
+    """Return the operations to show, as plain lists for JSON."""
+    rows = chosen(columns, evidence, limit)
+    words = StringTable()
+    found: dict[str, Any] = {"total": len(columns), "shown": len(rows)}
+    for name in NAMES:
+        column: Sequence[int] = getattr(columns, name)
+        values = [column[i] for i in rows]
+        if name in ("node", "call", "answer", "workload"):
+            values = [words.number(columns.words.texts[value]) for value in values]
+        found[name] = _differences(values) if name in SORTED else values
+    return {**found, "words": words.texts}
+
+
+def _differences(values: Sequence[int]) -> list[int]:
+    return [b - a for a, b in zip([0, *values], values, strict=False)]
+
+
+def bands(columns: Columns, length: float) -> dict[str, Any]:
+    """Count all operations in bins of their intended start.
+
+    `p50` and `p99` are the latencies of ok operations in microseconds, or None for a slice without
+    any. They use their own slices, `slice` seconds wide, which hold enough operations for a
+    percentile.
+    """
+    width = max(length, 1e-6) / BINS
+    slices = min(BINS, max(FEWEST_SLICES, len(columns) // PER_SLICE))
+    counts = [[0] * BINS for _ in OUTCOMES]
+    took: list[list[int]] = [[] for _ in range(slices)]
+    for i in range(len(columns)):
+        place = min(BINS - 1, max(0, int(columns.due[i] / MICRO / width)))
+        counts[columns.outcome[i]][place] += 1
+        if columns.took[i] != NEVER and columns.outcome[i] == 0:
+            took[place * slices // BINS].append(columns.took[i])
+    for slice_ in took:
+        slice_.sort()
+    return {
+        "width": width,
+        "slice": width * BINS / slices,
+        **dict(zip(OUTCOMES, counts, strict=True)),
+        "p50": [_rank(slice_, 0.5) for slice_ in took],
+        "p99": [_rank(slice_, 0.99) for slice_ in took],
+    }
+
+
+def _rank(values: Sequence[int], share: float) -> int | None:
+    return values[min(len(values) - 1, int(share * len(values)))] if values else None

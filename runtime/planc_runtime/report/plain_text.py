@@ -1,0 +1,109 @@
+"""Plain-text rendering of verdicts, for the terminal and for JUnit."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from planc_runtime.history.verdict import Result
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.interfaces.text_conversion import head_lines
+from planc_runtime.report.model import WORST_FIRST, RunReport
+from planc_runtime.results.manifest import DID_NOT_RUN
+from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
+from planc_vocabulary.quoting import quoted
+
+SENTENCE = 300
+"""The maximum length of a one-sentence reason."""
+_NEXT_SENTENCE = re.compile(r"(?<=[\w)'`])\. (?=[A-Z])")
+EVIDENCE_LINES = 30
+"""The maximum number of evidence lines. The rest is in summary.json and on the plan's page."""
+
+
+def describe(summary: ScenarioSummary) -> str:
+    """Describe why a scenario did not pass: the plan's lines, followed by the evidence."""
+    lines = [f"{summary.line}  scenario {summary.title!r}".strip()]
+    if summary.because:
+        lines.append(f"{summary.verdict}: {summary.because}")
+    for expectation in summary.expectations:
+        if expectation.result is not Result.PASSED:
+            lines += ["", *_expectation(expectation)]
+    missed = [fault for fault in summary.faults if fault.hold is not InjectionStatus.INSTALLED]
+    lines += [f"{each.line}  {each.name}: {each.hold}: {each.proof}" for each in missed]
+    lines += [f"{each.line}  {each.text}  (not reached)" for each in summary.not_reached]
+    lines += [f"network of {condition}" for condition in summary.conditions]
+    lines += summary.remarks
+    if summary.replay:
+        lines += ["", f"replay: {summary.replay}"]
+    return quoted("\n".join(lines))
+
+
+def in_short(summary: ScenarioSummary) -> str:
+    """Return the first sentence of a scenario's reason, without logs and stack traces."""
+    first, _ = _parted(summary)
+    return first if len(first) <= SENTENCE else f"{first[: SENTENCE - 1].rstrip()}…"
+
+
+def more_details(summary: ScenarioSummary) -> str:
+    """Return the rest of the reason, such as the end of a log, a stack trace or other exits."""
+    first, rest = _parted(summary)
+    return rest if len(first) <= SENTENCE else "\n".join(part for part in (first, rest) if part)
+
+
+def _parted(summary: ScenarioSummary) -> tuple[str, str]:
+    """Return the first sentence of a reason, and the rest."""
+    line, _, more = quoted(summary.because.strip()).partition("\n")
+    first, *others = _NEXT_SENTENCE.split(" ".join(line.split()), maxsplit=1)
+    return first.removesuffix(":"), "\n".join(part for part in (*others, more) if part)
+
+
+def _expectation(expectation: ExpectationSummary) -> Iterator[str]:
+    yield f"{expectation.line}  {expectation.text}"
+    yield f"    measured: {expectation.measured}"
+    if expectation.wanted:
+        yield f"    wanted:   {expectation.wanted}"
+    evidence = head_lines(expectation.evidence, EVIDENCE_LINES, "are on the plan's page")
+    yield from (f"    {line}" for line in evidence)
+
+
+def totals(run: RunReport) -> str:
+    """Return the counts in one line: "1 failed, 11 passed"."""
+    if run.never_began:
+        return DID_NOT_RUN
+    named = [f"{run.counts[v]} {v}" for v in WORST_FIRST if run.counts[v]]
+    named += [f"{len(run.did_not_run)} {DID_NOT_RUN}"] if run.did_not_run else []
+    return ", ".join(named) or "no scenarios"
+
+
+def table(run: RunReport) -> str:
+    """Return all verdicts, a line each, grouped by plan."""
+    lines: list[str] = []
+    for plan in run.current:
+        lines.append(f"{plan.source}  {plan.title}")
+        for scenario in plan.scenarios:
+            summary = scenario.summary
+            lines.append(f"  {summary.verdict:<12} {seconds(summary.wall):>8}  {summary.title}")
+            if summary.because and summary.verdict is not ScenarioVerdict.PASSED:
+                lines.append(f"  {'':<12} {'':>8}  {in_short(summary)}")
+    return "\n".join([*lines, totals(run)])
+
+
+def format_value(value: float, unit: str) -> str:
+    """Return a measured number with its unit: "143 ms", "99.87 %", "1.2 /s"."""
+    if unit == "s":
+        return seconds(value)
+    if unit == "ratio":
+        return f"{100 * value:.2f} %"
+    return f"{value:{',.0f' if abs(value) >= 1000 else '.4g'}} {unit}".strip()
+
+
+def seconds(value: float) -> str:
+    """Format a duration, such as "340 ms", "12.3 s" or "2 min 5 s"."""
+    if 0 < value < 0.01:
+        return f"{value * 1000:.2f} ms"
+    if value < 1:
+        return f"{value * 1000:.0f} ms"
+    if value < 120:
+        return f"{value:.1f} s"
+    minutes, rest = divmod(round(value), 60)
+    return f"{minutes} min {rest} s"

@@ -1,0 +1,135 @@
+"""Regression detection over the measures of successive runs.
+
+Runs differ by noise, so the last five are compared with the earlier ones by the same test that `not
+slower than baseline` applies to blocks. With few runs the result is inconclusive. The last five are
+also compared with the first five. Otherwise a gradual regression would never be detected, and a
+regressed value would become the norm after a few more runs.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from math import isfinite
+from statistics import median
+
+from planc_runtime.checkers.measures.baseline_comparison import LEAST_BLOCKS, compare
+from planc_runtime.report.model import RunReport
+from planc_runtime.report.plain_text import format_value
+from planc_runtime.report.trend_store import RECENT, Point, Series, Trend
+from planc_runtime.results.summary import Record
+
+NEEDED = RECENT + LEAST_BLOCKS
+"""The minimum number of runs for a comparison."""
+_IN_A_ROW = 3
+
+
+class Comparison(Record):
+    """The last runs beside some others; nothing while there are too few."""
+
+    before: float | None = None
+    """The median of the others."""
+    ratio: float | None = None
+    interval: tuple[float, float | None] | None = None
+    """How many times as large it is, with 95 % confidence; an end that is open is null."""
+    change: str = ""
+    """Both medians with their unit: "from 12 ms to 31 ms"."""
+    by_seed: bool = False
+    """Whether the seed alone may make the difference: a replay on sim is no second opinion."""
+
+
+class Course(Comparison):
+    """What one expectation measured in the last runs, beside those before them."""
+
+    plan: str
+    scenario: str
+    title: str = ""
+    text: str
+    unit: str
+    better: str
+    """"lower" or "higher"."""
+    runs: int
+    now: float
+    """The median of the last runs."""
+    last: float
+    """What this run measured."""
+    lately: float | None = None
+    """The best of the last three runs, in times the worst of those before the last five."""
+    jump: float | None = None
+    """How far the newest runs lie beyond the spread of all earlier ones, as a ratio."""
+    since_first: Comparison | None = None
+    """Beside the first runs, once those are not all that came before."""
+
+
+def measure_trends(run: RunReport, trends: Mapping[str, Trend]) -> Iterator[Course]:
+    """Yield the trend of each measure in this run that has a known better direction."""
+    for plan in run.current:
+        for series in trends.get(plan.key, Trend()).series:
+            if series.figure.better and series.points:
+                yield measure_trend(plan.key, series)
+
+
+def measure_trend(plan: str, series: Series) -> Course:
+    of, points = series.figure, _comparable(series.points)
+    before, now = points[:-RECENT], points[-RECENT:]
+    return Course(
+        plan=plan,
+        scenario=of.scenario,
+        title=of.title,
+        text=of.text,
+        unit=of.unit,
+        better=of.better,
+        runs=len(points),
+        now=median(point.value for point in now),
+        last=of.value,
+        lately=_lately(before, now, of.better) if len(points) >= NEEDED else None,
+        jump=_jump(points, of.better) if len(points) >= NEEDED else None,
+        since_first=_compared(series.first, now, of.unit) if len(before) > RECENT else None,
+        **dict(_compared(before, now, of.unit) if len(points) >= NEEDED else Comparison()),
+    )
+
+
+def _lately(before: Sequence[Point], now: Sequence[Point], better: str) -> float | None:
+    best, worst = (max, min) if better == "higher" else (min, max)
+    then = worst(point.value for point in before)
+    return best(point.value for point in now[-_IN_A_ROW:]) / then if then else None
+
+
+def _jump(points: Sequence[Point], better: str) -> float | None:
+    """Return the worst step change among the newest runs, which are too few for the rank test.
+
+    A step must persist until this run. It is measured from the worst earlier value, extended by the
+    earlier spread, so that noise is not a step and a steady series shows every step.
+    """
+    best, worst = (max, min) if better == "higher" else (min, max)
+    steps = []
+    for newest in range(1, RECENT):
+        earlier = [point.value for point in points[:-newest]][-2 * RECENT :]
+        now = best(point.value for point in points[-newest:])
+        if min(earlier) > 0:
+            steps.append(now / worst(earlier) * best(earlier) / worst(earlier))
+    return worst(steps, default=None)
+
+
+def _comparable(points: Sequence[Point]) -> Sequence[Point]:
+    """Exclude runs with other seeds if most recent runs used the same ones."""
+    seeds = points[-1].seeds
+    same = [point for point in points if point.seeds in (seeds, "")]
+    is_rule = sum(point.seeds == seeds for point in points[-RECENT:]) > RECENT / 2
+    return same if seeds and is_rule and len(same) >= NEEDED else points
+
+
+def _compared(before: Sequence[Point], now: Sequence[Point], unit: str) -> Comparison:
+    old, new = ([point.value for point in side] for side in (before, now))
+    ratio = compare(old, new)
+    # One side has a single seed, and the other has too few seeds to show their variation.
+    seeds = [{point.seeds for point in side} for side in (before, now)]
+    fewer, more = sorted(map(len, seeds))
+    beyond = more >= LEAST_BLOCKS and (max(old) < min(new) or max(new) < min(old))
+    known = "" not in seeds[0] | seeds[1]
+    return Comparison(
+        before=median(old),
+        ratio=ratio.value if isfinite(ratio.value) else None,
+        interval=(ratio.low, ratio.high if isfinite(ratio.high) else None),
+        change=f"from {format_value(median(old), unit)} to {format_value(median(new), unit)}",
+        by_seed=known and fewer == 1 and seeds[0] != seeds[1] and not beyond,
+    )

@@ -1,0 +1,158 @@
+"""The data embedded for each scenario's timeline, and the division of a page's size among
+scenarios.
+
+A page has a bounded size. Operations are sampled, and the middle of a long log is omitted. If a
+plan has very many scenarios, as with `--repeat 200`, those that passed are the first to lose their
+timeline.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from planc_runtime.report import inline_assets
+from planc_runtime.report.model import PlanReport, ScenarioReport
+from planc_runtime.report.node_lanes import ScenarioEvents, class_of
+from planc_runtime.report.node_logs import HEAD, TAIL, Log, read_logs
+from planc_runtime.report.node_messages import read_messages
+from planc_runtime.report.operation_columns import (
+    LIMIT,
+    MICRO,
+    Columns,
+    bands,
+    count_rows,
+    encoded,
+    read_columns,
+)
+from planc_runtime.results.summary import ScenarioSummary
+
+PAGE = 200_000
+"""The maximum number of individual operations on a page, shared by all its scenarios."""
+LOGS = 4 * 1024 * 1024
+"""The maximum number of log bytes on a page, before compression."""
+FEWEST = 1_000
+HISTORY = "history.jsonl"
+DRAWN = 60
+"""The maximum number of timelines on a page, because a browser could not open a thousand. Scenarios
+that did not pass have priority. The others keep their tables and their files.
+"""
+OPENED = 3
+"""The number of scenarios that did not pass and are expanded when the page loads."""
+
+
+@dataclass(frozen=True)
+class PageShares:
+    """Each scenario's share of the page."""
+
+    operations: float
+    logs: float
+    opened: frozenset[str]
+    drawn: frozenset[str]
+
+
+def shares_of(plan: PlanReport) -> PageShares:
+    """Divide the page among a plan's scenarios."""
+    gravest = sorted(plan.scenarios, key=lambda each: each.green)
+    drawn = gravest[:DRAWN]
+    operations = sum(min(count_rows(each.folder / HISTORY), LIMIT) for each in drawn)
+    logs = sum(len(each.summary.nodes) for each in drawn) * (HEAD + TAIL)
+    opened = [each for each in gravest[:OPENED] if not each.green] or gravest[:1]
+    return PageShares(
+        operations=min(1.0, PAGE / max(1, operations)),
+        logs=min(1.0, LOGS / max(1, logs)),
+        opened=frozenset(each.name for each in opened),
+        drawn=frozenset(each.name for each in drawn),
+    )
+
+
+def timeline_data(scenario: ScenarioReport, scene: ScenarioEvents, shares: PageShares) -> str:
+    """Return the packed data of one scenario's timeline."""
+    columns = read_columns(scenario.folder / HISTORY)
+    limit = max(FEWEST, int(shares.operations * min(len(columns), LIMIT)))
+    logs = read_logs(scenario.folder, scenario.summary.nodes, shares.logs)
+    data = _data(scenario.summary, scene, columns, limit, logs)
+    around = _around(scenario.summary, scene, columns)
+    if messages := read_messages(scenario.folder, around, 1 / len(shares.drawn)):
+        data |= {"messages": messages, "around": around[0] if around else 0.0}
+    return inline_assets.packed(data)
+
+
+def _data(
+    summary: ScenarioSummary,
+    scene: ScenarioEvents,
+    columns: Columns,
+    limit: int,
+    logs: Sequence[Log],
+) -> dict[str, Any]:
+    """Return the data that the timeline script draws, as JSON values."""
+    evidence, culprits = _evidence(summary)
+    return {
+        "length": scene.length,
+        "unit": "virtual s" if summary.backend == "sim" else "seconds",
+        "alternative": _alternative(summary, scene, len(columns)),
+        "lanes": [
+            {
+                "node": lane.node,
+                "service": lane.service,
+                "segments": [[s.start, s.end, s.role, s.detail] for s in lane.segments],
+            }
+            for lane in scene.lanes
+        ],
+        "faults": [
+            fault.model_dump(mode="json") | {"family": class_of(fault)} for fault in summary.faults
+        ],
+        "moments": [
+            {"at": m.at, "kind": m.kind, "text": m.text, "line": m.line} for m in scene.moments
+        ],
+        "operations": encoded(columns, evidence, limit),
+        "bands": bands(columns, scene.length),
+        "evidence": sorted(evidence),
+        "culprits": sorted(culprits),
+        "logs": [
+            {
+                "node": log.node,
+                "lines": log.lines,
+                "times": log.times,
+                "gap": log.gap,
+                "left_out": log.left_out,
+            }
+            for log in logs
+        ],
+    }
+
+
+def _around(summary: ScenarioSummary, scene: ScenarioEvents, columns: Columns) -> list[float]:
+    """Return the times of interest in order of priority: counterexample operations, faults,
+    failures.
+    """
+    evidence, culprits = _evidence(summary)
+    due = {index: at / MICRO for index, at in zip(columns.index, columns.due, strict=True)
+           if index in evidence}  # fmt: skip
+    found = [due[index] for index in sorted(culprits) if index in due]
+    found += [due[index] for index in sorted(evidence - culprits) if index in due]
+    found += [fault.start for fault in summary.faults]
+    return found + [moment.at for moment in scene.moments if moment.kind == "failed"]
+
+
+def _evidence(summary: ScenarioSummary) -> tuple[set[int], set[int]]:
+    """Return the indices of all operations in counterexamples, and those of the culprits."""
+    all_of, culprits = set(), set()
+    for expectation in summary.expectations:
+        data = expectation.data.get("evidence")
+        for operation in data.get("operations", ()) if isinstance(data, dict) else ():
+            if isinstance(operation.get("id"), int):
+                all_of.add(operation["id"])
+                if operation.get("culprit"):
+                    culprits.add(operation["id"])
+    return all_of, culprits
+
+
+def _alternative(summary: ScenarioSummary, scene: ScenarioEvents, operations: int) -> str:
+    """Return the text alternative of the timeline for screen readers."""
+    nodes = ", ".join(lane.node for lane in scene.lanes) or "no nodes"
+    return (
+        f"Timeline of {summary.title!r}: {scene.length:.1f} s, {nodes}, {len(summary.faults)} "
+        f"faults, {operations} operations."
+    )
