@@ -1,8 +1,8 @@
-"""The words that compiler and runtime have to understand alike, each declared once.
+"""Definitions that the compiler and the runtime share, each declared once.
 
-A plan's operations are called as its authors like; what they mean to a load and to the judges is
-one of the words in here. The compiler decides which, the module says it, everybody else reads it.
-This package imports nothing of planc's own, so that both halves can import it.
+Users name their operations freely. The compiler maps each operation to a verb defined here and
+records the result in the generated module, where workloads and checkers read it. This package
+imports no other planc package, so both sides can import it.
 """
 
 from planc_vocabulary.meanings import VALUES, Meaning, by_names, read_meaning

@@ -1,4 +1,4 @@
-"""The name that git gives a file's content: it tells two versions of a file apart."""
+"""Git blob hashes, which identify a version of a file's content."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ def blob(data: bytes) -> str:
 
 
 def blob_of(path: str | Path) -> str | None:
-    """Return the name of a file's content; None where it cannot be read."""
+    """Return the blob hash of a file, or None if it cannot be read."""
     try:
         return blob(Path(path).read_bytes())
     except OSError:

@@ -1,6 +1,6 @@
-"""The words for certificates: what a service's texts can name, and what a client can show.
+"""Names of the TLS files that services can refer to and that clients can present.
 
-All of them belong to an authority that a scenario has for itself.
+Each scenario has its own certificate authority, which issues them.
 """
 
 from __future__ import annotations
@@ -15,11 +15,12 @@ FILES = {
     "misnamed": "misnamed.pem",
     "foreign": "foreign.pem",
 }
-"""`{tls.WORD}` -> its file. `next` is a later certificate with a key of its own. The last three are
-certificates for the first key that nobody should accept: one whose time is over, one for another
-name, one of another authority."""
+"""The file for each `{tls.NAME}`. `next` is a later certificate with its own key. The last three
+are invalid certificates for the first key: expired, issued for another name, and issued by another
+authority.
+"""
 
 SHOWN = {"mutual": "cert", "expired": "expired", "foreign": "foreign"}
-"""What a client shows after `tls` -> which of the files."""
+"""The entry of `FILES` that a client presents for each keyword after `tls`."""
 
 VERSIONS = ("1.0", "1.1", "1.2", "1.3")

@@ -1,8 +1,8 @@
-"""The faults of the language, a row each: how one is written, and what it is.
+"""Table of the built-in faults, with the syntax and properties of each.
 
-From a row follow its rule in the grammar, its node, what a difference between two of them means,
-its words in a report, what a backend must be able to do, and how it is told from others in time.
-What it does to a machine stands in the runtime (`planc_runtime.faults`) and in the backends.
+A row determines the fault's grammar rule, its syntax node, its comparison in `planc diff`, its text
+in reports, the capability that a backend needs, and whether it lasts. The effects are implemented
+in `planc_runtime.faults` and in the backends.
 """
 
 from __future__ import annotations
@@ -16,9 +16,9 @@ Amount = Literal["duration", "percent", "bandwidth", "number", "size", "signal"]
 Family = Literal["node", "link", "clock", "disk", "resources", "names", "byzantine"]
 
 SENT = ("HUP", "USR1", "USR2", "WINCH")
-"""The signals of `send`: those on which programs do something and go on."""
+"""The signals that `send` accepts. Programs usually handle them and keep running."""
 HOOKS = "hooks"
-"""The ability of a service, not of a backend: it does by itself what is asked."""
+"""The pseudo-capability of faults that the service implements itself through a hook."""
 _SLOT = re.compile(r"\{(\w+)\}")
 _PART = re.compile(r"\[(?P<optional>.*?)\] ?|\{(?P<slot>\w+)\}")
 _LETTERS = {
@@ -30,39 +30,41 @@ _LETTERS = {
 @dataclass(frozen=True, slots=True)
 class FaultWord:
     kind: str
-    """Its name in the tree, in the runtime and in reports."""
+    """The fault's name in the syntax tree, the runtime and reports."""
     sentence: str
-    """How it is written: `{nodes}`, `{links}`, `{pattern}`, and the name of its amount."""
+    """The syntax template, with the slots `{nodes}`, `{links}`, `{pattern}` and one for the
+    amount.
+    """
     category: Family
     ability: str
-    """What a backend must have; "hooks" means the service's own, whatever the backend."""
+    """The capability that a backend needs. "hooks" means that the service implements the fault."""
     amount: Amount | None = None
     spread: bool = False
     """Whether the amount may be written `A +/- B`."""
     negative: bool = False
     optional_amount: bool = False
     lasts: bool = True
-    """Whether something stays broken that can be healed, so that `for D` makes sense."""
+    """Whether the fault stays active until it is healed, so that `for D` applies."""
     larger: Literal["harder", "milder", ""] = ""
-    """What a larger amount makes of it."""
+    """The effect of a larger amount on the fault's severity."""
     deadly: bool = False
-    """Whether it takes from a program what it needs to go on: many do right to stop then."""
+    """Whether the fault removes a resource without which a correct program may exit."""
     function: bool = False
-    """Whether `planc_runtime.api` has a function of this name; all others are `inject`ed."""
+    """Whether `planc_runtime.api` has a function of this name. Other faults use `inject`."""
 
     @property
     def form(self) -> str:
-        """How it is written, for documentation and messages: `slow LINKS by D`."""
+        """The syntax for documentation and messages, such as `slow LINKS by D`."""
         by = {"by": "P%" if self.amount == "percent" else "D"}
         return _SLOT.sub(lambda slot: (_LETTERS | by)[slot[1]], self.sentence)
 
     @property
     def slots(self) -> tuple[str, ...]:
-        """What is to be filled in, in the order of writing."""
+        """The names of the template's slots, in order."""
         return tuple(_SLOT.findall(self.sentence))
 
     def told(self, value: Callable[[str], str]) -> str:
-        """Return its sentence with values; an optional part without one is left out."""
+        """Fill the template with values. An optional part whose value is empty is omitted."""
 
         def part(found: re.Match[str]) -> str:
             if found["slot"]:
@@ -83,7 +85,7 @@ def _link(kind: str, sentence: str, ability: str = "", **more: object) -> FaultW
 
 
 def _packets(kind: str) -> FaultWord:
-    """A share of the packets meets something."""
+    """Define a fault that affects a share of the packets."""
     return _link(kind, f"{kind} {{share}} on {{links}}", amount="percent", larger="harder")
 
 
@@ -170,4 +172,4 @@ FAULTS: dict[str, FaultWord] = {
         _byzantine("corrupt_messages", "corrupt messages of {nodes}"),
     ]
 }  # fmt: skip
-"""By kind, in the order of the documentation."""
+"""The faults by kind, in the order of the documentation."""

@@ -1,7 +1,8 @@
-"""Versions of the files that users keep, so that every later release can read them.
+"""Format versions of the files that users keep, so that later releases can read them.
 
-A file says its version in a field `version`; one that says none is of the first. A reader takes
-every version up to its own and refuses a newer one by name, rather than misread it.
+A file states its version in the field `version`, which defaults to 1. A reader accepts every
+version up to its own. It rejects a newer file with an error that names the file, instead of
+misreading it.
 """
 
 from __future__ import annotations
@@ -10,9 +11,11 @@ from collections.abc import Mapping
 from typing import Any
 
 HISTORY = 2
-"""history.jsonl. Since 2 an operation may say what it `means`."""
+"""history.jsonl. Since version 2, an operation may have `means`."""
 PADDED = 3
-"""A line of history.jsonl with `padding`. It says so itself: earlier releases read all others."""
+"""A line of history.jsonl with `padding`. Only such lines carry this version, so that earlier
+releases can read all other lines.
+"""
 EVENTS = 2
 """events.jsonl."""
 SUMMARY = 2
@@ -24,25 +27,27 @@ MATRIX = 2
 CONTROL_MATRIX = 1
 """matrix.json of `planc mutate --controls`."""
 TRENDS = 2
-"""trends.sqlite, as SQLite's `user_version`, which is 0 in one of the first."""
+"""trends.sqlite, as SQLite's `user_version`. A database of version 1 has the value 0."""
 BASELINE = 2
-"""A file of `.planc/baselines`."""
+"""A file in `.planc/baselines`."""
 MODULE = 2
-"""A generated module: what it asks of the runtime. Since 2 operations say what they mean."""
+"""A generated module. Since version 2, operations declare their semantics. Since version 3, source
+marks are on the first line of a statement, and modules use `param`, `user_code` and unit functions.
+"""
 
 
 class TooNew(ValueError):
-    """A file of a later release."""
+    """A file was written by a later release."""
 
     def __init__(self, what: str, version: object, known: int) -> None:
         super().__init__(
-            f"{what} was written by a newer planc: update this one "
-            f"(the file has version {version}, versions up to {known} can be read)"
+            f"{what} was written by a newer planc: update planc (the file has version {version}, "
+            f"and this release reads versions up to {known})"
         )
 
 
 def require_known(what: str, said: Any, known: int) -> None:
-    """Raise TooNew for a record of a version after `known`."""
+    """Raise an error if the record's version is later than `known`."""
     version = said.get("version", 1) if isinstance(said, Mapping) else 1
     if not isinstance(version, int) or version > known:
         raise TooNew(what, version, known)

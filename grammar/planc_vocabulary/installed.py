@@ -1,4 +1,4 @@
-"""Look for the programs and Python modules that a plan names, without running or importing any.
+"""Lookup of the programs and Python modules that a plan needs, without running or importing any.
 
 `planc check --on` and the runtime both use these functions, so they agree on what is missing.
 """
@@ -16,7 +16,7 @@ _MACHINE_CODE = b"\x7fELF"
 
 
 def on_path(name: str, path: str | None = None) -> Path | None:
-    """Return a program of the PATH (or of `path`), or a script of this Python environment."""
+    """Return a program on the PATH (or on `path`), or a script of this Python environment."""
     found = shutil.which(name, path=path) or shutil.which(name, path=sysconfig.get_path("scripts"))
     return Path(found) if found else None
 
@@ -37,14 +37,14 @@ def in_wheel(name: str, wheel: str) -> tuple[Path, str] | None:
 
 
 def in_project(name: str, path: str, folders: Iterable[Path]) -> Path | None:
-    """Return the program at `path`, which is the file or its directory, below one of `folders`."""
+    """Return the program at `path` in one of `folders`. `path` is the file or its directory."""
     places = (folder / path for folder in folders)
     programs = (place / name if place.is_dir() else place for place in places)
     return next((program for program in programs if program.is_file()), None)
 
 
 def find_module(name: str, folders: Sequence[Path] = ()) -> ModuleSpec | None:
-    """Return where a module is: in one of `folders`, or installed.
+    """Find a module in one of `folders` or among the installed packages.
 
     Unlike `importlib.util.find_spec`, this does not import the packages around the module.
     """

@@ -1,8 +1,8 @@
-"""The largest amounts that planc accepts, in one table.
+"""Table of the largest amounts that planc accepts.
 
-The limits are far above real use. They exist so that a slip of the keyboard is an error with a
-location, and not a run that consumes time and memory without end. The compiler checks every value
-that it can compute, the runtime checks the others, and the manual shows this table.
+The limits are far above real use. They turn a typing error into a diagnostic with a location,
+instead of a run that consumes unbounded time and memory. The compiler checks every value that it
+can compute, the runtime checks the others, and the manual shows this table.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ class Limit:
     least: float | None = None
 
     def violation(self, value: float) -> str | None:
-        """Return a sentence that says how the value breaks the limit, or None if it does not."""
+        """Return a message if the value violates the limit, or None if it does not."""
         if self.least is not None and value < self.least:
             return (
                 f"{self.what} is {self.written(value)}; the minimum is {self.written(self.least)}"
@@ -60,7 +60,7 @@ CLIENTS = Limit("the number of clients", 100_000, "`clients`: all workloads of a
 PROCESSES = Limit("the number of processes", 1_000, "`processes`; `-n`, `processes` in planc.yaml",
                   "use at most one process for each core")
 RATE = Limit("the rate", 10_000_000, "`rate`, `run ... at`",
-             "lower the rate, or leave it out to send as fast as responses arrive", "rate")
+             "lower the rate, or omit it to send as fast as responses arrive", "rate")
 KEYS = Limit("the number of keys", 10**12, "`keys ... uniform`, `sequential`", "use fewer keys")
 RANKED_KEYS = Limit("the number of ranked keys", 100_000_000, "`keys ... zipf`, `latest`",
                     "use fewer keys, or `uniform`, which needs no table of ranks")
@@ -90,7 +90,7 @@ MEMORY = Limit("the memory size", 2**50, "`limit memory`; `recheck --memory`",
                "use a smaller size", "size")
 FLIPPED_BITS = Limit("the number of flipped bits", 10_000_000, "`flip N bits`", "flip fewer bits")
 REPEATS = Limit("the number of repetitions", 10_000_000, "`repeat N times`, `explore for N steps`",
-                "repeat less often; a workload is the way to send many requests")
+                "repeat less often, or use a workload to send many requests")
 GENERATED = Limit("the number of generated values", 1_000_000, "`for X in N values`",
                   "generate fewer values, and run more seeds with `--repeat`")
 SEARCH_RANGE = Limit("the size of the range", 10**12, "`for X in A..B find largest`",
@@ -120,7 +120,7 @@ LIMITS = tuple(each for each in tuple(globals().values()) if isinstance(each, Li
 
 
 def of_keys(distribution: str) -> Limit:
-    """Return the limit on the number of keys that are drawn in this way."""
+    """Return the limit on the number of keys for a distribution."""
     return RANKED_KEYS if distribution in ("zipf", "latest") else KEYS
 
 
@@ -131,4 +131,4 @@ def of_fault(kind: str, amount: str | None) -> Limit | None:
 
 
 BY_TYPE = {"duration": TIME_BOUND, "bandwidth": BANDWIDTH, "size": MEMORY}
-"""The limits of amounts that have no limit of their own."""
+"""The default limits by type, for amounts that have no specific limit."""

@@ -1,7 +1,7 @@
-"""What one operation of a client means, written as `write(key, value)`.
+"""Semantics of a client operation, written as `write(key, value)`.
 
-In this form the decision stands in a generated module, in a history and in `planc explain`: the
-judges' word for the operation, and for each parameter, in the client's own order, what it means.
+Generated modules, histories and `planc explain` use this notation. It gives the checkers' verb for
+the operation, followed by the role of each parameter in the client's order.
 """
 
 from __future__ import annotations
@@ -16,9 +16,9 @@ from planc_vocabulary.parameters import ROLES, role_called
 
 _FORM = re.compile(r"(\w+)\(((?:\w+(?:, ?\w+)*)?)\)")
 VALUES = frozenset({"value", "number", "new"})
-"""Roles that are one to the judges: what is written."""
+"""The roles that checkers treat alike, as the written value."""
 GENERATED_ROLES = frozenset({"value", "new"})
-"""Roles that are given the generated values of a load."""
+"""The roles that receive a workload's generated values."""
 _UNTOLD = frozenset({"part", "other"})
 
 
@@ -32,23 +32,23 @@ class Meaning:
 
     @property
     def order(self) -> tuple[int, ...]:
-        """The places of the client's arguments in the order of the judges.
+        """The indices of the client's arguments in the order that checkers expect.
 
-        They do not get what says nothing to them.
+        Arguments that are irrelevant to checkers are omitted.
         """
         return _order(self)
 
     @property
     def in_order(self) -> bool:
-        """Say whether the client's order is that of the judges.
+        """Whether the client's argument order is the one that checkers expect.
 
-        Of a word that is not theirs they know none: what its arguments are has to be told.
+        This is false for an unknown verb, whose roles must always be recorded.
         """
         return self.verb in VERBS and self.order == tuple(range(len(self.roles)))
 
     @property
     def key(self) -> int | None:
-        """The place of the key among the client's arguments."""
+        """The index of the key among the client's arguments."""
         return self.roles.index("key") if "key" in self.roles else None
 
 
@@ -67,17 +67,17 @@ def _order(meaning: Meaning) -> tuple[int, ...]:
 
 @cache
 def read_meaning(text: str) -> Meaning:
-    """Return what `str` of a meaning wrote; raises ValueError for anything else."""
+    """Parse the notation `write(key, value)`. Raises ValueError for invalid input."""
     found = _FORM.fullmatch(text)
     roles = tuple(re.findall(r"\w+", found[2])) if found else ()
     if found is None or not all(role in ROLES for role in roles):
-        raise ValueError(f"{text!r} is no meaning such as 'write(key, value)'")
+        raise ValueError(f"{text!r} is not an operation signature such as 'write(key, value)'")
     return Meaning(found[1], roles)
 
 
 def by_names(name: str, parameters: Sequence[str]) -> Meaning:
-    """Return what an operation means if nothing but its names is known.
+    """Infer an operation's semantics from its name and its parameter names alone.
 
-    The compiler writes into a module only what differs from this.
+    The compiler writes semantics into a module only if they differ from this default.
     """
     return Meaning(verb_called(name), tuple(role_called(each) or "value" for each in parameters))

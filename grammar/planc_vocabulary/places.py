@@ -1,8 +1,8 @@
-"""Where a run writes its reports: a folder that two runs at once must not share.
+"""Locking of the report directory, which two concurrent runs must not share.
 
-A run holds a lock on the reports' folder for as long as it goes on; the kernel lets go of it,
-however the run ends. Who finds it held writes to a folder of its own inside, and its reports join
-the others when it has ended. `planc run` and plain pytest have to agree on that.
+A run locks the directory while it lasts, and the kernel releases the lock however the run ends. A
+run that finds the directory locked writes to a private subdirectory, and its reports are merged
+when it ends. `planc run` and plain pytest both follow this protocol.
 """
 
 from __future__ import annotations
@@ -20,19 +20,19 @@ _HELD = b"held\n"
 
 
 class Place:
-    """Use `with Place.take(...)`. The kernel lets go of it when the process ends before."""
+    """A locked report directory. Use it as `with ReportDir.acquire(...)`."""
 
     def __init__(self, reports: Path, folder: Path, lock: int | None) -> None:
         self.reports = reports
-        """Where everybody looks."""
+        """The shared report directory."""
         self.folder = folder
-        """Where this run writes."""
+        """The directory to which this run writes."""
         self.lock = lock
-        """A descriptor that holds the folder in every process that has it."""
+        """The file descriptor of the lock. Every process that inherits it holds the lock."""
 
     @classmethod
     def take(cls, reports: Path) -> Place:
-        """Take the reports' folder, or where another run has it, a new one inside.
+        """Lock the report directory, or a new subdirectory if another run holds the lock.
 
         Raises OSError.
         """
@@ -46,7 +46,7 @@ class Place:
 
     @classmethod
     def alone(cls, reports: Path) -> Place | None:
-        """Take the reports' folder; None where another run has it. Raises OSError."""
+        """Lock the report directory, or return None if another run holds it. Raises OSError."""
         reports.mkdir(parents=True, exist_ok=True)
         free, lock = _hold(reports)
         return cls(reports, reports, lock) if free else None
@@ -56,7 +56,7 @@ class Place:
         return self.folder != self.reports
 
     def move_in(self) -> bool:
-        """Take the reports' folder after all, if nobody has it now."""
+        """Switch to the shared report directory if it is free now, and return whether it was."""
         free, lock = _hold(self.reports)
         if free:
             self.leave()
@@ -70,17 +70,17 @@ class Place:
         self.leave()
 
     def leave(self) -> None:
-        """Let others have it."""
+        """Release the lock."""
         if self.lock is not None:
             os.close(self.lock)
             self.lock = None
 
 
 def ended_aside(reports: Path) -> Iterator[Path]:
-    """Yield the folders of runs that were aside and have ended."""
+    """Yield the private directories of runs that have ended."""
     for folder in sorted(reports.glob(f"{_ASIDE}*")):
         try:
-            # One that was made a moment ago is not held yet.
+            # A directory that was just created is not locked yet.
             if (folder / _LOCK).read_bytes() != _HELD:
                 continue
             free, lock = _hold(folder)
@@ -93,9 +93,9 @@ def ended_aside(reports: Path) -> Iterator[Path]:
 
 
 def _hold(folder: Path) -> tuple[bool, int | None]:
-    """Lock a folder; say whether it was free, with what holds it now.
+    """Try to lock a directory. Return whether it was free, and the lock's descriptor.
 
-    Where the file system knows no locks every folder is free.
+    On a file system without locks, every directory counts as free.
     """
     lock = os.open(folder / _LOCK, os.O_RDWR | os.O_CREAT, 0o666)
     try:

@@ -1,4 +1,4 @@
-"""The option that switches planted bugs on, shared by the command line and the pytest plug-in."""
+"""Argparse actions for the option that enables planted bugs, shared by the CLI and pytest."""
 
 from __future__ import annotations
 

@@ -1,15 +1,18 @@
-"""What works on one kind of machine only, in the one sentence that is said of it everywhere."""
+"""Check for backends that the host's operating system does not support."""
 
 from __future__ import annotations
 
 import sys
 
 _OF_LINUX = frozenset({"local", "docker"})
-WAY_OUT = "run it `--on sim`, or here in a virtual machine with Linux"
+WAY_OUT = "run it with `--on sim`, or in a Linux virtual machine"
 
 
 def lacking(backend: str) -> str | None:
-    """Say why a backend cannot work on this system; None where it can."""
+    """Return the reason why a backend cannot work on this operating system, or None."""
     if backend not in _OF_LINUX or sys.platform == "linux":
         return None
-    return f"the backend `{backend}` needs Linux: its namespaces, and its ways to trouble a process"
+    return (
+        f"the backend `{backend}` needs Linux for its namespaces and for injecting faults "
+        "into processes"
+    )

@@ -1,7 +1,8 @@
-"""The protocols of clients, a row each: how an operation is written, and what its answer holds.
+"""Table of the client protocols, with the operation syntax and response fields of each.
 
-What speaks one is a class of the runtime, or of any package that has an entry point in the group
-`planc.clients`: then its operations are of the common forms.
+A transport class implements each protocol. It is part of the runtime, or a package provides it
+through the entry point group `planc.clients`. Operations of a plug-in protocol use the generic
+forms.
 """
 
 from __future__ import annotations
@@ -15,19 +16,19 @@ GROUP = "planc.clients"
 class Protocol:
     name: str
     operation: str
-    """What an operation is, for messages."""
+    """A description of an operation, for messages."""
     example: str
     actions: tuple[str, ...]
-    """The kinds of action that an operation can be; "" is its name alone."""
+    """The kinds of action that an operation can have. "" is an operation without an action."""
     answer: tuple[str, ...]
-    """What `returns`, `fails when` and `unknown when` may look at."""
+    """The response fields that `returns`, `fails when` and `unknown when` can use."""
     wire: str = ""
-    """The class that speaks it, in `planc_runtime.clients`; none where an entry point says it."""
+    """The transport class in `planc_runtime.clients`. It is empty for a plug-in."""
     needs_port: bool = False
     answers: bool = True
-    """Whether the plan says what an operation returns; else a class of its author does."""
+    """Whether the plan declares what an operation returns. Otherwise user code determines it."""
     settings: frozenset[str] = frozenset()
-    """Settings of clients that only this protocol has."""
+    """The client settings that only this protocol has."""
 
 
 PROTOCOLS: dict[str, Protocol] = {
@@ -44,14 +45,14 @@ PROTOCOLS: dict[str, Protocol] = {
         Protocol("sql", "a query", 'read(k) query "select v from registers where k = {k}"',
                  ("query", "transaction"), ("rows", "changed"), "sql:SqlWire",
                  settings=frozenset({"connect", "isolation"})),
-        Protocol("python", "its name alone, for its class has the method", "read(k)", ("",),
+        Protocol("python", "only a signature; the class has the method", "read(k)", ("",),
                  (), "python:PythonWire", answers=False),
     )
 }  # fmt: skip
 
 
 def brought(name: str) -> Protocol:
-    """Return what is known of a protocol that another package speaks."""
+    """Return the generic definition of a protocol that a plug-in provides."""
     return Protocol(
         name, "a command or a line", 'read(k) command ["GET", k]', ("redis", "line", ""), ("reply",)
     )

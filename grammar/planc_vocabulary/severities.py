@@ -1,4 +1,4 @@
-"""How bad a failure would be, from the least to the worst."""
+"""Severity levels of a failure, in ascending order."""
 
 from __future__ import annotations
 

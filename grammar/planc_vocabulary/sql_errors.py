@@ -1,4 +1,4 @@
-"""The error codes of SQL databases: which ones prove a rollback, and which ones a driver reports.
+"""Tables of SQL error codes: those that prove a rollback, and those that each driver reports.
 
 The runtime classifies errors by these tables. The compiler uses them to warn about a `fail on` or
 `unknown on` that can never match.

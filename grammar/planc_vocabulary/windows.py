@@ -1,4 +1,4 @@
-"""The properties of a history that can be asked of a part of a run."""
+"""Table of the history properties that can be checked over a window of a run."""
 
 OF_SESSIONS = frozenset(
     {"read-your-writes", "monotonic-reads", "monotonic-writes", "writes-follow-reads"}
@@ -8,4 +8,4 @@ IN_A_WINDOW = OF_SESSIONS | {
     "snapshot-isolated", "strong-snapshot-isolated", "repeatable-read", "serializable",
     "session-serializable", "strict-serializable",
 }  # fmt: skip
-"""The others add up a whole run, or depend on who held or was told what before the window."""
+"""Other properties sum over the whole run, or depend on locks and events before the window."""

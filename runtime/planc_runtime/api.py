@@ -1,8 +1,9 @@
-"""Everything a generated module may say, in one place.
+"""Public API of generated modules.
 
-The names are the contract between the compiler and the runtime (docs/internals/generated-code.md).
-Nothing here runs anything: calls return values, which a scenario carries out. Importing this module
-loads neither the engine nor any library, because pytest does so for every generated module.
+These names are the contract between the compiler and the runtime
+(docs/internals/generated-code.md). The functions only build values, which a scenario then executes.
+pytest imports this module for every generated module, so it loads neither the engine nor any
+third-party library.
 """
 
 from __future__ import annotations
@@ -252,7 +253,7 @@ def stop(how: Expr, *, seconds: Any = ..., every: Any = ...) -> Action: ...
 def stop(
     how: str | Expr = "SIGTERM", kill_after: Any = 5.0, *, seconds: Any = None, every: Any = None
 ) -> Stop | Action:
-    """Say how a service is stopped (a signal's name), or stop nodes (a target)."""
+    """Declare how a service stops (given a signal name), or stop nodes (given a target)."""
     if isinstance(how, Expr):
         return _stop_nodes(how, seconds, every)
     return _how_to_stop(how, kill_after)

@@ -1,4 +1,4 @@
-"""From the trees of a project to its resolved plans, with every mistake found on the way."""
+"""Semantic analysis, which turns the syntax trees of a project into models and diagnostics."""
 
 from planc.analysis.analyzer import Analyzer
 from planc.analysis.project import Project

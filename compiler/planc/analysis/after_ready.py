@@ -1,4 +1,4 @@
-"""Resolve `after ready`: the steps that make a cluster fit for use."""
+"""Resolver for `after ready`, the steps that initialize a cluster."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ _STEPS = (n.CallStatement, n.Wait, n.WaitUntil, n.Broken)
 
 
 def after_ready(body: Body, scope: Scope) -> m.AfterReady | None:
-    """Read those of a service or a cluster. Faults and expectations are a scenario's."""
+    """Resolve the steps of a service or cluster. Faults and expectations are not allowed."""
     line = body.only(n.AfterReady, "after ready")
     if line is None:
         return None
@@ -22,8 +22,9 @@ def after_ready(body: Body, scope: Scope) -> m.AfterReady | None:
             body.problems.report(
                 "misplaced-step",
                 each.span,
-                "this cannot stand inside `after ready`",
-                help="it takes call, http, exec, python and wait; put the rest into a scenario",
+                "this statement is not allowed inside `after ready`",
+                help="only call, http, exec, python and wait are allowed; move other "
+                "statements into a scenario",
             )
     steps = tuple(each for each in line.body if isinstance(each, _STEPS))
     inner = scope.inner({"node": Local("loop", "nodes", line.span)})

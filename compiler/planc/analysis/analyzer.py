@@ -1,9 +1,9 @@
-"""The analysis on one page: from the trees of a project to its resolved plans.
+"""Entry point of semantic analysis, which builds the model of each plan in a project.
 
-    symbols of every file -> every declaration, each when it is first needed -> scenarios -> plan
+    symbols of every file -> each declaration, on first use -> scenarios -> plan
 
-All mistakes of all files are collected in one pass; a plan is made even when there are some, but it
-is of use only without errors.
+One pass collects the errors of all files. A model is built even if there are errors, but it is
+valid only if there are none.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ _WRITTEN = (
 
 
 class Analyzer:
-    """Analyse the plans of a project; what is found wrong is in `project.problems`."""
+    """Analyses the plans of a project, and reports diagnostics to `project.problems`."""
 
     def __init__(self, project: Project) -> None:
         self.project = project
@@ -49,7 +49,7 @@ class Analyzer:
         """The files whose declarations have been checked against the limits."""
 
     def plan(self, path: str) -> m.Plan | None:
-        """Analyse the plan at `path` and every library it uses; None for what is no plan."""
+        """Analyse the plan at `path` and its libraries. Return None if the file is not a plan."""
         file = self.project.load(path)
         symbols = self.symbols(file)
         for each in file.reach():
@@ -62,14 +62,14 @@ class Analyzer:
                 check_plan(self.problems, plan, self.of.names.model)
             return plan
         if header is None:
-            # It may be half-written; what is wrong with the scenarios is told all the same.
+            # The file may be incomplete. Errors in its scenarios are still reported.
             self.scenarios(file, symbols)
         return None
 
     # --- names ----------------------------------------------------------------------------------
 
     def symbols(self, file: SourceTree) -> FileSymbols:
-        """Collect the names of a file and of what it uses."""
+        """Collect the symbols of a file and of its libraries."""
         if file.path in self.files:
             return self.files[file.path]
         found = FileSymbols(file.path)
@@ -103,20 +103,21 @@ class Analyzer:
     def name_library(self, file: FileSymbols, alias: n.Name, library: FileSymbols) -> None:
         if alias.id in file.aliases or alias.id in file.symbols:
             self.problems.report(
-                "duplicate-name", alias.span, f"`{alias.id}` names something already"
+                "duplicate-name", alias.span, f"the name `{alias.id}` is already in use"
             )
         file.aliases[alias.id] = library
 
     def bring(self, file: FileSymbols, node: n.Use, library: FileSymbols) -> None:
-        """Bring a library's names; one that is taken already would be ambiguous."""
+        """Import a library's names, and report those that are already in use."""
         for name, symbol in library.symbols.items():
             earlier = file.find(name)
             if earlier is not None and earlier is not symbol:
                 self.problems.report(
                     "name-clash",
                     node.span,
-                    f"`{library.path}` brings a {symbol.kind} `{name}`, a name that is taken",
-                    help=f'write `use "..." as NAME` and say NAME.{name}',
+                    f"`{library.path}` declares a {symbol.kind} `{name}`, but that name is "
+                    "already in use",
+                    help=f'write `use "..." as NAME` and refer to it as NAME.{name}',
                     first=earlier.span,
                 )
         file.used.append(library)
@@ -125,7 +126,7 @@ class Analyzer:
     # --- declarations ---------------------------------------------------------------------------
 
     def declarations(self, file: SourceTree) -> None:
-        """Analyse every declaration of a file, also those that nobody needs."""
+        """Analyse every declaration of a file, including unused ones."""
         symbols = self.symbols(file)
         for symbol in list(symbols.symbols.values()):
             _ = symbol.model
@@ -139,7 +140,6 @@ class Analyzer:
         return not self.problems.has_errors(each.path for each in file.reach())
 
     def declaration(self, symbol: Symbol) -> m.Declaration | None:
-        """Analyse one declaration."""
         of, node = self.of, symbol.node
         match node:
             case n.Let():
@@ -166,8 +166,8 @@ class Analyzer:
             self.problems.report(
                 "call-outside-scenario",
                 node.value.span,
-                "nothing is called when a plan is compiled",
-                help="call it inside a scenario",
+                "a call is not allowed here, because nothing runs at compile time",
+                help="move the call into a scenario",
             )
             return None
         value = self.of.analyse(node.value, Scope(symbol.file))
@@ -176,14 +176,14 @@ class Analyzer:
 
     def fault(self, symbol: Symbol, node: n.FaultDeclaration) -> m.Fault:
         body = Body(self.of, f"the fault `{symbol.name}`", ())
-        body.unique(node.parameters, f"{body.what} has the parameter")
+        body.unique(node.parameters, f"{body.what} declares the parameter")
         names = {each.id: Local("parameter", "any", each.span) for each in node.parameters}
         scope = Scope(symbol.file, dict(names))
         scope.nodes = bare_nodes(mentioned(node, symbol.file), symbol.file, self.registry)
         place = Place("action", timed=True, block=body.what)
         made = Statements(self.of).block(node.body, scope, place)
         if not node.body:
-            self.problems.report("empty-fault", node.name.span, f"{body.what} does nothing")
+            self.problems.report("empty-fault", node.name.span, f"{body.what} has no statements")
         return m.Fault(
             span=node.span,
             key=symbol.key,
@@ -204,14 +204,14 @@ class Analyzer:
                 self.problems.report(
                     "scenario-in-library",
                     node.title.span,
-                    "a library holds no scenarios",
+                    "a library cannot contain scenarios",
                     help='begin the file with `plan "..."`, or move the scenario into a plan',
                 )
         elif not scenarios and not self.files[file.path].incomplete:
             self.problems.report(
                 "no-scenarios",
                 header.title.span,
-                "the plan has no scenario: nothing would be tested",
+                "the plan has no scenarios, so it tests nothing",
                 severity=Severity.WARNING,
             )
 
@@ -259,14 +259,16 @@ class Analyzer:
                     node.title.span,
                     "another scenario has the same title",
                     first=seen[title],
-                    help="a title says what is shown: what is different here?",
+                    help="change the title to say how this scenario differs",
                 )
             seen.setdefault(title, node.title.span)
 
     def written_out(
         self, symbols: FileSymbols, scenarios: tuple[m.Scenario, ...]
     ) -> tuple[m.AnyDeclaration, ...]:
-        """Return the plan's own declarations and what it uses of others, in order of need."""
+        """Return the plan's declarations and the library declarations it uses, in dependency
+        order.
+        """
         keys = [symbol.key for symbol in symbols.symbols.values()]
         for each in scenarios:
             keys += [*m.references(each), *each.clusters, *each.mocks]

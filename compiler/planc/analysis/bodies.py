@@ -1,4 +1,4 @@
-"""Read the lines of a declaration: each once, those that may repeat under different names."""
+"""Accessors for the settings in a declaration's body, which report duplicates and omissions."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ Line = TypeVar("Line", bound=n.Node)
 
 
 class Body:
-    """The lines of one declaration, `what` for messages: "service `etcd`"."""
+    """The lines of one declaration. `what` names it in messages: "the service `etcd`"."""
 
     def __init__(self, of: Expressions, what: str, lines: Iterable[n.Node]) -> None:
         self.of = of
@@ -25,40 +25,40 @@ class Body:
 
     @property
     def broken(self) -> bool:
-        """Whether a line could not be read, so that something may be missing."""
+        """Whether a line has a syntax error, so that a setting may be missing."""
         return any(isinstance(line, n.Broken) for line in self.lines)
 
     def every(self, kind: type[Line]) -> list[Line]:
         return [line for line in self.lines if isinstance(line, kind)]
 
     def only(self, kind: type[Line], word: str = "") -> Line | None:
-        """Return the one line of a kind, which begins with a word; further ones are reported."""
+        """Return the only line of a kind, and report duplicates. `word` is its keyword."""
         return self._once(self.every(kind), word or kind.__name__.lower())
 
     def settings(self, word: str) -> list[n.Setting]:
         return [line for line in self.every(n.Setting) if line.word == word]
 
     def setting(self, word: str) -> n.Expr | None:
-        """Return the argument of the one setting `word`."""
+        """Return the argument of the setting `word`, which may occur once."""
         line = self._once(self.settings(word), word)
         return line.arguments[0] if line and line.arguments else None
 
     def says(self, word: str) -> bool:
-        """Say whether a setting without an argument stands there."""
+        """Return whether a setting without an argument is present."""
         return self._once(self.settings(word), word) is not None
 
     def setting_line(self, word: str) -> n.Setting | None:
-        """Return the first line of a setting, for a message about it."""
+        """Return the first line of a setting, as the location of a diagnostic."""
         return next(iter(self.settings(word)), None)
 
     def ids_of(self, word: str) -> list[n.Name]:
-        """Return the words of every line `word a, b`."""
+        """Return the names in all lines of the form `word a, b`."""
         return [name for line in self.every(n.Ids) if line.word == word for name in line.ids]
 
     def ids(self, word: str) -> list[n.Name]:
-        """Return the words of every line `word a, b`; a word said twice is reported."""
+        """Return the names in all lines of the form `word a, b`, and report duplicates."""
         found = self.ids_of(word)
-        self.unique(found, f"`{word}` names")
+        self.unique(found, f"`{word}` lists")
         return found
 
     def _once(self, lines: Sequence[Line], word: str) -> Line | None:
@@ -66,13 +66,13 @@ class Body:
             self.problems.report(
                 "duplicate-setting",
                 again.span,
-                f"{self.what} says `{word}` twice",
+                f"{self.what} sets `{word}` twice",
                 first=lines[0].span,
             )
         return lines[0] if lines else None
 
     def unique(self, names: Iterable[n.Name], what: str) -> None:
-        """Report names that stand twice where each should stand once."""
+        """Report duplicate names."""
         seen: dict[str, Span] = {}
         for name in names:
             if name.id in seen:
@@ -85,25 +85,25 @@ class Body:
             seen.setdefault(name.id, name.span)
 
     def missing(self, name: str, span: Span, message: str, help: str) -> None:
-        """Report what a declaration lacks, unless it may have stood in a line nobody could read."""
+        """Report a missing setting, unless a line with a syntax error may contain it."""
         if not self.broken:
             self.problems.report(name, span, message, help=help)
 
     def python(self, node: n.Expr, what: str) -> str:
-        """Read a reference such as "package.module:name"; nothing is imported."""
+        """Validate a reference such as "package.module:name" without importing it."""
         text = self.of.plain(node, what)
         if text and not _PYTHON.fullmatch(text):
             self.problems.report(
                 "bad-python-reference",
                 node.span,
-                f"`{text[:60]}` does not name anything in Python",
+                f"`{text[:60]}` is not a valid Python reference",
                 help=f'write "{_meant(text) or "package.module:name"}"',
             )
         return text
 
 
 def _meant(text: str) -> str:
-    """Return the reference that a path, or a module alone, begins; "" if none."""
+    """Suggest a reference for a file path or a bare module name. Return "" if there is none."""
     dotted = text.replace("\\", "/").lstrip("./").replace("/", ".")
     module, _, name = dotted.replace("::", ":").partition(":")
     found = f"{module.removesuffix('.py')}:{name.removesuffix('()') or 'name'}"

@@ -1,4 +1,4 @@
-"""Resolve what a plan asks of a system: client calls, requests, commands, Python."""
+"""Resolver for client calls, HTTP requests, commands and Python calls."""
 
 from __future__ import annotations
 
@@ -34,11 +34,11 @@ class Calls:
     def __init__(self, of: Expressions, *, unsure: bool = False) -> None:
         self.of = of
         self.unsure = unsure
-        """Whether the service asked may have ports that could not be read."""
+        """Whether the target service may have ports that were lost to a syntax error."""
         self.problems = of.problems
 
     def call(self, node: n.AnyCall, scope: Scope) -> m.Call | None:
-        """Resolve a call of a scenario or fault."""
+        """Resolve a call in a scenario or a fault."""
         match node:
             case n.ClientCall():
                 return self.client_call(node, scope)
@@ -51,7 +51,7 @@ class Calls:
                 return self.python(node, scope)
 
     def result(self, node: n.AnyCall, made: m.Call | None) -> Local:
-        """Say what `let x = CALL` makes of x."""
+        """Return the local variable that `let x = CALL` defines."""
         match node:
             case n.HttpCall():
                 return Local("variable", "any", node.span, HTTP_RESULT, types=HTTP_TYPES)
@@ -63,7 +63,7 @@ class Calls:
         return Local("variable", "any", node.span)
 
     def returns_nothing(self, call: m.ClientCall) -> bool:
-        """Say whether an operation takes nothing out of its answer; a class in Python may."""
+        """Return whether an operation has no return value. Python clients may always return one."""
         client = self.of.names.model(call.client.key)
         if not isinstance(client, m.Client) or not protocol_called(client.over).answers:
             return False
@@ -96,19 +96,19 @@ class Calls:
         )
 
     def origin(self, node: n.Expr | None, scope: Scope) -> m.Expression | None:
-        """Read what follows `from`."""
+        """Resolve the origin after `from`."""
         if node is None:
             return None
         found = self.of.analyse(node, scope)
         misnamed = isinstance(found, m.Constant) and not HOST_NAME.fullmatch(str(found.value))
         if misnamed or found.type not in ("text", "nodes", "cluster", "any"):
             self.problems.report(
-                "wrong-type", node.span, "no call can come from this", help=HOST_HELP
+                "wrong-type", node.span, "this is not a valid origin for a call", help=HOST_HELP
             )
         return found
 
     def check_client_port(self, client: m.Client, services: list[m.Service], span: Span) -> None:
-        """Report a client of a port that none of the services has."""
+        """Report a client whose port none of the services has."""
         ports = list(dict.fromkeys(port for each in services for port in each.port_names()))
         if client.port is None or not services or client.port in ports:
             return
@@ -116,12 +116,12 @@ class Calls:
         self.problems.report(
             "client-port",
             span,
-            f"`{client.name}` talks to a port `{client.port}`, which {names} does not have",
-            help=f"it has {', '.join(ports) or 'none'}",
+            f"`{client.name}` uses the port `{client.port}`, which {names} does not have",
+            help=f"available ports: {', '.join(ports) or 'none'}",
         )
 
     def check_operation(self, client: m.Client, name: n.Name, given: int | None) -> None:
-        """Report an operation that the client has not, or one given too much or too little."""
+        """Report an unknown operation or a wrong number of arguments."""
         operation = client.operation(name.id)
         if operation is None:
             if client.operations and self.of.names.is_whole(client.key):
@@ -146,7 +146,9 @@ class Calls:
     # --- requests -------------------------------------------------------------------------------
 
     def http(self, node: n.HttpCall, scope: Scope, ports: tuple[str, ...] = ()) -> m.HttpCall:
-        """Resolve a request; `ports` are those of the service where one is implied."""
+        """Resolve an HTTP request. `ports` are the ports of the implied service, if there is
+        one.
+        """
         of = self.of
         if node.port is not None:
             self.check_port(node.port, ports)
@@ -158,7 +160,7 @@ class Calls:
         return m.HttpCall(
             span=node.span,
             method=self.method(node, scope),
-            url=of.text(node.url, scope, "the address"),
+            url=of.text(node.url, scope, "the URL"),
             headers=self.headers(node.headers, scope),
             json_body=of.analyse(node.json, scope) if node.json else None,
             body=of.text(node.body, scope, "the body") if node.body else None,
@@ -173,13 +175,13 @@ class Calls:
         return tuple(
             (
                 self.of.text(name, scope, "the name of a header"),
-                self.of.text(value, scope, "a header"),
+                self.of.text(value, scope, "the value of a header"),
             )
             for name, value in headers
         )
 
     def method(self, node: n.HttpCall, scope: Scope) -> m.Expression:
-        """GET, POST, ... or the name of a column that holds one."""
+        """Resolve an HTTP method, or the name of a column that holds one."""
         if node.method in HTTP_METHODS:
             return m.Constant(span=node.span, type="text", value=node.method)
         if scope.find(node.method) is not None:
@@ -194,13 +196,13 @@ class Calls:
         return self.of.anything(node.span)
 
     def check_url(self, node: n.HttpCall) -> None:
-        """A step of a scenario speaks to no node in particular: it needs a whole address."""
+        """Require an absolute URL, because a scenario's request has no implied node."""
         first = node.url.parts[0] if node.url.parts else ""
         if isinstance(first, str) and not first.startswith(("http://", "https://")):
             self.problems.report(
                 "relative-url",
                 node.url.span,
-                "a request of a scenario needs a whole address",
+                "a request in a scenario needs an absolute URL",
                 help='write "{url(CLUSTER, PORT)}/path" or "http://..."',
             )
 
@@ -226,14 +228,14 @@ class Calls:
         body = Body(self.of, "the call", ())
         return m.PythonCall(
             span=node.span,
-            reference=body.python(node.reference, "what is called"),
+            reference=body.python(node.reference, "the Python reference"),
             arguments=tuple(self.of.analyse(each, scope) for each in node.arguments or ()),
         )
 
     def request(
         self, node: n.HttpCall | n.ExecCall | n.PythonCall, scope: Scope, ports: tuple[str, ...]
     ) -> m.Request:
-        """Resolve a request to the node that a service describes."""
+        """Resolve a request that a service declares for its own nodes."""
         match node:
             case n.HttpCall():
                 self.needs_port(node, ports)
@@ -248,7 +250,7 @@ class Calls:
             self.problems.report(
                 "missing-port",
                 node.span,
-                "the request does not say to which port it goes",
+                "the request does not specify a port",
                 help="write `on PORT` after the path",
             )
 

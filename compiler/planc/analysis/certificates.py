@@ -1,4 +1,4 @@
-"""What a plan says about TLS: the files of a service, and how a client shakes hands."""
+"""Resolver for TLS settings: the certificate files of services and the `tls` line of clients."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ from planc_vocabulary.certificates import FILES
 
 
 def tls_words(file: FileSymbols) -> dict[str, Local]:
-    """Return `tls` as a word of texts, unless the file means something of its own by it."""
+    """Return the built-in name `tls`, unless the file declares that name itself."""
     if file.find("tls") is not None:
         return {}
-    return {"tls": Local("word", "any", fields=tuple(FILES), what="file of TLS")}
+    return {"tls": Local("word", "any", fields=tuple(FILES), what="TLS file")}
 
 
 def client_tls(body: Body, scope: Scope) -> m.ClientTls | None:

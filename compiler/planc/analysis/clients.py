@@ -1,4 +1,4 @@
-"""Resolve `client`: how to talk to a system, and what its answers mean."""
+"""Resolver for `client` declarations: operations, settings and the classification of responses."""
 
 from __future__ import annotations
 
@@ -34,18 +34,19 @@ _KINDS: dict[type[n.Node], str] = {
     n.SqlTransaction: "transaction",
 }
 _TARGET_WORDS = ("name", "ip", "ip6", "port")
-_TARGET = {"node": Local("word", "any", fields=_TARGET_WORDS, what="field of the node asked")}
-"""What a command may say of the node that it is run for."""
+_TARGET = {"node": Local("word", "any", fields=_TARGET_WORDS, what="field of the target node")}
+"""The fields of the target node that a command can use."""
 _STATUS = re.compile(r"[1-5]\d\d")
 _CODES = {
     "sql": re.compile(r"[0-9A-Z]{2,5}|\d+|[A-Z]+(_[A-Z]+)+"),
     "redis": re.compile(rf"{_STATUS.pattern}|[A-Z][A-Z0-9_]+"),
 }
-"""SQL has states, their classes and codes such as 1213 or SQLITE_BUSY; Redis has WRONGTYPE."""
+"""SQL has SQLSTATEs, their classes, and codes such as 1213 or SQLITE_BUSY. Redis has codes such as
+WRONGTYPE.
+"""
 
 
 def client(of: Expressions, symbol: Symbol) -> m.Client:
-    """Resolve a client."""
     assert isinstance(symbol.node, n.Client)
     return _Client(of, symbol, symbol.node).model()
 
@@ -58,7 +59,7 @@ class _Client:
         self.node = node
         self.body = Body(of, f"the client `{symbol.name}`", node.body)
         self.calls = Calls(of)
-        # Of a protocol that does not exist, which was said, nobody knows what it has.
+        # An unknown protocol has been reported already, and its operations cannot be checked.
         self.strange = node.protocol not in PROTOCOLS and node.protocol not in brought(GROUP)
         self.protocol = protocol_called(node.protocol)
         self.scope = Scope(symbol.file, {}, incomplete=self.body.broken or self.strange)
@@ -93,7 +94,7 @@ class _Client:
         )
 
     def of_sql(self) -> dict[str, Any]:
-        """Return what only clients over SQL have; elsewhere those settings are reported."""
+        """Return the SQL-specific fields. Report SQL settings in a client of another protocol."""
         if self.node.protocol == "sql":
             return {
                 "connect": queries.connect(self.body, self.node, self.scope),
@@ -105,7 +106,7 @@ class _Client:
                 self.problems.report(
                     "foreign-setting",
                     line.span,
-                    f"`{line.word}` is for clients over {owner}, this one is over "
+                    f"`{line.word}` applies only to clients over {owner}, but this client is over "
                     f"{self.node.protocol}",
                 )
         return {}
@@ -120,7 +121,7 @@ class _Client:
         return self.calls.headers(texts, with_token(self.scope) if token else self.scope)
 
     def basic(self) -> tuple[tuple[m.Expression, m.Expression], ...]:
-        """Turn `auth USER PASSWORD` into the header that HTTP has for it (RFC 7617)."""
+        """Convert `auth USER PASSWORD` to an HTTP Basic authorization header (RFC 7617)."""
         found = []
         for line in self.body.settings("auth"):
             span = line.span
@@ -139,7 +140,7 @@ class _Client:
             self.body.missing(
                 "bad-python-reference",
                 self.node.span,
-                "a client over Python needs its class",
+                "a client over Python must name its class",
                 'write `over python "module:Class"`',
             )
         if reference is None:
@@ -153,13 +154,13 @@ class _Client:
 
     def operations(self) -> tuple[m.Operation, ...]:
         lines = self.body.every(n.Operation)
-        self.body.unique([line.name for line in lines], f"{self.body.what} has the operation")
+        self.body.unique([line.name for line in lines], f"{self.body.what} declares the operation")
         if not lines and not self.strange and self.node.protocol != "sql":  # `play` needs none
             self.body.missing(
                 "no-operations",
                 self.node.name.span,
-                f"{self.body.what} cannot do anything",
-                f"give it an operation that is {self.protocol.operation}: {self.protocol.example}",
+                f"{self.body.what} has no operations",
+                f"add an operation, which is {self.protocol.operation}: {self.protocol.example}",
             )
         made = [self.operation(line) for line in lines]
         check_words(self.problems, lines)
@@ -170,7 +171,7 @@ class _Client:
         )
 
     def operation(self, line: n.Operation) -> m.Operation:
-        self.body.unique(line.parameters, f"`{line.name.id}` has the parameter")
+        self.body.unique(line.parameters, f"`{line.name.id}` declares the parameter")
         names = {each.id: Local("parameter", "any", each.span) for each in line.parameters}
         scope = self.scope.inner(names)
         if self.node.protocol == "exec":
@@ -187,7 +188,7 @@ class _Client:
         )
 
     def when(self, node: n.Expr | None, scope: Scope) -> m.Expression | None:
-        return condition(self.of, node, scope, "what follows `when`") if node else None
+        return condition(self.of, node, scope, "the condition after `when`") if node else None
 
     def action(self, line: n.Operation, scope: Scope) -> m.Action | None:
         action, protocol = line.action, self.node.protocol
@@ -196,8 +197,8 @@ class _Client:
             self.problems.report(
                 "wrong-action",
                 line.span,
-                f"an operation over {protocol} is {self.protocol.operation}",
-                help=f"for instance {self.protocol.example}",
+                f"an operation over {protocol} must be {self.protocol.operation}",
+                help=f"for example, {self.protocol.example}",
             )
             return None
         match action:
@@ -217,11 +218,12 @@ class _Client:
                 return queries.transaction(self.body, action, self.body.every(n.Operation))
         return None
 
-    # --- what answers mean ----------------------------------------------------------------------
+    # --- classification of responses
+    # ----------------------------------------------------------------
 
     @property
     def codes(self) -> re.Pattern[str]:
-        """What numbers and codes can be answers."""
+        """The pattern of the protocol's status and error codes."""
         return _CODES.get(self.node.protocol, _STATUS)
 
     def outcomes(self) -> tuple[tuple[str, ...], tuple[str, ...]]:
@@ -233,7 +235,7 @@ class _Client:
                 self.problems.unknown(
                     "unknown-outcome",
                     name.span,
-                    f"`{name.id}` is nothing that can happen to a request",
+                    f"`{name.id}` is not a possible outcome of a request",
                     name.id,
                     OUTCOME_WORDS,
                 )
@@ -245,8 +247,9 @@ class _Client:
                 self.problems.report(
                     "outcome-twice",
                     name.span,
-                    f"`{name.id}` cannot mean both: certainly failed, and perhaps done",
-                    help="`unknown` is the safe one: a checker then assumes neither",
+                    f"`{name.id}` cannot be in both `fail on` and `unknown on`",
+                    help="`unknown on` is the safe choice: checkers then assume neither "
+                    "success nor failure",
                 )
         return tuple(name.id for name in fail), tuple(name.id for name in unknown)
 
@@ -256,8 +259,8 @@ class _Client:
             self.problems.report(
                 "foreign-setting",
                 node.span,
-                f"a client over {self.node.protocol} has no response for `absent when` to look at",
-                help="let its method return None for a key that does not exist",
+                f"a client over {self.node.protocol} has no response for `absent when` to test",
+                help="return None from its method for a key that does not exist",
             )
             return None
         return self.when(node, with_words(self.scope, self.protocol.answer))
@@ -270,7 +273,7 @@ class _Client:
             self.problems.report(
                 "foreign-setting",
                 node.span,
-                f"`lease` says how long a lock lasts, and {self.body.what} acquires none",
+                f"`lease` sets the lifetime of a lock, but {self.body.what} acquires no lock",
                 help="write `as acquire` after the operation that takes the lock",
             )
         return self.of.number(node, self.scope, "duration", "the lease", positive=True)

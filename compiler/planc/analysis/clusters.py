@@ -1,4 +1,4 @@
-"""Resolve `cluster`: which nodes there are, what they are called, how their network is."""
+"""Resolver for `cluster` declarations: node counts, node names, parameters and links."""
 
 from __future__ import annotations
 
@@ -16,7 +16,9 @@ from planc_vocabulary.limits import NODES
 
 
 def cluster(of: Expressions, node: n.Cluster, key: str, scope: Scope, *, own: bool) -> m.Cluster:
-    """Resolve a cluster; one of a scenario's `own` may count its nodes when the test runs."""
+    """Resolve a cluster. A scenario's `own` cluster may have a node count known only at run
+    time.
+    """
     return _Cluster(of, node, key, scope, own).model()
 
 
@@ -32,7 +34,7 @@ class _Cluster:
         self.names: dict[str, Span] = {}
         self.services: dict[str, str] = {}
         self.numbered = 0
-        """How many nodes without a label there are so far."""
+        """The number of unlabelled nodes so far."""
         self.counted = not self.body.broken
         if self.body.broken:
             of.names.unsure.add("n")
@@ -73,7 +75,7 @@ class _Cluster:
         known = self.problems.many
         count = self.count(line.count)
         if self.problems.many > known:
-            # How many was a mistake: the nodes' names are not to be called unknown as well.
+            # The count is invalid. Do not also report the nodes' names as unknown.
             self.of.names.unsure.add(line.label.id if line.label else "n")
         service = self.of.names.declared(line.service, self.scope, "service")
         before = len(self.names)
@@ -93,20 +95,18 @@ class _Cluster:
         )
 
     def count(self, node: n.Expr) -> m.Expression:
-        """Read how many nodes; a cluster of a whole file cannot depend on a scenario."""
+        """Resolve a node count. It must be constant in a file-level cluster."""
         what = "the number of nodes"
         found = self.of.amount(node, self.scope, "number", what, least=1, most=NODES.most)
         if not numbers.known(found) and not self.own and found.type != "any":
-            self.problems.report(
-                "not-constant", node.span, f"{what} must be known when the plan is compiled"
-            )
+            self.problems.report("not-constant", node.span, f"{what} must be known at compile time")
         value = numbers.number_of(found)
         if value is not None and value != int(value):
             self.problems.report("not-whole", node.span, f"{what} must be a whole number")
         return found
 
     def name_nodes(self, line: n.Nodes, count: m.Expression) -> None:
-        """Give n1..nK, or gw1..gwK by its label; a single labelled node is called `gw`."""
+        """Name the nodes n1..nK, or gw1..gwK for the label `gw`. A single labelled node is `gw`."""
         number = self.largest(count)
         if number is None or not 0 < number <= NODES.most or len(self.names) > NODES.most:
             self.counted = False
@@ -124,7 +124,7 @@ class _Cluster:
             self.take(name, line)
 
     def largest(self, count: m.Expression) -> float | None:
-        """Return the count, or the largest that a scenario's loop gives it."""
+        """Return the count, or its largest value in a scenario's loop."""
         if isinstance(count, m.Reference) and (local := self.scope.find(count.name)):
             return max(local.values, default=None)
         return numbers.number_of(count)
@@ -134,7 +134,7 @@ class _Cluster:
             self.problems.report(
                 "duplicate-node",
                 line.span,
-                f"{self.body.what} has two nodes `{name}`",
+                f"{self.body.what} has two nodes named `{name}`",
                 first=self.names[name],
                 help="give them different names: nodes 2 of SERVICE as NAME",
             )
@@ -143,7 +143,9 @@ class _Cluster:
     # --- settings -------------------------------------------------------------------------------
 
     def settings(self, members: tuple[m.Nodes, ...]) -> tuple[tuple[str, m.Expression], ...]:
-        """Read `set PARAM = VALUE`, which one of the services must have, of the same type."""
+        """Resolve `set PARAM = VALUE`. One of the services must have that parameter, with that
+        type.
+        """
         services = [self.of.names.model(member.service.key) for member in members]
         known = dict(p for s in services if isinstance(s, m.Service) for p in s.params)
         lines = self.body.settings("set")
@@ -184,15 +186,15 @@ class _Cluster:
             self.problems.report(
                 "not-constant",
                 line.delay.span,
-                "the normal network must be known when the plan is compiled",
+                "the delay of a cluster's links must be known at compile time",
             )
         if known is not None and known < 0:
-            self.problems.report("not-positive", line.delay.span, "a delay is not negative")
+            self.problems.report("not-positive", line.delay.span, "a delay must not be negative")
         return m.NormalLinks(
             span=line.span,
             delay=known or 0.0,
             jitter=numbers.number_of(spread) or 0.0,
-            loss=of.number(line.loss, scope, "percent", "the loss") if line.loss else None,
+            loss=of.number(line.loss, scope, "percent", "the packet loss") if line.loss else None,
             rate=of.number(line.rate, scope, "bandwidth", "the rate of a link", positive=True)
             if line.rate
             else None,

@@ -1,4 +1,4 @@
-"""What says which values are generated: a schema, or the name of something in Python."""
+"""Resolver for the source of generated values, which is a schema or a Python reference."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ def described(of: Expressions, values: n.Expr, form: str, scope: Scope) -> m.Exp
         return m.Constant(span=values.span, type="text", value=call.reference)
     found = of.analyse(values, scope)
     if not fits(found.type, "record") and not fits(found.type, "text"):
-        message = f"a schema is a record or the name of a type, this is {named(found.type)}"
-        help = 'for instance { name: "string", age: { type: "integer", minimum: 0 } }'
+        message = f"a schema must be a record or a type name, but this is {named(found.type)}"
+        help = 'for example, { name: "string", age: { type: "integer", minimum: 0 } }'
         of.problems.report("wrong-type", values.span, message, help=help)
     elif isinstance(found, m.Constant) and found.type == "text" and found.value not in TYPES:
-        help = f'types are {", ".join(TYPES)}; a file is read by schema_file("order.json")'
+        help = f'the types are {", ".join(TYPES)}; to read a file, write schema_file("order.json")'
         of.problems.report(
             "bad-schema", values.span, f"there is no type `{found.value}`", help=help
         )

@@ -1,4 +1,4 @@
-"""How a call has to end: `eventually within 5s call kv.read("a") has value == 1`."""
+"""Resolver for conditions on the outcome of a call, such as `call kv.read("a") has value == 1`."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ _HOW_IT_ENDED = ("outcome", "error")
 
 
 def observed(calls: Calls, node: n.Expr | n.CallOutcome, scope: Scope, what: str) -> m.Condition:
-    """Resolve what is waited for or expected: a condition, or the end of a call."""
+    """Resolve an awaited or expected condition, which is an expression or a call outcome."""
     if not isinstance(node, n.CallOutcome):
         return condition(calls.of, node, scope, what)
     made = calls.call(node.call, scope)
@@ -23,17 +23,19 @@ def observed(calls: Calls, node: n.Expr | n.CallOutcome, scope: Scope, what: str
         calls.problems.report(
             "never-late",
             node.span,
-            "a command is waited for until it ends: it has no time to be late for",
-            help='give it one: exec "timeout 2 COMMAND" on NODE fails',
+            "a command cannot time out, because planc waits until it exits",
+            help='put the timeout in the command: exec "timeout 2 COMMAND" on NODE fails',
         )
     has = None
     if node.has is not None:
-        has = condition(calls.of, node.has, scope.inner(_answer(calls, made)), "what follows `has`")
+        has = condition(
+            calls.of, node.has, scope.inner(_answer(calls, made)), "the condition after `has`"
+        )
     return m.Ending(span=node.span, call=made, form=node.form, has=has)
 
 
 def _answer(calls: Calls, made: m.Call) -> dict[str, Local]:
-    """Return the names that an answer has."""
+    """Return the fields of a call's response."""
     types: dict[str, str] = {}
     names: tuple[str, ...] = ()
     match made:

@@ -1,4 +1,4 @@
-"""Resolve `expect`: what the history, the numbers, and the state must be."""
+"""Resolver for `expect` statements about histories, measures, logs and conditions."""
 
 from __future__ import annotations
 
@@ -22,12 +22,11 @@ class Expectations:
         self.problems = of.problems
 
     def expectation(self, node: n.Expectation, scope: Scope) -> m.Expectation:
-        """Resolve any expectation."""
         match node:
             case n.ExpectCondition():
                 return m.ExpectCondition(
                     span=node.span,
-                    condition=observed(Calls(self.of), node.condition, scope, "what is expected"),
+                    condition=observed(Calls(self.of), node.condition, scope, "an expectation"),
                     window=self.window(node.window) if node.window else None,
                 )
             case n.ExpectHistory():
@@ -59,8 +58,8 @@ class Expectations:
             self.problems.report(
                 "needs-whole-history",
                 node.window.span,
-                f"`{node.property}` cannot be judged by a part of the run",
-                help="leave out the window, or give that part a scenario of its own",
+                f"`{node.property}` cannot be checked over a part of the run",
+                help="remove the window, or move that part into its own scenario",
             )
         return m.ExpectHistory(
             span=node.span,
@@ -78,7 +77,9 @@ class Expectations:
         return m.ExpectNoLogLine(
             span=node.span,
             pattern=pattern,
-            target=self.of.typed(target, scope, "nodes", "whose log it is") if target else None,
+            target=self.of.typed(target, scope, "nodes", "the source of the log")
+            if target
+            else None,
             ignoring_case=node.ignoring_case,
             window=self.window(node.window) if node.window else None,
             excepted=tuple(self.window(each) for each in node.excepted),
@@ -89,7 +90,9 @@ class Expectations:
         return m.ExpectReached(
             span=node.span,
             name=self.of.analyse(node.name, scope),
-            target=self.of.typed(target, scope, "nodes", "who reaches it") if target else None,
+            target=self.of.typed(target, scope, "nodes", "the target of `reached`")
+            if target
+            else None,
             window=self.window(node.window) if node.window else None,
         )
 
@@ -98,7 +101,8 @@ class Expectations:
         end = self.of.plain(node.end, "the name of a mark") if node.end else None
         return m.Window(span=node.span, form=node.kind, start=start, end=end)
 
-    # --- numbers --------------------------------------------------------------------------------
+    # --- measures
+    # -----------------------------------------------------------------------------------
 
     def measure(self, node: n.ExpectMeasure, scope: Scope) -> m.ExpectMeasure:
         measure = self.of.measure(node.measure, scope)
@@ -121,12 +125,12 @@ class Expectations:
             self.problems.report(
                 "measure-of-operation",
                 node.span,
-                f"{node.name} is not measured of single operations",
-                help=f"leave out `of {node.of}`",
+                f"{node.name} is not measured per operation",
+                help=f"remove `of {node.of}`",
             )
 
     def limit(self, node: n.Expr, measure: m.Measure, scope: Scope) -> m.Expression:
-        """Analyse what a measure is compared with; a percent must be one, a duration too."""
+        """Resolve the bound of a measure, which must have the measure's type."""
         found = self.of.analyse(node, scope)
         if measure.name == "metric":
             return self.limit_of_metric(found, node)
@@ -138,7 +142,7 @@ class Expectations:
             self.problems.report(
                 "not-comparable",
                 node.span,
-                "throughput counts operations, this is a bandwidth",
+                "throughput counts operations, but this is a bandwidth",
                 help="write `throughput in bytes`",
             )
             return self.of.anything(node.span)
@@ -146,20 +150,20 @@ class Expectations:
         self.problems.report(
             "missing-unit" if proposed else "not-comparable",
             node.span,
-            f"{measure.name} is {named(measure.type)}, this is {named(found.type)}",
+            f"{measure.name} is {named(measure.type)}, but this is {named(found.type)}",
             help=f"did you mean `{proposed}`?" if proposed else "",
             fix=replace(node.span, proposed),
         )
         return self.of.anything(node.span)
 
     def limit_of_metric(self, found: m.Expression, node: n.Expr) -> m.Expression:
-        """Metrics count anything in their base units: seconds, bytes, things, these per second."""
+        """Check the bound of a metric. Metrics use base units: seconds, bytes, counts and rates."""
         if found.type in COMPUTABLE - {"bandwidth"} or found.type == "any":
             return found
         self.problems.report(
             "not-comparable",
             node.span,
-            f"a metric is a number, this is {named(found.type)}",
+            f"a metric is a number, but this is {named(found.type)}",
             help="write a number, or a quantity with its unit: 64MiB, 50ms, 10/s",
         )
         return self.of.anything(node.span)

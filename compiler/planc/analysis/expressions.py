@@ -1,4 +1,4 @@
-"""Resolve and type expressions: a tree of words becomes a tree of meanings."""
+"""Resolver and type checker for expressions."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ from planc.vocabulary import LATENCY_STATS, MEASURES, UNITS
 
 PERCENTILE = re.compile(r"p(\d{1,2}(\.\d+)?|100)")
 PEER_WORDS = ("name", "ip", "ip6", "index", "zone")
-"""What `{peers "..."}` may say of each node of the cluster, beside its ports."""
+"""The fields of each node that `{peers "..."}` can use, in addition to its ports."""
 _WHOLE_THINGS = ("cluster", "client", "service", "workload", "machine", "schedule", "history")
 
 
 class Expressions(Requirements):
-    """Analyse expressions of any file into one collection of problems."""
+    """Resolves the expressions of all files, and reports to one diagnostic sink."""
 
     def __init__(
         self, problems: Problems, registry: dict[str, Symbol], modules: Modules | None = None
@@ -36,7 +36,7 @@ class Expressions(Requirements):
         self.functions = Functions(self, problems)
 
     def analyse(self, node: n.Expr, scope: Scope) -> m.Expression:
-        """Resolve and type any expression."""
+        """Resolve an expression and infer its type."""
         span = node.span
         match node:
             case n.Number(value=value):
@@ -113,8 +113,8 @@ class Expressions(Requirements):
             self.problems.report(
                 "wrong-type",
                 node.span,
-                f"a {found.type} cannot stand inside a text",
-                help="say what of it: a node's name, its ip, its url"
+                f"a {found.type} cannot be interpolated into a string",
+                help="interpolate a node's name, ip or url instead"
                 if found.type == "cluster"
                 else "",
             )
@@ -127,7 +127,7 @@ class Expressions(Requirements):
             self.problems.report(
                 "peers-outside-service",
                 node.span,
-                "`peers` tells a node who the others are: it belongs into a service",
+                "`peers` lists the nodes of a node's cluster, so it is allowed only in a service",
             )
             return self.anything(node.span)
         words = {word: Local("word", "any") for word in PEER_WORDS}
@@ -139,11 +139,13 @@ class Expressions(Requirements):
         owner, place = self.analyse(value, scope), self.analyse(index, scope)
         if owner.type not in ("any", "list", "record", "text", "nodes"):
             self.problems.report(
-                "not-indexable", value.span, f"{named(owner.type)} has no elements to index"
+                "not-indexable", value.span, f"{named(owner.type)} cannot be indexed"
             )
         elif place.type not in ("any", "number", "text"):
             self.problems.report(
-                "wrong-type", index.span, f"an index is a number or a text, not {named(place.type)}"
+                "wrong-type",
+                index.span,
+                f"an index must be a number or a string, not {named(place.type)}",
             )
         return m.Element(span=span, type="any", value=owner, index=place)
 
@@ -154,7 +156,7 @@ class Expressions(Requirements):
         for key, value in fields:
             if key in seen:
                 self.problems.report(
-                    "duplicate-field", value.span, f"the record has two fields `{key}`"
+                    "duplicate-field", value.span, f"the record has two fields named `{key}`"
                 )
             seen.add(key)
         made = tuple((key, self.analyse(value, scope)) for key, value in fields)
@@ -172,11 +174,13 @@ class Expressions(Requirements):
     def spread(self, span: Span, center: n.Expr, spread: n.Expr, scope: Scope) -> m.Expression:
         middle, around = self.analyse(center, scope), self.analyse(spread, scope)
         if not fits(around.type, middle.type):
-            self.mismatch(spread, around.type, middle.type, "what follows `+/-`")
+            self.mismatch(spread, around.type, middle.type, "the amount after `+/-`")
         width, value = numbers.number_of(around), numbers.number_of(middle)
         if width is not None and (width < 0 or (value is not None and 0 < value < width)):
             self.problems.report(
-                "spread-too-wide", spread.span, "the spread is wider than what it spreads around"
+                "spread-too-wide",
+                spread.span,
+                "the spread must be between zero and the value before `+/-`",
             )
         return m.Spread(span=span, type=middle.type, center=middle, spread=around)
 
@@ -188,12 +192,14 @@ class Expressions(Requirements):
             self.problems.report(
                 "unknown-percentile",
                 node.span,
-                f"`{stat}` is no percentile",
+                f"`{stat}` is not a percentile",
                 help="write p50, p99 or p99.9, up to p100",
             )
         workload = self.names.declared(node.workload, scope, "workload") if node.workload else None
         target = (
-            self.typed(node.target, scope, "nodes", "what is measured") if node.target else None
+            self.typed(node.target, scope, "nodes", "the target of a measure")
+            if node.target
+            else None
         )
         return m.Measure(
             span=node.span,

@@ -1,4 +1,4 @@
-"""Calls of the language's functions, and the forms that say which nodes are meant."""
+"""Resolver for calls of built-in functions and for node selectors such as `any 2 of T`."""
 
 from __future__ import annotations
 
@@ -70,13 +70,14 @@ class Functions:
         )
 
     def instead(self, word: str) -> str:
-        """Say what is written instead of a function that is not there: roles are asked of nodes."""
+        """Suggest an alternative to an unknown function, which may be the name of a role."""
         role = word.removesuffix("s")
         if role in self.of.names.roles():
             return (
-                f'ask a node for its role, `n1.role == "{role}"`; `leader` is the one found by it'
+                f'test a node\'s role with `n1.role == "{role}"`; only leaders and followers have '
+                "functions"
             )
-        return 'your own are called by python "module:name"(...)'
+        return 'call your own functions with python "module:name"(...)'
 
     def arity(self, node: n.Call, word: FunctionWord) -> bool:
         given, wanted = len(node.arguments), len(word.parameters)
@@ -97,14 +98,14 @@ class Functions:
             if word.name in _WITH_PORT and position == 1:
                 made.append(self.port(argument, made[0], scope))
             else:
-                what = f"what `{word.name}` is given"
+                what = f"the argument of `{word.name}`"
                 made.append(self.of.typed(argument, scope, want, what))
                 if made[-1].type == "nothing":
                     report_nothing(self.of, argument, scope)
         return tuple(made)
 
     def port(self, node: n.Expr, target: m.Expression, scope: Scope) -> m.Expression:
-        """Read the name of a port, which is no variable; check it where the cluster is known."""
+        """Resolve a port name, which is not a variable. Check it if the cluster is known."""
         if not isinstance(node, n.Name):
             return self.of.text(node, scope, "the name of a port")
         local = scope.find(node.id)
@@ -125,7 +126,7 @@ class Functions:
         return m.Constant(span=node.span, type="text", value=node.id)
 
     def check_roles(self, node: n.Call, name: str, arguments: tuple[m.Expression, ...]) -> None:
-        """leader(C) needs to know how a leader is recognised."""
+        """Check that the service declares the roles or the status that a function needs."""
         needed = _OF_ROLES.get(name)
         services = self.of.names.services(arguments[0]) if arguments else []
         if services and needed:
@@ -134,7 +135,7 @@ class Functions:
                 self.problems.report(
                     "no-such-role",
                     node.span,
-                    f"`{services[0].name}` does not say how a leader is recognised",
+                    f"`{services[0].name}` does not declare how to recognise a leader",
                     help=f"declare it in the service: role {needed[0]} when status.role == "
                     f'"{needed[0]}"',
                 )
@@ -146,7 +147,7 @@ class Functions:
             self.problems.report(
                 "no-status",
                 span,
-                f"`{services[0].name}` does not say where its status is read",
+                f"`{services[0].name}` does not declare a status request",
                 help='declare it in the service: status GET "/status" on PORT',
             )
 
@@ -161,13 +162,13 @@ class Functions:
             self.problems.report(
                 "misplaced-by",
                 node.span,
-                f"`by {node.by}` goes only with count(leaders(C)) and count(followers(C))",
+                f"`by {node.by}` is allowed only in count(leaders(C)) and count(followers(C))",
             )
         elif isinstance(counted, m.Apply) and (services := self.of.names.services(counted)):
             self.check_status(node.span, services)
 
     def result(self, word: FunctionWord, arguments: tuple[m.Expression, ...]) -> str:
-        """min, max, first ... of values of one type are of that type."""
+        """Return the result type. For min, max, first and last it depends on the arguments."""
         if word.name in ("min", "max") and len(arguments) > 1:
             kinds = {argument.type for argument in arguments}
             return kinds.pop() if len(kinds) == 1 else "any"
@@ -175,16 +176,17 @@ class Functions:
             return "nodes"
         return word.returns
 
-    # --- which nodes ----------------------------------------------------------------------------
+    # --- node selectors
+    # -----------------------------------------------------------------------------
 
     def target(self, node: n.Expr, scope: Scope) -> m.Expression:
-        """`any 2 of T`, `each of T`, `all of T`, `zone NAME of T`, `others`."""
+        """Resolve `any 2 of T`, `each of T`, `all of T`, `zone NAME of T` or `others`."""
         span = node.span
         match node:
             case n.AnyOf(count=count, of=of):
                 one = m.Constant(span=span, type="number", value=1)
                 drawn = (
-                    self.of.amount(count, scope, "number", "how many nodes", positive=True)
+                    self.of.amount(count, scope, "number", "the number of nodes", positive=True)
                     if count
                     else one
                 )
@@ -200,21 +202,24 @@ class Functions:
         raise TypeError(f"not an expression: {type(node).__name__}")
 
     def others(self, span: Span, scope: Scope) -> m.Expression:
-        """Resolve `others`: the word in a fault with sides, elsewhere a name if there is one."""
+        """Resolve `others`. It is a keyword in a fault with several sides; elsewhere a name
+        wins.
+        """
         if scope.declares(OTHERS):
             if not any(each.has_sides for each in scope.chain()):
                 return self.of.names.name(n.Name(span, OTHERS), scope)
             self.problems.report(
                 "name-is-a-word",
                 span,
-                "`others` means the nodes on no other side here, not what the plan calls `others`",
-                help="rename what the plan calls `others`",
+                "`others` is the keyword for the remaining nodes here, not the name that the "
+                "plan declares",
+                help="rename the plan's `others`",
                 severity=Severity.WARNING,
             )
         return m.Apply(span=span, type="nodes", function=OTHERS)
 
     def nodes(self, node: n.Expr, scope: Scope) -> m.Expression:
-        """Analyse an expression that must be nodes; a list of nodes is a group of them."""
+        """Resolve an expression that must be nodes. A list of nodes becomes a group."""
         found = self.of.analyse(node, scope)
         if isinstance(found, m.ListOf):
             bad = [item for item in found.items if not fits(item.type, "nodes")]
@@ -226,9 +231,9 @@ class Functions:
                 "not-nodes",
                 node.span,
                 f"{named(found.type)} is not a node or a set of nodes",
-                help="a load is run: `run WORKLOAD for 30s`"
+                help="to run a workload, write `run WORKLOAD for 30s`"
                 if found.type == "workload"
-                else "say which nodes: n1, any 2 of store, leader(store)",
+                else "select nodes, for example n1, any 2 of store, or leader(store)",
             )
             return self.of.anything(node.span)
         return found
@@ -255,10 +260,10 @@ class Functions:
                 self.problems.unknown(
                     "unknown-zone",
                     span,
-                    f"`{cluster.name}` has no nodes in a zone `{zone}`",
+                    f"`{cluster.name}` has no nodes in the zone `{zone}`",
                     zone,
                     zones,
-                    help="nodes are placed by `nodes 3 of SERVICE in zone NAME`",
+                    help="assign nodes to a zone with `nodes 3 of SERVICE in zone NAME`",
                 )
         name = m.Constant(span=span, type="text", value=zone)
         return self.applied(span, "zone", name, population)

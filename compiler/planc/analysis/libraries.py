@@ -1,4 +1,4 @@
-"""A library by itself: all that it declares, whoever may use it."""
+"""Builder of a library's model, which contains all of its declarations."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from planc.analysis.analyzer import Analyzer
 
 
 def library(analyzer: Analyzer, path: str) -> m.Library | None:
-    """Return the library at `path`, which has been analysed; None for what is none."""
+    """Return the model of the analysed library at `path`, or None if it is not a library."""
     file = analyzer.project.load(path)
     header = file.tree.header
     if header is None or header.kind != "library":

@@ -1,8 +1,8 @@
-"""What is known of values that only a running system has, where two of them are compared.
+"""Type checks for comparisons of values that are known only at run time.
 
-A reply is of any type as a whole, but the status of an HTTP answer is a number whatever the system,
-and a call of an operation that returns nothing gives nothing. Compared with what they can never be
-equal to, they would make a condition that is true or false by accident.
+A response has the type `any`, but some of its fields have fixed types: an HTTP status is always a
+number, and an operation without `returns` has no value. Comparing such a value with one of another
+type would give a condition that is true or false by accident.
 """
 
 from __future__ import annotations
@@ -27,7 +27,9 @@ _ONE_NODE = ("leader", "first", "last")
 def comparable(
     of: Expressions, node: n.Binary, left: m.Expression, right: m.Expression, scope: Scope
 ) -> bool:
-    """Report two values that can never be equal, or are only because neither is anything."""
+    """Return whether two values are comparable. Report them if they can never be equal or have no
+    value.
+    """
     sides = ((node.left, left), (node.right, right))
     if any(isinstance(written, n.NoneLiteral) for written, _ in sides):
         return True
@@ -36,7 +38,7 @@ def comparable(
             report_nothing(of, written, scope)
             return False
     if not _alike(left.type, right.type) and not isinstance(right, m.ListOf):
-        return True  # Two types that stand in the plan: whoever reads them says what they lack.
+        return True  # Both types are static, so the operator's own check reports the mismatch.
     kinds = [_kind(written, found, scope) for written, found in sides]
     if node.op in ("in", "contains"):
         part, whole = (0, right) if node.op == "in" else (1, left)
@@ -52,14 +54,14 @@ def comparable(
 
 
 def report_nothing(of: Expressions, node: n.Expr, scope: Scope) -> None:
-    """Say that a name stands for the answer of an operation that returns nothing."""
+    """Report a use of the result of an operation that returns nothing."""
     local = scope.find(node.id) if isinstance(node, n.Name) else None
-    operation = f"`{local.what}`" if local and local.what else "the operation that was called"
+    operation = f"`{local.what}`" if local and local.what else "the called operation"
     of.problems.report(
         "not-comparable",
         node.span,
-        f"this is nothing: {operation} does not say what it returns",
-        help="write behind the operation what of the answer is meant: returns json.value",
+        f"this has no value: {operation} does not declare what it returns",
+        help="add a `returns` clause to the operation, such as `returns json.value`",
     )
 
 
@@ -69,13 +71,13 @@ def _may_hold(of: Expressions, node: n.Binary, part: str, whole: m.ListOf) -> bo
     of.problems.report(
         "not-comparable",
         node.span,
-        f"{named(part)} is never in a list of which each item is {named(whole.items[0].type)}",
+        f"{named(part)} is never in a list in which each item is {named(whole.items[0].type)}",
     )
     return False
 
 
 def _kind(node: n.Expr, found: m.Expression, scope: Scope) -> str:
-    """Return the type of a value, also where it is a field of something from outside."""
+    """Return the type of a value, including the fixed types of response and node fields."""
     match node, found:
         case n.Attribute(value=n.Name(id=name), name=field), _ if local := scope.find(name):
             return local.types.get(field, found.type)

@@ -1,4 +1,6 @@
-"""Mistakes about what operations mean: words there are not, two keys, keys that nobody uses."""
+"""Checks of operation semantics: unknown verbs and roles, duplicate keys, unused keys and
+values.
+"""
 
 from __future__ import annotations
 
@@ -15,17 +17,17 @@ _VERB_NAMES = [name for verb in VERBS.values() for name in verb.names]
 
 
 def check_words(problems: Problems, lines: Iterable[n.Operation]) -> None:
-    """Report words for meanings that there are not, and a second key."""
+    """Report unknown verbs and roles, and operations with more than one key."""
     for line in lines:
         if line.verb is not None and line.verb.id not in _VERB_NAMES:
-            message = f"`{line.verb.id}` is nothing that the checkers know"
+            message = f"`{line.verb.id}` is not an operation that the checkers know"
             problems.unknown(
                 "unknown-meaning", line.verb.span, message, line.verb.id, VERBS, also=_VERB_NAMES
             )
         roles = [role for role in line.roles if role is not None]
         for role in roles:
             if role.id not in ROLES:
-                message = f"there is no `{role.id}` that a parameter can be"
+                message = f"there is no parameter role `{role.id}`"
                 problems.unknown("unknown-meaning", role.span, message, role.id, ROLES)
         keys = [role for role in roles if role.id == "key"]
         for second in keys[1:]:
@@ -33,9 +35,9 @@ def check_words(problems: Problems, lines: Iterable[n.Operation]) -> None:
                 "two-keys",
                 second.span,
                 f"`{line.name.id}` has two keys",
-                label="the second one",
-                help="an operation is about one key; of an address of several parts the others are "
-                "each a `part`, where something goes from the key is a `target`",
+                label="the second key",
+                help="an operation has one key; mark other parts of its address as `part`, "
+                "and the destination of a transfer as `target`",
                 first=keys[0].span,
             )
 
@@ -46,12 +48,12 @@ def check_load(
     keys: Span | None,
     values: Span | None,
 ) -> None:
-    """Report what a workload declares and none of its operations uses."""
+    """Report `keys` and `values` settings that none of the workload's operations uses."""
     meanings = [read_meaning(each.means) for each in operations if _is_clear(each)]
     if not operations or len(meanings) < len(operations):
         return
-    # Where a name left open what a parameter is, the line was meant for it, and the plan tests
-    # something else than it says. Otherwise the line is only too much.
+    # If a parameter's name does not determine its role, the setting was probably meant for it, and
+    # the plan tests something other than it claims. Otherwise the setting is only redundant.
     names = [name for each in operations for name in each.parameters]
     open_names = any(role_called(name) in (None, "key") for name in names)
     severity = Severity.ERROR if open_names else Severity.WARNING
@@ -59,17 +61,17 @@ def check_load(
         problems.report(
             "unused-keys",
             keys,
-            "no operation of this load uses a key",
-            label="so these keys are never drawn",
-            help=_way_to_key(operations) if open_names else "leave the line out",
+            "no operation of this workload uses a key",
+            label="these keys are never used",
+            help=_way_to_key(operations) if open_names else "remove the line",
             severity=severity,
         )
     if values is not None and not any(map(_writes, meanings)):
         problems.report(
             "unused-values",
             values,
-            "no operation of this load writes a value",
-            help="leave the line out, or say which parameter it is: `value NAME`",
+            "no operation of this workload writes a value",
+            help="remove the line, or mark the parameter with `value NAME`",
             severity=severity,
         )
     for each, meaning in zip(operations, meanings, strict=True):
@@ -78,13 +80,13 @@ def check_load(
             problems.report(
                 "value-is-key",
                 each.span,
-                f"`{each.name}` writes the key itself: `{name}` is both",
-                help=f"give the value a parameter of its own: `{each.name}({name}, v)`",
+                f"`{each.name}` uses `{name}` as both the key and the value",
+                help=f"give the value its own parameter: `{each.name}({name}, v)`",
             )
 
 
 def _is_clear(operation: m.Operation) -> bool:
-    """Say whether all words are known; of others it was said already."""
+    """Return whether all roles are known. Unknown roles have been reported already."""
     roles = operation.means.partition("(")[2].rstrip(")").split(", ")
     return bool(operation.means) and all(role in ROLES for role in roles if role)
 
@@ -93,7 +95,9 @@ def _way_to_key(operations: Sequence[m.Operation]) -> str:
     first = next(each for each in operations if each.parameters)
     others = first.parameters[1:]
     written = ", ".join((f"key {first.parameters[0]}", *others))
-    return f"say which parameter is the key, as in `{first.name}({written})`, or leave the line out"
+    return (
+        f"mark the parameter that is the key, as in `{first.name}({written})`, or remove the line"
+    )
 
 
 def _is_sent_twice(operation: m.Operation) -> bool:
@@ -102,10 +106,10 @@ def _is_sent_twice(operation: m.Operation) -> bool:
 
 
 def _writes(meaning: Meaning) -> bool:
-    """Say whether the load makes up a value for an operation."""
+    """Return whether the workload generates a value for an operation."""
     return meaning.verb == "txn" or not VALUES.isdisjoint(meaning.roles)
 
 
 def _is_keyed(meaning: Meaning) -> bool:
-    """Say whether the load draws one of its keys for an operation."""
+    """Return whether the workload chooses a key for an operation."""
     return meaning.verb == "txn" or not {"key", "target", "old"}.isdisjoint(meaning.roles)

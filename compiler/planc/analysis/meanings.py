@@ -1,8 +1,8 @@
-"""Decide what each operation of a client means, and which of its parameters is which.
+"""Inference of each client operation's verb and of the roles of its parameters.
 
-The plan's own word goes first, then names that are never used otherwise, then what the client as a
-whole shows: the one parameter of its `read`, or what stands in the paths of several operations, is
-the key, under whatever name. What is left over is what the operation still needs, in its order.
+Explicit roles take precedence, followed by unambiguous parameter names. Then the client as a whole
+decides: the only parameter of its `read`, or a parameter in the paths of several operations, is the
+key. The remaining parameters fill the verb's remaining roles in order.
 """
 
 from __future__ import annotations
@@ -19,21 +19,21 @@ from planc_vocabulary import CERTAIN_KEYS, VALUES, VERBS, Meaning, role_called, 
 _CHOOSES = re.compile(r"\bwhere\b[^;]*=\s*$", re.IGNORECASE)
 _NUMBERS = frozenset({"amount", "sequence"})
 _ASIDE = frozenset({"client", "sequence", "ttl", "token", "other"})
-"""What an operation may have beside that which it needs."""
+"""The roles that an operation may have in addition to its required ones."""
 
 
 @dataclass(slots=True)
 class Shape:
-    """One operation as far as its meaning goes."""
+    """The facts about one operation from which its semantics are inferred."""
 
     verb: str
     parameters: tuple[str, ...]
     said: tuple[str | None, ...]
-    """What the plan says of each parameter."""
+    """The explicit role of each parameter, or None."""
     address: frozenset[str] = frozenset()
-    """Parameters in the path of the request, or next to a Redis command's name."""
+    """The parameters in the request's path, or directly after a Redis command's name."""
     content: frozenset[str] = frozenset()
-    """Parameters elsewhere in it."""
+    """The parameters elsewhere in the request."""
     roles: dict[str, str] = field(default_factory=dict)
 
     @property
@@ -43,12 +43,12 @@ class Shape:
 
     @property
     def open(self) -> list[str]:
-        """Parameters of which nothing is decided."""
+        """The parameters that have no role yet."""
         return [name for name in self.parameters if name not in self.roles]
 
 
 def shape(line: n.Operation, action: m.Action | None) -> Shape:
-    """Return an operation with what the plan says of it, and where its parameters stand."""
+    """Collect an operation's explicit roles and the positions of its parameters in the request."""
     address, content = _places(action)
     return Shape(
         verb_called(line.name.id if line.verb is None else line.verb.id),
@@ -60,7 +60,7 @@ def shape(line: n.Operation, action: m.Action | None) -> Shape:
 
 
 def decide(shapes: Sequence[Shape]) -> list[Meaning]:
-    """Return the meaning of each operation of one client."""
+    """Infer the semantics of all operations of one client."""
     for each in shapes:
         pairs = zip(each.parameters, each.said, strict=True)
         each.roles = {name: role for name, role in pairs if role is not None}
@@ -78,7 +78,7 @@ def decide(shapes: Sequence[Shape]) -> list[Meaning]:
 
 
 def _keys(shapes: Sequence[Shape]) -> list[frozenset[str]]:
-    """Return names of parameters that are the key all over the client, the surest first."""
+    """Return sets of parameter names that are candidates for the key, the most certain first."""
     told = {name for each in shapes for name, role in each.roles.items() if role == "key"}
     only = {
         each.parameters[0]
@@ -104,7 +104,7 @@ def _find_key(shape: Shape, tiers: Iterable[frozenset[str]]) -> None:
         return
     found = next((each for names in tiers if (each := _among(shape.open, names))), [])
     if len(found) == 1 or (found and shape.verb in VERBS):
-        # Several are one address; what the operation needs beside its key is left to it.
+        # Several candidates form one address. Enough parameters are left for the other roles.
         parts = found[: len(shape.open) - len(shape.needs) + 1]
         shape.roles.update(dict.fromkeys(parts, "part"))
         shape.roles[found[0]] = "key"
@@ -119,7 +119,7 @@ def _find_key(shape: Shape, tiers: Iterable[frozenset[str]]) -> None:
         shape.roles[likely[0]] = "key"
 
 
-# --- everything else ----------------------------------------------------------------------------
+# --- other roles --------------------------------------------------------------------------------
 
 
 def _find_others(shape: Shape) -> None:
@@ -141,7 +141,7 @@ def _find_others(shape: Shape) -> None:
         shape.roles[name] = "value" if role in (None, "key") else str(role)
 
 
-# --- where parameters stand ---------------------------------------------------------------------
+# --- positions of parameters --------------------------------------------------------------------
 
 
 def _places(action: m.Action | None) -> tuple[frozenset[str], frozenset[str]]:
@@ -158,7 +158,7 @@ def _places(action: m.Action | None) -> tuple[frozenset[str], frozenset[str]]:
 
 
 def _compared(texts: Sequence[m.Expression]) -> frozenset[str]:
-    """Return the parameters that rows are chosen by: what follows `where ... =`."""
+    """Return the parameters that select rows, which follow `where ... =`."""
     found: set[str] = set()
     for text in texts:
         before = ""
@@ -171,7 +171,7 @@ def _compared(texts: Sequence[m.Expression]) -> frozenset[str]:
 
 
 def _path(url: m.Expression) -> tuple[frozenset[str], frozenset[str]]:
-    """Return the parameters in the path, and those after its question mark."""
+    """Return the parameters in the path and those in the query string."""
     if not isinstance(url, m.Template):
         return _named(url), frozenset()
     parts = url.parts

@@ -1,4 +1,4 @@
-"""`x.y`: the name of a library, a node of a cluster, or a field of a value."""
+"""Resolver for `x.y`, which is a library's declaration, a cluster's node or a value's field."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ NODE_FIELDS = (
 MOCK_FIELDS = ("url", "requests")
 WITH_FIELDS = ("any", "record", "list")
 BESIDE = ("outcome", "error", "status", "headers", "text", "json")
-"""Fields of what a call came to, also of one that returns nothing."""
+"""The fields of a call's result that exist even if the operation returns nothing."""
 
 
 def attribute(of: Expressions, node: n.Attribute, scope: Scope) -> m.Expression:
@@ -55,7 +55,7 @@ def _field(of: Expressions, node: n.Attribute, owner: m.Expression) -> m.Express
             "no-such-field",
             span,
             f"{named(owner.type)} has no fields",
-            label=f"there is no `.{name}` of it",
+            label=f"`.{name}` does not exist",
         )
     return m.Member(span=span, type="any", value=owner, field=name)
 
@@ -96,7 +96,7 @@ def _known(of: Expressions, node: n.Attribute, what: str, fields: tuple[str, ...
         of.problems.unknown(
             "unknown-field",
             name_span(node),
-            f"a {what} has no `{node.name}`",
+            f"a {what} has no field `{node.name}`",
             node.name,
             fields,
             help,
@@ -104,15 +104,15 @@ def _known(of: Expressions, node: n.Attribute, what: str, fields: tuple[str, ...
 
 
 def of_alias(of: Expressions, node: n.Attribute, scope: Scope, kind: str) -> Symbol | None:
-    """Resolve `alias.name`, the name of a library that was used `as alias`."""
+    """Resolve `alias.name`, where `alias` comes from `use "path" as alias`."""
     library = scope.file.aliases.get(node.value.id) if isinstance(node.value, n.Name) else None
     if library is None:
         if not scope.file.incomplete:
             of.problems.report(
                 f"unknown-{kind}" if kind != "name" else "unknown-name",
                 node.span,
-                f"what stands before `.{node.name}` is no library",
-                help='libraries get a name by `use "path" as name`',
+                f"the expression before `.{node.name}` is not a library",
+                help='name a library with `use "path" as name`',
             )
         return None
     symbol = library.symbols.get(node.name)
@@ -120,7 +120,7 @@ def of_alias(of: Expressions, node: n.Attribute, scope: Scope, kind: str) -> Sym
         of.problems.unknown(
             "unknown-name",
             name_span(node),
-            f"`{library.path}` declares no `{node.name}`",
+            f"`{library.path}` does not declare `{node.name}`",
             node.name,
             library.symbols,
         )
@@ -128,7 +128,7 @@ def of_alias(of: Expressions, node: n.Attribute, scope: Scope, kind: str) -> Sym
 
 
 def name_span(node: n.Attribute) -> Span:
-    """Return where the part after the dot stands."""
+    """Return the span of the name after the dot."""
     span = node.span
     width = len(node.name)
     if span.line != span.end_line or span.end - span.start < width:

@@ -1,4 +1,4 @@
-"""Whether the Python that a plan names is there, without importing any of it."""
+"""Check that the Python modules named in a plan exist, without importing them."""
 
 from __future__ import annotations
 
@@ -17,16 +17,19 @@ _ENDINGS = (".py", "/__init__.py")
 
 
 class Modules:
-    """Looks for modules where a run does: beside the file that names them and beside its
-    libraries, in the project's folder, in pytest's `pythonpath`, and among what is installed."""
+    """Searches for modules in the same directories as a run.
+
+    These are the directories of the referring file and its libraries, the project root, pytest's
+    `pythonpath`, and the installed packages.
+    """
 
     def __init__(self, project: Project) -> None:
         self.project = project
 
     def check(self, reference: str, span: Span, help: str = "") -> None:
-        """Warn of a module that is nowhere; it may still be brought by the machine of the run."""
+        """Warn about a missing module. It may still be installed on the host that runs the plan."""
         if span.path not in self.project.files:
-            return  # A piece of an open buffer, which lies nowhere.
+            return  # The span is in an editor buffer that has no file.
         module = reference.partition(":")[0]
         path = module.replace(".", "/")
         own = posixpath.dirname(span.path)
@@ -57,7 +60,9 @@ class Modules:
         )
 
     def _beside_a_user(self, file: SourceTree, path: str) -> bool:
-        """Look in the tree of plans around a library: any plan in it may use the library."""
+        """Search the directory tree around a library, because any plan in it may use the
+        library.
+        """
         header, root = file.tree.header, self.project.root
         top, inside, _ = file.path.partition("/")
         if header is None or header.kind != "library" or not inside:
@@ -70,7 +75,7 @@ class Modules:
 
 
 def pythonpath(root: Path) -> list[Path]:
-    """Return the folders that pytest adds, by pyproject.toml."""
+    """Return the directories that pytest's `pythonpath` in pyproject.toml adds."""
     import tomllib
 
     try:

@@ -1,4 +1,4 @@
-"""What a name in an expression means: a local, a node, a declared thing."""
+"""Resolution of names in expressions to local variables, nodes and declarations."""
 
 from __future__ import annotations
 
@@ -20,18 +20,18 @@ if TYPE_CHECKING:
 
 _NODE_NAME = re.compile(r"n[1-9]\d*")
 _MEASURED = [word.name for word in MEASURES.values() if word.name.isidentifier()]
-"""What is no name but stands where one may: `expect availabilty >= 99%`."""
+"""Measure keywords, which are suggested for a misspelling such as `expect availabilty >= 99%`."""
 
 
 class Names:
-    """Resolve names; `registry` finds every declaration of every file by its key."""
+    """Resolves names. `registry` holds the declarations of all files by key."""
 
     def __init__(self, of: Expressions, problems: Problems, registry: dict[str, Symbol]) -> None:
         self.of = of
         self.problems = problems
         self.registry = registry
         self.unsure: set[str] = set()
-        """What nodes are called of which nobody knows how many there are: `n`, or a label."""
+        """The name prefixes (`n` or a label) of node groups whose count is unknown."""
         self.sizes: dict[str, int] = {}
         """The size of each `let` of a file, by its key."""
 
@@ -56,7 +56,7 @@ class Names:
             return
         message = f"there is no {what} `{node.id}` here"
         if owner := self.owner_of(node.id, scope):
-            help = f"a node is known by its name where its cluster is used: `{owner}.{node.id}`"
+            help = f"qualify the node with its cluster: `{owner}.{node.id}`"
             self.problems.report("unknown-name", node.span, message, help=help)
             return
         self.problems.unknown(
@@ -70,7 +70,7 @@ class Names:
                 if not (scope.owners(each) and members.is_another_node(node.id, each))
             ),
             also=_MEASURED,
-            help="a node is known by its name in scenarios that use its cluster"
+            help="a bare node name is available only in scenarios that use its cluster"
             if _NODE_NAME.fullmatch(node.id)
             else "",
         )
@@ -84,7 +84,7 @@ class Names:
         return None
 
     def size(self, value: m.Expression, scope: Scope) -> int:
-        """Return the characters and items of a value, and report a value that has too many."""
+        """Return the size of a value in characters and items, and report one above the limit."""
         size = 0
         for part in m.walk(value):
             size += 1
@@ -100,7 +100,7 @@ class Names:
         return size
 
     def node(self, node: n.Name, owners: list[str], scope: Scope) -> m.Expression:
-        """Resolve the name of a node that stands without its cluster."""
+        """Resolve a node name that is not qualified with its cluster."""
         if len(owners) > 1:
             names = [self.short(owner) for owner in owners]
             listed = " and ".join(f"`{name}`" for name in names)
@@ -108,7 +108,7 @@ class Names:
                 "ambiguous-node",
                 node.span,
                 f"{listed} each have a node `{node.id}`",
-                help=f"say which: `{names[0]}.{node.id}`",
+                help=f"qualify it with a cluster: `{names[0]}.{node.id}`",
             )
         cluster = m.Reference(
             span=node.span,
@@ -124,15 +124,17 @@ class Names:
         return symbol.name if symbol else key.rpartition("#")[2]
 
     def reference(self, symbol: Symbol, span: Span) -> m.Expression:
-        """Refer to a declared thing; its type is its kind, or that of a `let`'s value."""
+        """Return a reference to a declaration. Its type is its kind, or the type of a `let`'s
+        value.
+        """
         kind = symbol.kind
         model = symbol.model
         if kind == "fault":
             self.problems.report(
                 "fault-as-value",
                 span,
-                f"`{symbol.name}` is a fault: it is done, not computed",
-                help=f"as a statement: {symbol.name}(...)",
+                f"`{symbol.name}` is a fault and cannot be used as a value",
+                help=f"invoke it as a statement: {symbol.name}(...)",
             )
             return self.of.anything(span)
         if model is None:
@@ -154,7 +156,7 @@ class Names:
         )
 
     def declared(self, node: n.Name | n.Attribute, scope: Scope, kind: str) -> m.Reference | None:
-        """Resolve the name of a declaration of a certain kind, `alias.name` included."""
+        """Resolve a name or `alias.name` that must refer to a declaration of the given kind."""
         symbol = self.symbol(node, scope, kind)
         if symbol is None:
             return None
@@ -190,27 +192,28 @@ class Names:
             )
         return symbol
 
-    # --- what is known of declared things -------------------------------------------------------
+    # --- queries about declarations
+    # -----------------------------------------------------------------
 
     def model(self, key: str) -> m.Declaration | None:
         symbol = self.registry.get(key)
         return symbol.model if symbol else None
 
     def is_whole(self, key: str) -> bool:
-        """Say whether every line of a declaration could be read, so that it lacks what it lacks."""
+        """Return whether a declaration has no syntax errors, so that nothing in it was lost."""
         symbol = self.registry.get(key)
         body = getattr(symbol.node, "body", ()) if symbol else ()
         return not any(isinstance(line, n.Broken) for line in body)
 
     def cluster(self, expression: m.Expression | None) -> m.Cluster | None:
-        """Return the cluster that an expression names, if it is one and nothing more."""
+        """Return the cluster if the expression is a plain reference to one."""
         if isinstance(expression, m.Reference) and expression.means == "cluster":
             found = self.model(expression.key)
             return found if isinstance(found, m.Cluster) else None
         return None
 
     def services(self, target: m.Expression) -> list[m.Service]:
-        """Return the services of the nodes that a target stands for; none when it is not known."""
+        """Return the services of a target's nodes, or an empty list if they are not known."""
         match target:
             case m.NodeReference():
                 return self.service_of(target)
@@ -254,4 +257,4 @@ _MEANS: dict[str, m.Means] = {
 
 def _nearest_of_kind(file: FileSymbols, kind: str) -> str:
     names = [f"`{name}`" for name in file.of_kind(kind)]
-    return f"{kind}s of this file: {', '.join(names)}" if names else f"no {kind} is declared here"
+    return f"{kind}s in this file: {', '.join(names)}" if names else f"no {kind} is declared here"

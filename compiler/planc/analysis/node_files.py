@@ -1,4 +1,4 @@
-"""The files that a service gives its nodes: texts of the plan, and copies from the project."""
+"""Resolver for a service's `file` lines: inline contents, copies of project files and modes."""
 
 from __future__ import annotations
 
@@ -46,37 +46,38 @@ def check_place(of: Expressions, name: str, line: n.FileLine) -> None:
         of.problems.report(
             "file-outside-data",
             line.path.span,
-            "a file of a service lies below the node's data directory",
-            help='write a relative path without "..": it begins at {node.data}',
+            "a service's file must be inside the node's data directory",
+            help='write a path without ".." that is relative to {node.data}',
         )
 
 
 def source(of: Expressions, node: n.Text) -> str:
-    """Return where a file of the project lies, from its root."""
+    """Return the path of a project file, relative to the project root."""
     text = of.plain(node, "the path")
     if of.modules is None or node.span.path not in of.modules.project.files:
-        return text  # A piece of an open buffer, which lies nowhere.
+        return text  # The span is in an editor buffer that has no file.
     found = resolve(of.modules.project.root, node.span.path, text)
     of.modules.project.files[node.span.path].tried.update(found.tried)
     if isinstance(found, Refused):
         of.problems.report(
             "missing-file",
             node.span,
-            f"`{text}` is no file of this project",
-            help="a path begins at this file, or at the project's root, and stays below it",
+            f"`{text}` is not a file in this project",
+            help="a path is relative to this file or to the project root, and must stay "
+            "inside the project",
         )
         return text
     return found.path
 
 
 def mode(of: Expressions, node: n.Number) -> str:
-    """Return the digits of a mode, which are octal."""
+    """Return the octal digits of a file mode."""
     written = str(node.value)
     if not _MODE.fullmatch(written):
         of.problems.report(
             "bad-mode",
             node.span,
-            f"`{written}` is no mode of a file",
+            f"`{written}` is not a valid file mode",
             help="write it as for `chmod`: 600, 644, 755",
         )
     return written

@@ -1,4 +1,4 @@
-"""Numbers and their units: to SI at compile time, exactly, and constant arithmetic on them."""
+"""Exact conversion of quantities to SI units, and constant folding."""
 
 from __future__ import annotations
 
@@ -10,13 +10,15 @@ from planc import model as m
 from planc.vocabulary import UNITS
 
 LARGEST = 2**63
-"""What a program in another language could still count to; more is a slip of the keyboard."""
+"""The largest accepted magnitude, which is about that of a 64-bit integer. More is a typing
+error.
+"""
 
 
 def to_si(value: int | float, unit: str) -> int | float:
-    """Convert as a person would on paper: 0.1ms is exactly what 0.0001 reads as.
+    """Convert with decimal arithmetic, so that 0.1ms equals the literal 0.0001.
 
-    Sizes are whole bytes, everything else is a float.
+    Sizes become integers, and all other quantities become floats.
     """
     found = UNITS[unit]
     if unit.startswith("/"):
@@ -30,7 +32,7 @@ def is_sane(value: int | float) -> bool:
 
 
 def known(expression: m.Expression) -> bool:
-    """Say whether the value of an expression is known at compile time."""
+    """Return whether the value of an expression is known at compile time."""
     return isinstance(expression, m.Constant) or (
         isinstance(expression, m.Reference) and expression.known
     )
@@ -44,7 +46,7 @@ def value_of(expression: m.Expression) -> m.Scalar:
 
 
 def number_of(expression: m.Expression | None) -> float | None:
-    """Return the number an expression is known to be, or None."""
+    """Return the value of a constant numeric expression, or None."""
     if expression is None or not known(expression):
         return None
     value = value_of(expression)
@@ -52,7 +54,7 @@ def number_of(expression: m.Expression | None) -> float | None:
 
 
 def fold(op: str, left: m.Scalar, right: m.Scalar) -> m.Scalar:
-    """Compute `left op right`; raises ArithmeticError or TypeError for what has no value."""
+    """Compute `left op right`. Raises ArithmeticError or TypeError if it is undefined."""
     if op == "==":
         return left == right
     if op == "!=":

@@ -1,4 +1,4 @@
-"""Operators: what may be added to, compared with and found in what, and what comes of it."""
+"""Type rules and constant folding for unary, binary and conditional operators."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 COMPARISONS = ("==", "!=", "<", "<=", ">", ">=")
 _LONGEST_FOLDED = 4096
-"""Longer texts are joined when the test runs, so that doubling one costs the compiler nothing."""
+"""Longer strings are joined at run time, so that repeated doubling cannot exhaust the compiler."""
 _PRODUCTS = {
     frozenset({"rate", "duration"}): "number",
     frozenset({"bandwidth", "duration"}): "number",
@@ -26,13 +26,13 @@ _QUOTIENTS = {("number", "duration"): "rate", ("number", "rate"): "duration"}
 
 
 def unary(of: Expressions, node: n.Unary, scope: Scope) -> m.Expression:
-    """`not x` and `-x`."""
+    """Resolve `not x` or `-x`."""
     if node.op == "not":
-        inner = condition(of, node.operand, scope, "what follows `not`")
+        inner = condition(of, node.operand, scope, "the operand of `not`")
         return m.Operator(span=node.span, type="bool", op="not", operands=(inner,))
     value = of.analyse(node.operand, scope)
     if value.type not in COMPUTABLE and value.type != "any":
-        of.problems.report("wrong-operand", node.span, f"{named(value.type)} has no negative")
+        of.problems.report("wrong-operand", node.span, f"{named(value.type)} cannot be negated")
         return of.anything(node.span)
     if (number := numbers.number_of(value)) is not None:
         written = f"-{value.written}" if isinstance(value, m.Constant) and value.written else ""
@@ -41,21 +41,21 @@ def unary(of: Expressions, node: n.Unary, scope: Scope) -> m.Expression:
 
 
 def condition(of: Expressions, node: n.Expr, scope: Scope, what: str) -> m.Expression:
-    """Analyse something that must be true or false."""
+    """Resolve an expression that must be true or false."""
     found = of.analyse(node, scope)
     if not fits(found.type, "bool"):
         of.problems.report(
             "not-a-condition",
             node.span,
-            f"{what} must be true or false, this is {named(found.type)}",
-            help="compare it with something" if found.type in COMPUTABLE else "",
+            f"{what} must be true or false, but this is {named(found.type)}",
+            help="compare it with a value" if found.type in COMPUTABLE else "",
         )
         return of.anything(node.span)
     return found
 
 
 def binary(of: Expressions, node: n.Binary, scope: Scope) -> m.Expression:
-    """All operators with two sides."""
+    """Resolve a binary operator."""
     op = node.op
     if op in ("and", "or"):
         return _logic(of, node, scope)
@@ -70,7 +70,7 @@ def binary(of: Expressions, node: n.Binary, scope: Scope) -> m.Expression:
 
 
 def _logic(of: Expressions, node: n.Binary, scope: Scope) -> m.Expression:
-    """`a and b`, `a or b`; `x or none` stands for x where it may be missing."""
+    """Resolve `a and b`, `a or b`, or `x or none`, which is none if x is missing."""
     if node.op == "or" and isinstance(node.right, n.NoneLiteral):
         value = of.analyse(node.left, scope)
         return m.Operator(span=node.span, type="any", op="or_none", operands=(value,))
@@ -91,8 +91,8 @@ def _comparison(
                 of.problems.report(
                     "wrong-operand",
                     side.span,
-                    f"{named(value.type)} is neither more nor less than anything",
-                    help="count(...) gives a number" if fits(value.type, "list") else "",
+                    f"{named(value.type)} cannot be compared by size",
+                    help="count(...) returns a number" if fits(value.type, "list") else "",
                 )
                 return of.anything(node.span)
     _check_role(of, node, left, right)
@@ -100,7 +100,7 @@ def _comparison(
 
 
 def _check_role(of: Expressions, node: n.Binary, left: m.Expression, right: m.Expression) -> None:
-    """A role that is compared with a word must be one that its service can have."""
+    """Check that a role is compared only with a role that the service declares."""
     match left:
         case m.Apply(function="role", arguments=(target,)) | m.Member(field="role", value=target):
             services = of.names.services(target)
@@ -155,7 +155,8 @@ def _search(
         of.problems.report(
             "wrong-operand",
             side.span,
-            f"`{node.op}` looks into a {' or '.join(allowed[:2])}, this is {named(whole.type)}",
+            f"`{node.op}` searches {' or '.join(map(named, allowed[:2]))}, but this is "
+            f"{named(whole.type)}",
         )
         return of.anything(node.span)
     if node.op == "matches":
@@ -164,16 +165,16 @@ def _search(
 
 
 def check_pattern(of: Expressions, pattern: m.Expression, node: n.Expr) -> None:
-    """Report a regular expression that is none, as far as it is known."""
+    """Report a pattern that is not a string, or a constant one that does not compile."""
     if not fits(pattern.type, "text"):
-        of.problems.report("wrong-type", node.span, "a pattern is a text")
+        of.problems.report("wrong-type", node.span, "a pattern must be a string")
         return
     if not numbers.known(pattern) or not isinstance(text := numbers.value_of(pattern), str):
         return
     try:
         re.compile(text)
     except (re.error, OverflowError, RecursionError) as error:
-        of.problems.report("bad-pattern", node.span, f"this pattern cannot be read: {error}")
+        of.problems.report("bad-pattern", node.span, f"this pattern is invalid: {error}")
 
 
 def _arithmetic(
@@ -203,12 +204,12 @@ def _wrong_operands(
     of.problems.report(
         "wrong-operand",
         node.span,
-        f"`{node.op}` does not go with {named(left.type)} and {named(right.type)}",
+        f"`{node.op}` cannot be applied to {named(left.type)} and {named(right.type)}",
     )
 
 
 def _result(op: str, left: str, right: str) -> str | None:
-    """Return the type of `left op right`; None when there is none."""
+    """Return the type of `left op right`, or None if the operation is invalid."""
     if "any" in (left, right):
         return "any"
     if (
@@ -238,7 +239,7 @@ def _product(left: str, right: str) -> str | None:
 def _folded(
     of: Expressions, node: n.Binary, type_name: str, left: m.Expression, right: m.Expression
 ) -> m.Expression:
-    """Compute what is known already."""
+    """Fold the operation if both operands are constant."""
     if numbers.known(left) and numbers.known(right):
         try:
             value = numbers.fold(node.op, numbers.value_of(left), numbers.value_of(right))
@@ -256,8 +257,8 @@ def _folded(
 
 
 def conditional(of: Expressions, node: n.Conditional, scope: Scope) -> m.Expression:
-    """`if A then B else C`."""
-    test = condition(of, node.condition, scope, "what follows `if`")
+    """Resolve `if A then B else C`."""
+    test = condition(of, node.condition, scope, "the condition after `if`")
     then, otherwise = of.analyse(node.then, scope), of.analyse(node.otherwise, scope)
     same = then.type if then.type == otherwise.type else "any"
     return m.Conditional(span=node.span, type=same, condition=test, then=then, otherwise=otherwise)

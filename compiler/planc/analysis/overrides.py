@@ -16,7 +16,8 @@ _FORMS = {
     "redis": "name the first word of an error reply, such as `WRONGTYPE`",
     "tcp": 'test the reply in the operation: `fails when reply == "NO"`',
     "exec": "test the exit status in the operation: `fails when exit == 1`",
-    "python": "raise `Refused` in the method for a certain failure; other exceptions are unknown",
+    "python": "raise `Refused` in the method for a definite failure; other exceptions are unknown "
+    "outcomes",
 }
 _SQL_FORMS = {
     Dialect.POSTGRES: "name an SQLSTATE such as `40P01`, or its class such as `40`",
@@ -49,7 +50,7 @@ def _warn(problems: Problems, name: n.Name, why: str, help: str) -> None:
 
 
 def _mismatch(client: n.Client, code: str) -> tuple[str, str] | None:
-    """Return what does not report this code, and what to write instead."""
+    """Return the source that never reports this code and a fix, or None if the code can match."""
     protocol = client.protocol
     if code in _NETWORK and (protocol, code) != ("exec", "connection lost"):
         return None

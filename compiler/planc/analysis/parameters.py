@@ -1,7 +1,7 @@
-"""What a declared fault makes of its parameters, and so what it can be given.
+"""Type inference for the parameters of declared faults.
 
-A parameter has no type of its own: it is nodes where its fault crashes it, a duration where it is
-waited for. What is used in no such place may be anything.
+A parameter has no declared type. It must be nodes if the fault crashes it, and a duration if the
+fault uses it as one. A parameter with no such use accepts any type.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from planc.vocabulary import FAULTS
 
 
 def parameter_types(fault: m.Fault) -> dict[str, str]:
-    """Return the type that each parameter needs; those that need none are left out."""
+    """Return the required type of each parameter that has one."""
     found: dict[str, str] = {}
     for item in m.walk(fault):
         for expression, want in _needs(item):
@@ -24,7 +24,7 @@ def parameter_types(fault: m.Fault) -> dict[str, str]:
 
 
 def _needs(item: object) -> Iterator[tuple[m.Expression, str]]:
-    """Yield the expressions of a statement, each with what it must be."""
+    """Yield the expressions of a statement, each with its required type."""
     match item:
         case m.Trouble():
             yield from ((target, "nodes") for target in item.targets)
@@ -39,7 +39,7 @@ def _needs(item: object) -> Iterator[tuple[m.Expression, str]]:
 
 
 def _inside(expression: m.Expression) -> tuple[m.Expression, ...]:
-    """Return what an expression takes its type from: of `any 1 of target` it is `target`."""
+    """Return the subexpressions that determine the type: `target` in `any 1 of target`."""
     match expression:
         case m.Apply(arguments=(*_, last)) if expression.type == "nodes":
             return _inside(last)

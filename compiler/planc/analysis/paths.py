@@ -1,7 +1,7 @@
-"""Where `use "path"` leads: to a file of the project, or to a reason why not.
+"""Resolution of the file paths in a plan, such as that of `use "path"`.
 
-A plan is read by machines that did not write it, so that a path must not lead out of the project:
-neither absolute, nor through `..`, nor through a symbolic link.
+Plans are compiled on hosts that do not trust their authors. A path therefore must not leave the
+project, whether it is absolute, contains `..`, or follows a symbolic link.
 """
 
 from __future__ import annotations
@@ -19,17 +19,17 @@ _DRIVE = re.compile(r"[A-Za-z]:|\\\\|~")
 
 @dataclass(frozen=True, slots=True)
 class Found:
-    """The file that a `use` means."""
+    """The project file that a path refers to."""
 
     path: str
     """Its real path, relative to the project root, with forward slashes."""
     tried: tuple[str, ...] = ()
-    """Where it was looked for, the last being where it was found: perhaps a link."""
+    """The paths that were tried. The last one matched, and may be a symbolic link."""
 
 
 @dataclass(frozen=True, slots=True)
 class Refused:
-    """Why a `use` leads nowhere: the name of a diagnostic, and its words."""
+    """The diagnostic for a path that cannot be resolved."""
 
     problem: str
     message: str
@@ -38,23 +38,23 @@ class Refused:
 
 
 def resolve(root: Path, user: str, text: str) -> Found | Refused:
-    """Resolve `text`, as it stands in the file `user`: relative to that, then to `root`."""
+    """Resolve the path `text` relative to the file `user`, and then relative to `root`."""
     if posixpath.isabs(text) or _DRIVE.match(text):
         return Refused(
             "absolute-use",
-            "a path after `use` is relative",
-            "write it relative to this file or to the project's root",
+            "a path after `use` must be relative",
+            "write it relative to this file or to the project root",
         )
     if not text or "\0" in text or text.endswith("/"):
-        return Refused("missing-library", "this is no path of a file")
+        return Refused("missing-library", "this is not a file path")
     tried: list[str] = []
     for base in dict.fromkeys((posixpath.dirname(user), "")):
         place = posixpath.normpath(posixpath.join(base, text))
         if place == ".." or place.startswith("../"):
             return Refused(
                 "use-outside-project",
-                f"`{text}` leads out of the project",
-                "what a plan uses lies below the project's root",
+                f"`{text}` is outside the project",
+                "a plan can use only files under the project root",
             )
         found = _look(root, place)
         if isinstance(found, Refused):
@@ -68,7 +68,7 @@ def resolve(root: Path, user: str, text: str) -> Found | Refused:
 
 
 def _look(root: Path, place: str) -> str | Refused | None:
-    """Return the real path of `place`, None when nothing is there."""
+    """Return the real path of `place`, or None if there is no such file."""
     try:
         path = root / place
         if not path.is_file():
@@ -79,14 +79,14 @@ def _look(root: Path, place: str) -> str | Refused | None:
     if real.startswith(".."):
         return Refused(
             "link-outside-project",
-            f"`{place}` is a symbolic link that leads out of the project",
+            f"`{place}` is a symbolic link to a file outside the project",
             "copy the file into the project",
         )
     return Path(real).as_posix()
 
 
 def _suggestion(root: Path, tried: list[str]) -> str:
-    """Name the most similar library near the places where it was looked for."""
+    """Suggest the most similar library in the directories that were searched."""
     known: dict[str, str] = {}
     for place in tried:
         folder = root / posixpath.dirname(place)
@@ -95,5 +95,8 @@ def _suggestion(root: Path, tried: list[str]) -> str:
     wanted = posixpath.basename(tried[0])
     meant = spelling(wanted, known) or spelling(wanted + ".plan", known)
     if meant:
-        return f"did you mean `{known[meant]}`? (a path begins at this file, or at the root)"
+        return (
+            f"did you mean `{known[meant]}`? (a path is relative to this file or to the "
+            "project root)"
+        )
     return f"looked for {' and '.join(f'`{place}`' for place in tried)}"

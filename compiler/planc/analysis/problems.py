@@ -1,7 +1,7 @@
-"""Collect what is wrong, all of it, in one pass over all files.
+"""Sink for the diagnostics of semantic analysis, which collects all of them in one pass.
 
-A check reports under the permanent name of its diagnostic (`unknown-name`); the code and the long
-explanation are looked up in the tables of `planc.diagnostics`.
+A check reports a diagnostic by its permanent name, such as `unknown-name`. The code and the
+explanation come from the tables in `planc.diagnostics`.
 """
 
 from __future__ import annotations
@@ -21,27 +21,27 @@ def _numbers() -> dict[str, str]:
 
 MOST = 1000
 _OFFERS = 100
-"""After so many mistakes nobody looks for sentences any more."""
+"""The number of diagnostics after which expensive suggestions are no longer computed."""
 _CANDIDATES = 1000
-"""How many known names an unknown one is compared with."""
+"""The maximum number of known names with which an unknown name is compared."""
 _MISREAD = (
     "not-a-condition", "missing-unit", "one-sided-partition", "not-comparable", "not-nodes",
     "wrong-type",
 )  # fmt: skip
-"""What else may come of a sentence that the grammar takes for another one."""
+"""Diagnostics other than `unknown-*` that foreign syntax can cause when it happens to parse."""
 SaidOtherwise = Callable[[Span], Diagnostic | None]
 
 
 class Problems:
-    """The diagnostics found so far; `report` never stops the analysis."""
+    """The diagnostics found so far. `report` never stops the analysis."""
 
     def __init__(self, said_otherwise: SaidOtherwise = lambda span: None) -> None:
         self._found: list[Diagnostic] = []
         self._said_otherwise = said_otherwise
         self._explained: set[tuple[str, int]] = set()
-        """Lines of which one message says all that there is to say."""
+        """The lines that already have a diagnostic which explains the whole line."""
         self.open_declarations = 0
-        """How many declarations are being analysed, each because of the one before."""
+        """The current depth of nested declaration analysis."""
 
     def report(
         self,
@@ -55,7 +55,7 @@ class Problems:
         fix: tuple[Edit, ...] = (),
         severity: Severity = Severity.ERROR,
     ) -> None:
-        """Add a diagnostic; `first` is where the thing was declared before."""
+        """Add a diagnostic. `first` is the location of an earlier declaration of the same thing."""
         related = (Related(first, "first declared here"),) if first else ()
         code = _numbers()[name]
         if self._full(span) or (span.path, span.line) in self._explained:
@@ -69,7 +69,9 @@ class Problems:
         )
 
     def _from_elsewhere(self, name: str, span: Span) -> bool:
-        """Say what the whole line means, if it is how another language says it."""
+        """Report the whole line if it is written in another language's syntax, and return whether
+        it is.
+        """
         if not (name.startswith("unknown-") or name in _MISREAD) or self.many > _OFFERS:
             return False
         told = self._said_otherwise(span)
@@ -79,9 +81,9 @@ class Problems:
         return told is not None
 
     def _full(self, span: Span) -> bool:
-        """Say once that there is more than anybody would read, and report nothing further."""
+        """Return whether the limit on diagnostics is exceeded, and report that once."""
         if len(self._found) == MOST:
-            message = f"there are more than {MOST} mistakes; the others are not shown"
+            message = f"there are more than {MOST} errors; the others are not shown"
             self._found.append(Diagnostic(_numbers()["too-many-errors"], message, span))
         return len(self._found) > MOST
 
@@ -95,18 +97,20 @@ class Problems:
         help: str = "",
         also: Iterable[str] = (),
     ) -> None:
-        """Report a word that is not among `known`, with the nearest of them and of `also`."""
+        """Report a word that is not in `known`, and suggest the closest match in `known` or
+        `also`.
+        """
         listable = list(islice(known, _CANDIDATES if self.many <= _OFFERS else 8))
         candidates = [each for each in (*listable, *also) if each != word]
         meant = spelling(word, candidates)
         fix = (Edit(span, meant),) if meant and span.end - span.start == len(word) else ()
         listed = ", ".join(f"`{each}`" for each in listable[:8])
-        guess = f"did you mean `{meant}`?" if meant else help or (listed and f"there is {listed}")
+        guess = f"did you mean `{meant}`?" if meant else help or (listed and f"available: {listed}")
         self.report(name, span, message, help=guess, fix=fix)
 
     @property
     def many(self) -> int:
-        """How many were found so far."""
+        """The number of diagnostics so far."""
         return len(self._found)
 
     def has_errors(self, paths: Iterable[str]) -> bool:
@@ -117,7 +121,7 @@ class Problems:
         )
 
     def add(self, diagnostics: Iterable[Diagnostic]) -> None:
-        """Add what the parser found: it has said all that there is to say of these lines."""
+        """Add the parser's diagnostics. Lines with a syntax error get no further diagnostics."""
         for each in diagnostics:
             self._found.append(each)
             if each.severity is Severity.ERROR:

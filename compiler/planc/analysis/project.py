@@ -1,7 +1,4 @@
-"""The files of a project as far as plans reach them: read once, and who uses whom.
-
-Every file is read, parsed and analysed once, however many plans use it.
-"""
+"""Loader for the files of a project and the graph of their `use` declarations."""
 
 from __future__ import annotations
 
@@ -16,12 +13,12 @@ from planc.source.span import Span
 from planc.syntax import nodes as n
 
 Read = Callable[[str], tuple[n.File, list[Diagnostic]]]
-"""Parse the file at a path relative to the root."""
+"""A function that parses the file at a path relative to the project root."""
 
 
 @dataclass(frozen=True, slots=True)
 class Used:
-    """A `use` that leads to a file."""
+    """A resolved `use` declaration."""
 
     node: n.Use
     file: SourceTree
@@ -29,20 +26,21 @@ class Used:
 
 @dataclass(eq=False)
 class SourceTree:
-    """A file with its tree and what it uses."""
+    """A parsed file and the libraries that it uses."""
 
     path: str
     tree: n.File
     diagnostics: list[Diagnostic]
     uses: list[Used] = field(default_factory=list)
     incomplete: bool = False
-    """Whether a `use` leads nowhere, so that names may be missing."""
+    """Whether a `use` could not be resolved, so that names may be missing."""
     tried: set[str] = field(default_factory=set)
-    """Where libraries were looked for: paths that do not exist but would be used if they did, and
-    links to what was used."""
+    """The paths that affect resolution: missing files that would be used if they existed, and
+    symbolic links to used files.
+    """
 
     def reach(self) -> list[SourceTree]:
-        """Return this file and all that it uses, directly or not, in order of first use."""
+        """Return this file and its transitive dependencies, in order of first use."""
         found: dict[str, SourceTree] = {}
         waiting: list[SourceTree] = [self]
         while waiting:
@@ -54,7 +52,7 @@ class SourceTree:
 
 
 class Project:
-    """Load plans with everything they use."""
+    """Loads plans and their libraries. Each file is parsed once, however many plans use it."""
 
     def __init__(self, root: Path, read: Read) -> None:
         self.root = root
@@ -64,7 +62,7 @@ class Project:
         self._open: list[str] = []
 
     def said_otherwise(self, span: Span) -> Diagnostic | None:
-        """Explain a line that is how another language says it."""
+        """Return a diagnostic if the line is written in another language's syntax."""
         source = self.files[span.path].tree.source if span.path in self.files else None
         if source is None:
             return None
@@ -91,7 +89,11 @@ class Project:
     def _use(self, file: SourceTree, node: n.Use, seen: dict[str, n.Use]) -> None:
         text = "".join(part for part in node.path.parts if isinstance(part, str))
         if any(not isinstance(part, str) for part in node.path.parts):
-            self._refuse(file, node, Refused("interpolation-not-allowed", "a path is fixed"))
+            self._refuse(
+                file,
+                node,
+                Refused("interpolation-not-allowed", "a path cannot contain interpolations"),
+            )
             return
         found = resolve(self.root, file.path, text)
         file.tried.update(found.tried)
@@ -132,7 +134,7 @@ class Project:
                 "use-of-plan",
                 node.path.span,
                 f"`{library.path}` is a plan: only libraries can be used",
-                help='a file that begins with `library "name"` holds what plans share',
+                help='move shared declarations into a file that begins with `library "name"`',
             )
             return
         if header is None:

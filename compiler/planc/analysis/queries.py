@@ -1,4 +1,4 @@
-"""Resolve what a client over SQL says: its driver, how it connects, its queries."""
+"""Resolver for the SQL parts of a client: its driver, connection arguments and queries."""
 
 from __future__ import annotations
 
@@ -17,20 +17,20 @@ from planc_vocabulary import PROTOCOLS, STEPS, verb_called
 
 _MODULE = re.compile(r"[A-Za-z_]\w*(\.[A-Za-z_]\w*)*", re.ASCII)
 _DRIVERS_SIGN = re.compile(r"%s|%\(\w+\)s|\$\d+|\?|(?<![:\w]):[A-Za-z]\w*")
-"""What drivers have written in a query for a value that is bound."""
+"""The placeholders that database drivers use for bound parameters."""
 _QUOTED = re.compile(r"'[^']*'")
 _NODE = Local("word", "any", fields=("name", "ip", "ip6", "port", "data"), what="field of the node")
-"""What the arguments of a connection may say of the node that it leads to."""
+"""The fields of the target node that connection arguments can use."""
 
 
 def driver(body: Body, node: n.Client) -> str | None:
-    """Return the function by which a driver of the Python Database API (PEP 249) connects."""
+    """Return a reference to the `connect` function of a Python DB-API (PEP 249) driver."""
     if node.reference is None:
         body.missing(
             "no-driver",
             node.span,
-            "a client over SQL needs its driver",
-            'write `over sql "psycopg"`, or another module of the Python Database API',
+            "a client over SQL must name its driver",
+            'write `over sql "psycopg"`, or name another Python DB-API module',
         )
         return None
     name = body.of.plain(node.reference, "the driver")
@@ -39,7 +39,7 @@ def driver(body: Body, node: n.Client) -> str | None:
             "no-driver",
             node.reference.span,
             f"`{name[:60]}` is not the name of a driver",
-            help='write the name of its module alone: `over sql "psycopg"`',
+            help='write only the name of its module: `over sql "psycopg"`',
         )
     elif name and body.of.modules is not None:
         package = name.partition(".")[0]
@@ -48,17 +48,17 @@ def driver(body: Body, node: n.Client) -> str | None:
 
 
 def connect(body: Body, node: n.Client, scope: Scope) -> tuple[tuple[str, m.Expression], ...]:
-    """Return the arguments of that function."""
+    """Resolve the arguments of the driver's `connect` function."""
     lines = body.settings("connect")
     given = [each for line in lines for each in line.arguments if isinstance(each, n.Named)]
-    body.unique([each.name for each in given], "`connect` says")
+    body.unique([each.name for each in given], "`connect` sets")
     if not lines:
         body.missing(
             "no-connect",
             node.name.span,
-            f"{body.what} does not say how to connect",
-            "give it the arguments of the driver's connect(): "
-            'connect host node.ip, port node.port, user "postgres"',
+            f"{body.what} has no `connect` setting",
+            "add the arguments of the driver's connect(): connect host node.ip, port node.port, "
+            'user "postgres"',
         )
     inner = scope.inner({"node": _NODE}).inner(tls_words(scope.file))
     return tuple((each.name.id, body.of.analyse(each.value, inner)) for each in given)
@@ -72,7 +72,7 @@ def isolation(body: Body, scope: Scope) -> m.Expression | None:
 
 
 def query(of: Expressions, node: n.SqlQuery, scope: Scope) -> m.SqlQuery:
-    """Resolve queries; each may look at the rows of the one before it."""
+    """Resolve a sequence of queries. Each can use the rows of the previous one."""
     after = with_words(scope, PROTOCOLS["sql"].answer)
     made = []
     for place, text in enumerate(node.texts):
@@ -88,7 +88,7 @@ def text_of(of: Expressions, node: n.Expr, scope: Scope) -> m.Expression:
 
 
 def check_parameters(of: Expressions, line: n.Operation) -> None:
-    """Report a parameter that no query uses where one has a driver's own sign for a value."""
+    """Report a driver-style placeholder in an operation that leaves a parameter unused."""
     if not isinstance(line.action, n.SqlQuery):
         return
     texts = [each for each in line.action.texts if isinstance(each, n.Text)]
@@ -100,13 +100,13 @@ def check_parameters(of: Expressions, line: n.Operation) -> None:
             of.problems.report(
                 "drivers-sign",
                 text.span,
-                f"nothing gives `{sign.group().strip()}` a value",
+                f"no value is bound to `{sign.group().strip()}`",
                 help=f"write the parameter in braces: {{{unused[0]}}}",
             )
 
 
 def _check_quotes(of: Expressions, text: n.Text) -> None:
-    """Report a value inside quotes: it is bound by the driver, and there would stay its name."""
+    """Report a value inside SQL quotes, where the driver's placeholder would be literal text."""
     quotes = 0
     for part in text.parts:
         if isinstance(part, str):
@@ -115,15 +115,15 @@ def _check_quotes(of: Expressions, text: n.Text) -> None:
             of.problems.report(
                 "quoted-value",
                 part.span,
-                "the value stands in quotes, where SQL takes it for text",
-                help="leave the quotes out: the driver passes values beside the query",
+                "the value is inside quotes, so SQL treats it as literal text",
+                help="remove the quotes: the driver sends values as bound parameters",
             )
 
 
 def transaction(
     body: Body, node: n.SqlTransaction, lines: Sequence[n.Operation]
 ) -> m.SqlTransaction:
-    """Resolve `transaction of read, append`: queries of the same client that read and write."""
+    """Resolve `transaction of read, append`, whose steps are queries of the same client."""
     known = {line.name.id: line for line in lines if isinstance(line.action, n.SqlQuery)}
     for name in node.operations:
         line = known.get(name.id)
@@ -139,8 +139,8 @@ def transaction(
             body.problems.report(
                 "strange-step",
                 name.span,
-                f"`{name.id}` is no step that checkers of transactions understand",
-                help="a step is a read, an append or a write: say which, "
-                f"`{name.id}(...) as append query ...`",
+                f"`{name.id}` is not a step that the transaction checkers understand",
+                help=f"declare the step as a read, an append or a write: `{name.id}(...) as "
+                "append query ...`",
             )
     return m.SqlTransaction(span=node.span, operations=tuple(each.id for each in node.operations))

@@ -1,4 +1,4 @@
-"""What a place in a plan needs of the expression that stands there: a type, a range, a constant."""
+"""Checks of an expression against the type, range or constness that its context requires."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ from planc_vocabulary.limits import BY_TYPE
 
 
 class Requirements(ABC):
-    """Analyse an expression and hold it against what its place needs.
+    """Resolves an expression and checks it against its context.
 
-    What is wrong is reported once, where it stands; in its place comes a value of type `any`,
-    which fits everywhere and therefore causes no second report.
+    An invalid expression is reported once. It is replaced with a value of type `any`, which is
+    valid everywhere and therefore causes no further diagnostics.
     """
 
     def __init__(self, problems: Problems) -> None:
@@ -26,18 +26,18 @@ class Requirements(ABC):
 
     @abstractmethod
     def analyse(self, node: n.Expr, scope: Scope) -> m.Expression:
-        """Resolve and type any expression."""
+        """Resolve an expression and infer its type."""
 
     def anything(self, span: Span) -> m.Constant:
-        """Stand for an expression that is wrong."""
+        """Return the placeholder for an invalid expression."""
         return m.Constant(span=span, type="any", value=None)
 
     def typed(
         self, node: n.Expr, scope: Scope, want: str, what: str, *, small: bool = False
     ) -> m.Expression:
-        """Analyse an expression that must be of type `want`; `what` names the place in a message.
+        """Resolve an expression that must have the type `want`. `what` names it in messages.
 
-        `small` says that a bare number is probably in milliseconds.
+        `small` means that a number without a unit is probably in milliseconds.
         """
         found = self.analyse(node, scope)
         if not fits(found.type, want):
@@ -46,7 +46,7 @@ class Requirements(ABC):
         return found
 
     def like(self, node: n.Expr, scope: Scope, model: m.Expression, what: str) -> m.Expression:
-        """Analyse what takes the place of `model`, and is therefore of its type."""
+        """Resolve an expression that replaces `model` and must therefore have its type."""
         want = "any" if model.type == "none" else model.type
         return self.typed(node, scope, want, what)
 
@@ -58,22 +58,22 @@ class Requirements(ABC):
             help = f"did you mean `{proposed}`?"
             name = "missing-unit"
         else:
-            help = f"for instance `{EXAMPLES[want]}`" if want in EXAMPLES else ""
+            help = f"for example, `{EXAMPLES[want]}`" if want in EXAMPLES else ""
             name = "wrong-type"
         fix = replace(node.span, proposed)
-        message = f"{what} is {named(want)}, this is {named(got)}"
+        message = f"{what} must be {named(want)}, but this is {named(got)}"
         self.problems.report(name, node.span, message, help=help, fix=fix)
 
     def constant(self, node: n.Expr, scope: Scope, want: str, what: str) -> m.Scalar:
-        """Analyse what must be known at compile time; None when it is wrong."""
+        """Return the value of an expression that must be constant, or None if it is invalid."""
         found = self.typed(node, scope, want, what)
         if numbers.known(found):
             return numbers.value_of(found)
         self.problems.report(
             "not-constant",
             node.span,
-            f"{what} must be known when the plan is compiled",
-            label="this is known only when the test runs",
+            f"{what} must be known at compile time",
+            label="this is known only at run time",
         )
         return None
 
@@ -88,7 +88,7 @@ class Requirements(ABC):
         positive: bool = False,
         most: float | None = None,
     ) -> float | None:
-        """Analyse a number known at compile time and inside its range."""
+        """Return a constant number, and check its range."""
         value = self.constant(node, scope, want, what)
         if not isinstance(value, int | float) or isinstance(value, bool):
             return None
@@ -108,7 +108,7 @@ class Requirements(ABC):
         positive: bool = False,
         most: float | None = None,
     ) -> m.Expression:
-        """Analyse a number of any time; its range is checked where its value is known."""
+        """Resolve a number that need not be constant. Check its range if its value is known."""
         found = self.typed(node, scope, want, what)
         for end in _ends(found):
             value = numbers.number_of(end)
@@ -137,7 +137,7 @@ class Requirements(ABC):
                     "percent-out-of-range", span, f"{what} must be between {limits}"
                 )
         elif positive and value <= 0:
-            self.problems.report("not-positive", span, f"{what} must be more than zero")
+            self.problems.report("not-positive", span, f"{what} must be greater than zero")
         elif least is not None and value < least:
             self.problems.report("out-of-range", span, f"{what} must be at least {least:g}")
         elif most is not None and value > most:
@@ -147,23 +147,23 @@ class Requirements(ABC):
         return self.typed(node, scope, "text", what)
 
     def plain(self, node: n.Expr, what: str) -> str:
-        """Read a text that no name may be interpolated into."""
+        """Return a string literal that must not contain interpolations."""
         if isinstance(node, n.Text):
             if all(isinstance(part, str) for part in node.parts):
                 return "".join(part for part in node.parts if isinstance(part, str))
             self.problems.report(
                 "interpolation-not-allowed",
                 node.span,
-                f"{what} is taken as it stands: nothing can be interpolated into it",
+                f"{what} cannot contain interpolations",
                 help="write `{{` and `}}` for braces",
             )
             return ""
-        self.problems.report("wrong-type", node.span, f"{what} is a text in quotes")
+        self.problems.report("wrong-type", node.span, f"{what} must be a quoted string")
         return ""
 
 
 def _ends(expression: m.Expression) -> tuple[m.Expression, ...]:
-    """Return the values between which an amount lies."""
+    """Return the values of an amount that are checked against its range."""
     match expression:
         case m.Interval(low=low, high=high):
             return (low, high)

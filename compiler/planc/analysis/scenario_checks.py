@@ -1,4 +1,4 @@
-"""What can only be judged of a scenario as a whole, once everything in it is resolved."""
+"""Checks of a resolved scenario as a whole: its clusters, planted bugs, marks and faults."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _UNRECORDED = ("memory growth", "open files", "open files growth", "metric")
 def check_scenario(
     of: Expressions, node: n.Scenario, made: m.Scenario, file: FileSymbols, body: Body
 ) -> m.Scenario:
-    """Check the whole, and note the clusters, mocks and abilities that it needs."""
+    """Check a scenario, and record the clusters, mocks and capabilities that it needs."""
     return _Checks(of, node, made, file, body).checked()
 
 
@@ -51,7 +51,7 @@ class _Checks:
         steps = [part for part in self.node.body if not isinstance(part, _SETTINGS)]
         if not steps:
             self.problems.report(
-                "empty-scenario", self.node.title.span, "the scenario does nothing"
+                "empty-scenario", self.node.title.span, "the scenario has no steps"
             )
         clusters = self.clusters()
         if not self.silent:
@@ -61,7 +61,7 @@ class _Checks:
             self.check_records()
             self.check_operations()
             self.check_faults()
-        # A cluster of the scenario takes the place of the file's of that name, for loads as well.
+        # A scenario's cluster replaces the file-level cluster of that name, for workloads as well.
         own = {each.name for each in self.made.own_clusters}
         mocks = [each.key for each in self.all_needed(clusters) if isinstance(each, m.Mock)]
         troubles = [each for each in self.items if isinstance(each, m.Trouble)]
@@ -79,7 +79,9 @@ class _Checks:
     # --- clusters -------------------------------------------------------------------------------
 
     def clusters(self) -> list[m.Cluster]:
-        """Return the clusters that run: all that are named, else the only one there is."""
+        """Return the clusters to start: those that are referenced, or else the file's only
+        cluster.
+        """
         found = [each for each in self.needed if isinstance(each, m.Cluster)]
         found += [each for each in self.made.own_clusters if each not in found]
         services = [each for each in self.items if isinstance(each, m.Explore | m.Play)]
@@ -94,25 +96,25 @@ class _Checks:
             self.problems.report(
                 "which-cluster",
                 self.node.title.span,
-                "the scenario does not say on which cluster it happens",
-                help=f"there are {names}: name one of them"
+                "the scenario does not specify a cluster",
+                help=f"refer to one of {names}"
                 if known
                 else "declare one: cluster NAME { nodes 3 of SERVICE }",
             )
         return []
 
     def calls(self) -> list[m.ClientCall]:
-        """Return the calls that need a node to talk to."""
+        """Return the calls that need a target node."""
         return [each for each in self.items if isinstance(each, m.ClientCall)]
 
     def check_abilities(self, troubles: list[m.Trouble]) -> None:
-        """Note the fault that leaves no backend for the whole scenario, of those that it allows.
+        """Report the first fault after which none of the allowed backends can run the scenario.
 
-        What a single backend lacks is for `check --on` to say.
+        `check --on` reports what an individual backend lacks.
         """
         skipped = {name for name, _ in self.made.skip_on}
         allowed = set(BACKENDS).intersection(self.made.only_on or BACKENDS) - skipped
-        which = "of this release" if allowed == set(BACKENDS) else "that the scenario runs on"
+        which = "in this release" if allowed == set(BACKENDS) else "that the scenario runs on"
         able = set(allowed)
         for trouble in troubles:
             if trouble.ability is None:
@@ -124,18 +126,19 @@ class _Checks:
                 self.problems.report(
                     "no-backend-can",
                     trouble.span,
-                    f"no backend {which} can `{form}`{others}: "
-                    f"it needs the ability `{trouble.ability}`",
+                    f"no backend {which} supports `{form}`{others}: it needs the capability "
+                    f"`{trouble.ability}`",
                     help="the scenario will be skipped",
                     severity=Severity.NOTE,
                 )
                 return
             able -= lacking
 
-    # --- what it claims -------------------------------------------------------------------------
+    # --- claims and expectations
+    # --------------------------------------------------------------------
 
     def check_catches(self, clusters: list[m.Cluster]) -> None:
-        """A planted bug that is caught must be one of the services that run."""
+        """Check that each planted bug in `catches` belongs to a service of the scenario."""
         references = [member.service for each in clusters for member in each.members]
         models = [self.of.names.model(reference.key) for reference in references]
         services = [each for each in models if isinstance(each, m.Service)]
@@ -151,7 +154,7 @@ class _Checks:
                     f"no service of this scenario has a planted bug `{name.id}`",
                     name.id,
                     sorted(plants),
-                    help='a service declares it: plant NAME "what it does wrong"',
+                    help='declare it in a service: plant NAME "what it does wrong"',
                 )
 
     def check_time(self) -> None:
@@ -166,12 +169,12 @@ class _Checks:
             self.problems.report(
                 "timeout-too-short",
                 node.span if node else self.node.span,
-                f"the scenario takes {sum(lengths):g}s, its timeout is {timeout:g}s",
-                help="allow for the start of the nodes and for `eventually` too",
+                f"the scenario takes {sum(lengths):g}s, but its timeout is {timeout:g}s",
+                help="raise the timeout, and allow time for node startup and for `eventually`",
             )
 
     def check_marks(self) -> None:
-        """`between A and B` needs the marks A and B."""
+        """Check that the marks of `between A and B` are set."""
         marks = [each.name for each in self.items if isinstance(each, m.Mark)]
         known = {numbers.value_of(mark) for mark in marks if numbers.known(mark)}
         if any(not numbers.known(mark) for mark in marks):
@@ -183,14 +186,14 @@ class _Checks:
                         self.problems.unknown(
                             "unknown-mark",
                             window.span,
-                            f'nothing sets a mark "{name}"',
+                            f'the mark "{name}" is never set',
                             name,
                             [str(each) for each in known],
-                            help=f'set it where the time begins or ends: mark "{name}"',
+                            help=f'set it where the window begins or ends: mark "{name}"',
                         )
 
     def check_records(self) -> None:
-        """A history and its numbers come from workloads and calls: there must be some."""
+        """Check that a scenario with history or measure expectations has a workload or a call."""
         if any(
             isinstance(each, m.Run | m.ClientCall | m.Explore | m.PythonCall) for each in self.items
         ):
@@ -203,12 +206,12 @@ class _Checks:
                 self.problems.report(
                     "nothing-recorded",
                     each.span,
-                    "nothing is recorded in this scenario that could be judged",
+                    "this scenario records no operations to check",
                     help="run a workload: run WORKLOAD for 30s",
                 )
 
     def check_operations(self) -> None:
-        """`latency of write` needs a client that can write."""
+        """Check that the operation in a measure such as `latency of write` exists."""
         clients = [each for each in self.needed if isinstance(each, m.Client)]
         known = [operation.name for client in clients for operation in client.operations]
         if any(not client.operations for client in clients):
@@ -224,7 +227,7 @@ class _Checks:
                 )
 
     def check_faults(self) -> None:
-        """What is measured against faults needs a fault."""
+        """Check that a scenario has a fault if its measures or windows refer to faults."""
         if any(isinstance(each, m.Trouble | m.PythonCall) for each in self.items):
             return
         for each in self.items:

@@ -1,4 +1,4 @@
-"""Resolve `scenario`: its table, its settings, its statements, and what it makes use of."""
+"""Resolver for `scenario` declarations: tables, settings and statements."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ _SETTINGS = (n.Setting, n.Ids, n.Cases, n.Allow, n.Cluster)
 
 
 def scenario(of: Expressions, node: n.Scenario, file: FileSymbols, position: int) -> m.Scenario:
-    """Resolve a scenario; `position` is its place among those of the file."""
+    """Resolve a scenario. `position` is its index in the file."""
     return _Scenario(of, node, file, position).model()
 
 
@@ -41,12 +41,12 @@ class _Scenario:
         self.scope = Scope(self.file, incomplete=self.body.broken)
 
     def with_own_clusters(self, file: FileSymbols) -> FileSymbols:
-        """Put the scenario's own clusters before the file's."""
+        """Return the file's symbols, with the scenario's own clusters taking precedence."""
         lines = self.body.every(n.Cluster)
         if not lines:
             return file
         own = FileSymbols(file.path, dict(file.symbols), file.used, file.aliases, file.incomplete)
-        self.body.unique([line.name for line in lines], "the scenario has the cluster")
+        self.body.unique([line.name for line in lines], "the scenario declares the cluster")
         for line in lines:
             key = f"{self.position}/{line.name.id}"
             symbol = Symbol(line.name.id, line, own, self.problems, self.own_cluster, label=key)
@@ -58,7 +58,8 @@ class _Scenario:
         assert isinstance(symbol.node, n.Cluster)
         return cluster(self.of, symbol.node, symbol.key, self.scope, own=True)
 
-    # --- the whole ------------------------------------------------------------------------------
+    # --- the scenario
+    # -------------------------------------------------------------------------------
 
     def model(self) -> m.Scenario:
         loops, cases = self.loops(), self.cases()
@@ -102,13 +103,17 @@ class _Scenario:
 
     def loops(self) -> tuple[m.Loop, ...]:
         found = []
-        self.body.unique([loop.name for loop in self.node.loops], "the scenario has the loop")
+        self.body.unique(
+            [loop.name for loop in self.node.loops], "the scenario declares the loop variable"
+        )
         for loop in self.node.loops:
             values = self.of.typed(
-                loop.values, self.scope, "list", "what a scenario is repeated for"
+                loop.values, self.scope, "list", "the values of a scenario's `for`"
             )
             if isinstance(values, m.ListOf) and not values.items:
-                self.problems.report("no-cases", loop.values.span, "the list is empty: no test")
+                self.problems.report(
+                    "no-cases", loop.values.span, "the list is empty, so the scenario has no tests"
+                )
             items = values.items if isinstance(values, m.ListOf) else ()
             kind = element_type(values)
             self.scope.names[loop.name.id] = self.local("loop", loop.name, kind, items)
@@ -126,9 +131,13 @@ class _Scenario:
         self.body.unique(table.columns, "the table has the column")
         for column in table.columns:
             if column.id in self.scope.names:
-                self.body.unique([n.Name(self.node.span, column.id), column], "the scenario has")
+                self.body.unique(
+                    [n.Name(self.node.span, column.id), column], "the scenario declares"
+                )
         if not table.rows:
-            self.problems.report("no-cases", table.span, "the table has no rows: no test")
+            self.problems.report(
+                "no-cases", table.span, "the table has no rows, so the scenario has no tests"
+            )
         rows = tuple(tuple(self.cell(cell) for cell in row) for row in table.rows)
         for index, column in enumerate(table.columns):
             cells = [row[index] for row in rows if len(row) > index]
@@ -140,7 +149,7 @@ class _Scenario:
         )
 
     def cell(self, cell: n.Expr) -> m.Expression:
-        """Read a cell, where a bare word that names nothing is a text."""
+        """Resolve a table cell. A bare word that is not a declared name is a string."""
         if isinstance(cell, n.Name) and self.file.find(cell.id) is None:
             return m.Constant(span=cell.span, type="text", value=cell.id)
         return self.of.analyse(cell, self.scope)
@@ -154,8 +163,8 @@ class _Scenario:
                 self.problems.report(
                     "bad-cover",
                     name.span,
-                    f"`{name.id}` is no row of a catalogue",
-                    help="its rows are words joined by dashes: con-failover",
+                    f"`{name.id}` is not a valid name for a catalogue row",
+                    help="row names are words joined by dashes, such as con-failover",
                 )
         return tuple(name.id for name in names)
 
@@ -183,7 +192,7 @@ class _Scenario:
 
 
 def written(title: n.Text) -> str:
-    """Return a title as it was written, with the names that it interpolates."""
+    """Return a title as written, including the names that it interpolates."""
     return "".join(
         part
         if isinstance(part, str)
@@ -193,7 +202,7 @@ def written(title: n.Text) -> str:
 
 
 def stands(title: n.Text) -> bool:
-    """Say whether a title was written, and not put there for one that could not be read."""
+    """Return whether a title is in the source, and is not a placeholder from error recovery."""
     return title.span.end > title.span.start
 
 
@@ -214,7 +223,9 @@ def seed(of: Expressions, body: Body) -> int | None:
     if not isinstance(node, n.Number):
         return None
     if not isinstance(node.value, int) or not 0 <= node.value < 2**63:
-        of.problems.report("bad-seed", node.span, "a seed is a whole number from 0 to 2^63 - 1")
+        of.problems.report(
+            "bad-seed", node.span, "a seed must be a whole number from 0 to 2^63 - 1"
+        )
         return None
     return node.value
 
@@ -229,7 +240,7 @@ def simulator(of: Expressions, body: Body) -> int | None:
     of.problems.report(
         "bad-simulator",
         node.span,
-        f"the version of the simulator is a whole number from {FIRST} to {CURRENT}",
+        f"the simulator version must be a whole number from {FIRST} to {CURRENT}",
         help=f"write `simulator {CURRENT}`, or update planc if a newer release wrote this plan",
     )
     return None

@@ -1,4 +1,4 @@
-"""Resolve `schedule`, transactions step by step, and `play`, which takes those steps."""
+"""Resolver for `schedule`, which lists interleavings of SQL sessions, and for `play`."""
 
 from __future__ import annotations
 
@@ -60,7 +60,9 @@ def play(of: Expressions, node: n.Play, scope: Scope) -> m.Play | None:
     played = of.names.declared(node.schedule, scope, "schedule")
     client = of.names.declared(node.client, scope, "client")
     level = of.text(node.level, scope, "the isolation level") if node.level else None
-    showing = of.typed(node.showing, scope, "list", "what is shown") if node.showing else None
+    showing = (
+        of.typed(node.showing, scope, "list", "the list after `showing`") if node.showing else None
+    )
     if played is None or client is None:
         return None
     model = of.names.model(client.key)
@@ -68,7 +70,7 @@ def play(of: Expressions, node: n.Play, scope: Scope) -> m.Play | None:
         of.problems.report(
             "not-sql",
             node.client.span,
-            f"`{client.name}` is a client over {model.over}, and schedules are played over SQL",
+            f"`{client.name}` is a client over {model.over}, but `play` needs a client over SQL",
             help='declare one: client sessions over sql "psycopg" on port sql { ... }',
         )
     _check_titles(of, played, showing)
@@ -76,7 +78,7 @@ def play(of: Expressions, node: n.Play, scope: Scope) -> m.Play | None:
 
 
 def _check_titles(of: Expressions, played: m.Reference, showing: m.Expression | None) -> None:
-    """Report anomalies that the schedule does not have, where they are written in the statement."""
+    """Report anomalies after `showing` that the schedule does not have."""
     model = of.names.model(played.key)
     if not isinstance(model, m.Schedule) or not of.names.is_whole(played.key):
         return
@@ -86,10 +88,10 @@ def _check_titles(of: Expressions, played: m.Reference, showing: m.Expression | 
             of.problems.unknown(
                 "unknown-anomaly",
                 each.span,
-                f'`{played.name}` has no "{each.value}"',
+                f'`{played.name}` has no anomaly "{each.value}"',
                 str(each.value),
                 known,
             )
 
 
-_EXAMPLE = 'say who does what: early "begin"'
+_EXAMPLE = 'add a session and its query: early "begin"'

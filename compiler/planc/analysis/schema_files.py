@@ -1,6 +1,6 @@
-"""`schema_file("openapi.yaml#/components/schemas/Order")`: read when the plan is compiled.
+"""Compile-time loader for `schema_file("openapi.yaml#/components/schemas/Order")`.
 
-The schema stands in the module as if the plan said it: a change of the file is one of the plan.
+The schema is embedded in the generated module, so a change to the file is a change to the plan.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ _SCALARS = {
     "float": r"[-+]?(\.[0-9]+|(0|[1-9][0-9]*)(\.[0-9]*)?)([eE][-+]?[0-9]+)?",
     "merge": "<<",
 }
-"""What is no text in YAML 1.2; PyYAML reads 1.1."""
+"""The scalars that are not strings in YAML 1.2. PyYAML implements YAML 1.1."""
 _PROJECT = "file:///project/"
 """The base against which references to other files are resolved."""
 _CACHED = 32
@@ -45,20 +45,25 @@ def schema_file(of: Expressions, node: n.Call) -> m.Expression:
     span = node.arguments[0].span
     text = of.plain(node.arguments[0], "the path")
     if of.modules is None or span.path not in of.modules.project.files:
-        return of.anything(node.span)  # A piece of an open buffer, which lies nowhere.
+        return of.anything(node.span)  # The span is in an editor buffer that has no file.
     name, _, pointer = text.partition("#")
     project = of.modules.project
     tried = project.files[span.path].tried
     found = resolve(project.root, span.path, name)
     tried.update(found.tried)
     if isinstance(found, Refused):
-        help = "a path begins at this file, or at the project's root, and stays below it"
-        of.problems.report("missing-file", span, f"`{name}` is no file of this project", help=help)
+        help = (
+            "a path is relative to this file or to the project root, and must stay inside "
+            "the project"
+        )
+        of.problems.report(
+            "missing-file", span, f"`{name}` is not a file in this project", help=help
+        )
         return of.anything(node.span)
     try:
         contents = _document(project.root / found.path)
         if not pointer and isinstance(contents, dict) and {"openapi", "swagger"} & set(contents):
-            raise BadSchema("it describes a whole API", _way_into(name, contents))
+            raise BadSchema("the file describes a whole API", _way_into(name, contents))
         retrieve = partial(_referred, project.root, tried)
         shape, ignored = Document(contents, _PROJECT + quote(found.path), retrieve).part(pointer)
         if direction := _direction(of, node):
@@ -77,7 +82,9 @@ def schema_file(of: Expressions, node: n.Call) -> m.Expression:
 def _direction(of: Expressions, node: n.Call) -> Direction | None:
     said = [of.plain(each, "the direction") for each in node.arguments[1:]]
     if len(said) > 1 or not set(said) <= set(_DIRECTIONS):
-        raise BadSchema("the only argument after the path is a direction", 'write "request"')
+        raise BadSchema(
+            "the only argument allowed after the path is a direction", 'write "request"'
+        )
     return cast(Direction, said[0]) if said else None
 
 
@@ -85,14 +92,14 @@ def _referred(root: Path, tried: set[str], uri: str) -> Any:
     """Return the file of the project that a `$ref` names."""
     if not uri.startswith(_PROJECT):
         raise BadSchema(
-            f"the schema refers to {uri}, and planc fetches nothing",
+            f"the schema refers to {uri}, but planc does not fetch remote files",
             "copy that file into the project, and refer to it by a relative path",
         )
     name = unquote(uri.removeprefix(_PROJECT))
     found = resolve(root, "", name)
     tried.update(found.tried)
     if isinstance(found, Refused):
-        raise BadSchema(f"the schema refers to `{name}`, which is no file of this project")
+        raise BadSchema(f"the schema refers to `{name}`, which is not a file in this project")
     return _document(root / found.path)
 
 
@@ -113,14 +120,17 @@ def _document(path: Path) -> Any:
         return _documents[key]
     except (OSError, ValueError, yaml.YAMLError, RecursionError) as error:
         said = " ".join(str(error).split())
-        raise BadSchema(f"it cannot be read: {said}", "it is JSON, or YAML if named so") from None
+        raise BadSchema(
+            f"the file cannot be read: {said}",
+            "it must be JSON, or YAML with the suffix .yaml or .yml",
+        ) from None
 
 
 def _yaml(data: bytes) -> Any:
     import yaml
 
     class Loader(yaml.SafeLoader):
-        """Reads as OpenAPI asks for: `NO` and `2024-01-01` are texts, 1e3 is a number."""
+        """Reads YAML as OpenAPI requires: `NO` and `2024-01-01` are strings, 1e3 is a number."""
 
         yaml_implicit_resolvers: dict[Any, Any] = {}  # noqa: RUF012
 
@@ -152,4 +162,4 @@ def _literal(value: Any, span: Span) -> m.Expression:
             return m.Constant(span=span, type="text", value=value)
         case int() | float() if abs(value) < math.inf:
             return m.Constant(span=span, type="number", value=value)
-    raise BadSchema(f"{value!r} is no value of JSON")
+    raise BadSchema(f"{value!r} is not a JSON value")

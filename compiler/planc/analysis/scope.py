@@ -1,8 +1,8 @@
-"""What a name means, inside out: the innermost block first, then the file and what it uses.
+"""Lexical scopes of scenarios and faults.
 
-Scopes of a scenario or fault form a chain; the file is asked last. A scope that held something
-unreadable is `incomplete`: names that it does not know may have stood there, so that they are not
-reported a second time.
+A name is looked up in the innermost block first, and in the file and its libraries last. A scope
+with a syntax error is `incomplete`. Unknown names are not reported there, because the unparsed line
+may declare them.
 """
 
 from __future__ import annotations
@@ -21,34 +21,36 @@ Means = Literal["let", "variable", "parameter", "column", "loop", "word"]
 
 @dataclass(frozen=True, slots=True)
 class Local:
-    """A name of a block; `fields` are all it can be asked for, where that is known."""
+    """A local name. `fields` lists all of its fields, if they are known."""
 
     means: Means
     type: str = "any"
     span: Span | None = None
     fields: tuple[str, ...] | None = None
     what: str = ""
-    """What a field is, for messages: "port", "parameter"; of nothing, where it comes from."""
+    """The term for a field in messages, such as "port". For the type `nothing`, the operation's
+    name.
+    """
     types: Mapping[str, str] = field(default_factory=dict)
-    """The types of fields, as far as they are the same in every system."""
+    """The types of the fields that have the same type in every system."""
     values: tuple[float, ...] = ()
-    """The numbers it goes through, where they are known."""
+    """The numbers over which it iterates, if they are known."""
     size: int = 1
-    """The characters and items of its value, with all names expanded."""
+    """The size of its value in characters and items, with all names expanded."""
 
 
 @dataclass(slots=True)
 class Scope:
-    """One block: its names, the block around it, and the file it stands in."""
+    """The names of one block, with the enclosing scope and the file."""
 
     file: FileSymbols
     names: dict[str, Local] = field(default_factory=dict)
     outer: Scope | None = None
     incomplete: bool = False
     nodes: Mapping[str, list[str]] = field(default_factory=dict)
-    """Node names that can be said without their cluster -> the keys of the clusters having one."""
+    """The node names that need no qualifier, each with the keys of the clusters that have it."""
     has_sides: bool = False
-    """Whether this is a fault with several sides, in which `others` is a word of the language."""
+    """Whether this is a fault with several sides, in which `others` is a keyword."""
 
     def inner(self, names: Mapping[str, Local] | None = None) -> Scope:
         return Scope(self.file, dict(names or {}), self)
@@ -63,11 +65,11 @@ class Scope:
         return next((scope.names[name] for scope in self.chain() if name in scope.names), None)
 
     def owners(self, node: str) -> list[str]:
-        """Return the keys of the clusters whose node may be called `node` here."""
+        """Return the keys of the clusters to which the bare name `node` may refer."""
         return next((scope.nodes[node] for scope in self.chain() if node in scope.nodes), [])
 
     def declares(self, name: str) -> bool:
-        """Return whether the plan gives a name a meaning here."""
+        """Return whether the plan declares a name that is visible here."""
         return bool(self.find(name) or self.owners(name) or self.file.find(name))
 
     def with_sides(self) -> Scope:
@@ -77,7 +79,7 @@ class Scope:
         return any(scope.incomplete for scope in self.chain())
 
     def known(self) -> list[str]:
-        """Return every name that can be said here, for "did you mean"."""
+        """Return every visible name, for suggestions."""
         found: dict[str, None] = {}
         for scope in self.chain():
             found |= dict.fromkeys((*scope.names, *scope.nodes))

@@ -1,4 +1,4 @@
-"""Resolve `service`: how one node runs, and how it is asked what it is doing."""
+"""Resolver for `service` declarations: the program, ports, probes, planted bugs and hooks."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ Pairs = tuple[tuple[str, m.Expression], ...]
 
 
 def service(of: Expressions, symbol: Symbol) -> m.Service | None:
-    """Resolve a service; what is wrong with its parts is reported and left out."""
+    """Resolve a service. Invalid parts are reported and omitted."""
     assert isinstance(symbol.node, n.Service)
     return _Service(of, symbol, symbol.node).model()
 
@@ -92,7 +92,7 @@ class _Service:
             self.body.missing(
                 "no-program",
                 self.node.name.span,
-                f"{self.body.what} does not say what a node runs",
+                f"{self.body.what} does not declare a program to run",
                 'add `command "..."` or `python "module:function"`',
             )
 
@@ -101,7 +101,7 @@ class _Service:
         return self.of.text(node, self.scope, f"`{word}`") if node else None
 
     def pairs(self, word: str, lines: list[n.Setting]) -> Pairs:
-        """Read `env NAME = TEXT` and its like; a name given twice is reported."""
+        """Resolve lines such as `env NAME = TEXT`, and report duplicate names."""
         names = [
             n.Name(line.arguments[0].span, key_of(line.arguments[0], self.of)) for line in lines
         ]
@@ -112,13 +112,17 @@ class _Service:
         )
 
     def read_ports(self) -> tuple[tuple[str, int], ...]:
-        self.body.unique([port.name for port in self.declared], f"{self.body.what} has the port")
+        self.body.unique(
+            [port.name for port in self.declared], f"{self.body.what} declares the port"
+        )
         taken: dict[float, n.Name] = {}
         for port in self.declared:
             name, number = port.name, port.number
             if not 0 < number.value < 65536 or not isinstance(number.value, int):
                 self.problems.report(
-                    "bad-port", number.span, f"`{number.value}` is no port: 1 to 65535"
+                    "bad-port",
+                    number.span,
+                    f"`{number.value}` is not a port number from 1 to 65535",
                 )
             elif number.value in taken:
                 self.problems.report(
@@ -133,7 +137,7 @@ class _Service:
     def read_params(self) -> Pairs:
         lines = self.body.settings("param")
         names = [line.arguments[0] for line in lines if isinstance(line.arguments[0], n.Name)]
-        self.body.unique(names, f"{self.body.what} has the parameter")
+        self.body.unique(names, f"{self.body.what} declares the parameter")
         outer = Scope(self.symbol.file, {})
         return tuple(
             (name.id, self.of.analyse(line.arguments[1], outer))
@@ -163,16 +167,17 @@ class _Service:
             )
         after = node.kill_after
         seconds = (
-            self.of.number(after, self.scope, "duration", "the time to stop", positive=True)
+            self.of.number(after, self.scope, "duration", "the stop timeout", positive=True)
             if after
             else None
         )
         return m.Stop(span=node.span, signal=node.signal, kill_after=seconds)
 
-    # --- what is asked of it --------------------------------------------------------------------
+    # --- probes
+    # -------------------------------------------------------------------------------------
 
     def asked(self, node: n.Node) -> Scope:
-        """Return the scope of what is computed from an answer."""
+        """Return the scope of an expression over a probe's response."""
         words = PROTOCOLS["http"].answer
         if isinstance(node, n.ExecCall):
             words = (*PROTOCOLS["exec"].answer, "json", "text")
@@ -183,12 +188,12 @@ class _Service:
         if node is None:
             return None
         has = (
-            condition(self.of, node.has, self.asked(node.probe), "what follows `has`")
+            condition(self.of, node.has, self.asked(node.probe), "the condition after `has`")
             if node.has
             else None
         )
         within = self.of.number(
-            node.within, self.scope, "duration", "the time to get ready", positive=True
+            node.within, self.scope, "duration", "the readiness timeout", positive=True
         )
         probe = self.calls.probe(node.probe, self.scope, self.port_names)
         return m.Ready(span=node.span, probe=probe, has=has, within=within or 0.0)
@@ -207,7 +212,7 @@ class _Service:
             return None
         request = self.calls.request(node.request, self.scope, self.port_names)
         every = (
-            self.of.number(node.every, self.scope, "duration", "the time between two readings",
+            self.of.number(node.every, self.scope, "duration", "the scrape interval",
                            positive=True)
             if node.every
             else None
@@ -216,12 +221,12 @@ class _Service:
 
     def roles(self) -> tuple[m.Role, ...]:
         lines = self.body.every(n.Role)
-        self.body.unique([line.name for line in lines], f"{self.body.what} has the role")
+        self.body.unique([line.name for line in lines], f"{self.body.what} declares the role")
         if lines and not self.body.every(n.Status):
             self.body.missing(
                 "role-without-status",
                 lines[0].span,
-                f"{self.body.what} recognises roles by its status, but does not say where that is",
+                f"{self.body.what} derives roles from its status, but declares no status request",
                 'add `status GET "/status" on PORT`',
             )
         scope = self.scope.inner({"status": Local("word", "any")})
@@ -229,16 +234,19 @@ class _Service:
             m.Role(
                 span=line.span,
                 name=line.name.id,
-                when=condition(self.of, line.when, scope, "what follows `when`"),
+                when=condition(self.of, line.when, scope, "the condition after `when`"),
             )
             for line in lines
         )
 
-    # --- what can be made wrong with it ---------------------------------------------------------
+    # --- planted bugs and hooks
+    # ---------------------------------------------------------------------
 
     def plants(self) -> tuple[m.Plant, ...]:
         lines = self.body.every(n.Plant)
-        self.body.unique([line.name for line in lines], f"{self.body.what} has the planted bug")
+        self.body.unique(
+            [line.name for line in lines], f"{self.body.what} declares the planted bug"
+        )
         return tuple(self.plant(line) for line in lines)
 
     def plant(self, node: n.Plant) -> m.Plant:
@@ -252,14 +260,14 @@ class _Service:
         return m.Plant(
             span=node.span,
             name=node.name.id,
-            sentence=self.of.plain(node.sentence, "the sentence about a planted bug"),
+            sentence=self.of.plain(node.sentence, "the description of a planted bug"),
             env=self.pairs("env", body.settings("env")),
             args=self.of.text(args, self.scope, "`args`") if args else None,
             params=tuple(changed),
         )
 
     def changed(self, name: n.Name, value: n.Expr) -> m.Expression:
-        """Read what a planted bug makes of a parameter."""
+        """Resolve the value that a planted bug assigns to a parameter."""
         declared = dict(self.params)
         if name.id in declared:
             return self.of.like(value, self.scope, declared[name.id], f"the parameter `{name.id}`")
@@ -275,7 +283,7 @@ class _Service:
 
     def hooks(self) -> tuple[m.Hook, ...]:
         lines = self.body.every(n.Hook)
-        self.body.unique([line.name for line in lines], f"{self.body.what} has the hook")
+        self.body.unique([line.name for line in lines], f"{self.body.what} declares the hook")
         for line in lines:
             if line.name.id not in HOOKS:
                 self.problems.unknown(

@@ -1,4 +1,4 @@
-"""Resolve `mock`, which stands for a dependency, and `machine`, which stands for the truth."""
+"""Resolver for `mock` declarations, which describe HTTP dependencies."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ from planc.syntax import nodes as n
 from planc.vocabulary import HTTP_METHODS
 
 _ASKED = ("method", "path", "query", "headers", "text", "json")
-"""What an answer may say of its request; a name of the plan goes first."""
+"""The request fields that a response can use. The plan's own names take precedence."""
 
 
 def mock(of: Expressions, symbol: Symbol) -> m.Mock:
-    """Resolve a mock: routes, and what each answers."""
+    """Resolve a mock, with its routes and their responses."""
     node = symbol.node
     assert isinstance(node, n.Mock)
     body = Body(of, f"the mock `{symbol.name}`", node.body)
@@ -25,7 +25,7 @@ def mock(of: Expressions, symbol: Symbol) -> m.Mock:
     lines = body.every(n.MockRoute)
     if not lines:
         body.missing(
-            "no-routes", node.name.span, f"{body.what} answers nothing", 'add `GET "/path" -> 200`'
+            "no-routes", node.name.span, f"{body.what} has no routes", 'add `GET "/path" -> 200`'
         )
     port = body.setting("port")
     number = of.number(port, scope, "number", "the port", least=1, most=65535) if port else None
@@ -49,7 +49,9 @@ def _route(of: Expressions, line: n.MockRoute, scope: Scope) -> m.MockRoute:
         )
     path, names = _path(of, line.path)
     if path and not path.startswith("/"):
-        of.problems.report("relative-path", line.path.span, "the path of a route begins with `/`")
+        of.problems.report(
+            "relative-path", line.path.span, "the path of a route must begin with `/`"
+        )
     asked = {word: Local("word") for word in _ASKED if scope.file.find(word) is None}
     inside = scope.inner({**asked, **{name.id: Local("word", "text", name.span) for name in names}})
     replies = tuple(_reply(of, reply, inside) for reply in line.replies)
@@ -58,7 +60,8 @@ def _route(of: Expressions, line: n.MockRoute, scope: Scope) -> m.MockRoute:
         of.problems.report(
             "mix-not-whole",
             line.span,
-            f"the chances of the replies are {chances * 100:g}% together, more than there is",
+            f"the probabilities of the responses add up to {chances * 100:g}%, which is more than "
+            "100%",
         )
     return m.MockRoute(
         span=line.span,
@@ -69,7 +72,7 @@ def _route(of: Expressions, line: n.MockRoute, scope: Scope) -> m.MockRoute:
 
 
 def _path(of: Expressions, node: n.Text) -> tuple[str, list[n.Name]]:
-    """Return the path of a route as the runtime knows it, `/orders/:id`, and its parameters."""
+    """Return a route's path in the runtime's form, `/orders/:id`, and its parameters."""
     pieces, names = [], []
     for part in node.parts:
         if isinstance(part, n.Name):
@@ -87,7 +90,7 @@ def _reply(of: Expressions, reply: n.MockReply, scope: Scope) -> m.MockReply:
     chance, after, cut = reply.probability, reply.after, reply.cut
     return m.MockReply(
         span=reply.span,
-        probability=of.number(chance, scope, "percent", "a chance") if chance else None,
+        probability=of.number(chance, scope, "percent", "a probability") if chance else None,
         status=m.Constant(span=reply.status.span, type="nothing", value=None)
         if isinstance(reply.status, n.NoneLiteral)
         else of.amount(reply.status, scope, "number", "a status", least=100, most=599),
@@ -100,7 +103,7 @@ def _reply(of: Expressions, reply: n.MockReply, scope: Scope) -> m.MockReply:
 
 
 def machine(of: Expressions, symbol: Symbol) -> m.Machine | None:
-    """Resolve a state machine; None when it is not known of what."""
+    """Resolve a state machine. Return None if its subject or its client is unknown."""
     assert isinstance(symbol.node, n.Machine)
     return _Machine(of, symbol, symbol.node).model()
 
@@ -111,7 +114,7 @@ class _Machine:
         self.problems = of.problems
         self.symbol = symbol
         self.node = node
-        self.body = Body(of, f"the machine `{symbol.name}`", node.body)
+        self.body = Body(of, f"the state machine `{symbol.name}`", node.body)
         self.scope = Scope(
             symbol.file,
             {"status": Local("word"), "node": Local("word")},
@@ -154,7 +157,7 @@ class _Machine:
             self.body.missing(
                 "machine-without-client",
                 self.node.name.span,
-                f"{self.body.what} does not say which client makes its events happen",
+                f"{self.body.what} does not name the client that sends its events",
                 "add `client NAME`",
             )
         if not isinstance(node, n.Name | n.Attribute):
@@ -168,15 +171,17 @@ class _Machine:
         return reference
 
     def check_event(self, client: m.Client, event: n.Name) -> None:
-        """An event is sent to its node; a parameter, if there is one, is the node's name."""
+        """Check that an event's operation has at most one parameter, which receives the node's
+        name.
+        """
         operation = client.operation(event.id)
         many = len(operation.parameters) if operation else 0
         if many > 1:
             self.problems.report(
                 "wrong-arity",
                 event.span,
-                f"`{event.id}` takes {many} arguments; an event is given the name of its node, "
-                "and no more",
+                f"`{event.id}` takes {many} arguments, but an event passes only the name of its "
+                "node",
                 help=f"declare it in the client `{client.name}` with one parameter, or none: "
                 f"{event.id}(node)",
             )
@@ -203,12 +208,12 @@ class _Machine:
         return node.id
 
     def check_transitions(self) -> None:
-        """From one state one event leads to one state."""
+        """Check that there are transitions, and that they are deterministic."""
         if not self.lines:
             self.body.missing(
                 "no-transitions",
                 self.node.name.span,
-                f"{self.body.what} never moves",
+                f"{self.body.what} has no transitions",
                 "add `STATE -> STATE by EVENT`",
             )
         seen: dict[tuple[str, str], Span] = {}
@@ -219,7 +224,7 @@ class _Machine:
                     self.problems.report(
                         "ambiguous-transition",
                         line.span,
-                        f"`{line.event.id}` leads from `{source.id}` to two places",
+                        f"`{line.event.id}` has two transitions from `{source.id}`",
                         first=seen[step],
                     )
                 seen.setdefault(step, line.span)

@@ -1,4 +1,4 @@
-"""Resolve statements: steps of scenarios, timelines of runs, actions of faults."""
+"""Resolver for statements: scenario steps, timelines and the actions of faults."""
 
 from __future__ import annotations
 
@@ -30,14 +30,14 @@ class Statements:
         self.expectations = Expectations(of)
 
     def block(self, body: tuple[n.Node, ...], scope: Scope, place: Place) -> Body:
-        """Resolve the statements of a block, whose names end with it."""
+        """Resolve the statements of a block in a new scope."""
         inner = scope.inner()
         inner.incomplete = any(isinstance(node, n.Broken) for node in body)
         found = (self.statement(node, inner, place) for node in body)
         return tuple(each for each in found if each is not None)
 
     def statement(self, node: n.Node, scope: Scope, place: Place) -> m.Statement | None:
-        """Resolve one statement; None when nothing can be made of it."""
+        """Resolve one statement. Return None if it is too invalid to model."""
         if wrong := misplaced(node, place):
             name, message, help = wrong
             self.problems.report(name, node.span, message, help=help)
@@ -76,9 +76,9 @@ class Statements:
             self.problems.report(
                 "duplicate-name",
                 name.span,
-                f"`{name.id}` has a value already",
+                f"`{name.id}` is already defined",
                 first=earlier.span,
-                help="a name keeps its value: take another one",
+                help="variables cannot be reassigned; choose another name",
             )
         if isinstance(value, n.ClientCall | n.HttpCall | n.ExecCall | n.PythonCall):
             call = self.calls.call(value, scope)
@@ -91,30 +91,32 @@ class Statements:
         return m.Bind(span=node.span, name=name.id, value=found)
 
     def observed(self, node: n.Node, scope: Scope) -> m.Statement:
-        """What waits and watches."""
+        """Resolve a statement that waits or monitors a condition."""
         span = node.span
         match node:
             case n.Wait(duration=duration):
-                return m.Wait(span=span, duration=self.lasting(duration, scope, "how long to wait"))
+                return m.Wait(
+                    span=span, duration=self.lasting(duration, scope, "the duration of `wait`")
+                )
             case n.WaitUntil(condition=test, within=within):
                 limit = self.lasting(within, scope, "`within`")
-                seen = observed(self.calls, test, scope, "what is watched")
+                seen = observed(self.calls, test, scope, "the condition")
                 return m.WaitUntil(span=span, condition=seen, within=limit)
             case n.Eventually(within=within, condition=test):
                 limit = self.lasting(within, scope, "`within`")
-                seen = observed(self.calls, test, scope, "what is watched")
+                seen = observed(self.calls, test, scope, "the condition")
                 return m.Eventually(span=span, within=limit, condition=seen)
             case n.Always(condition=test):
                 return m.Always(span=span, condition=self.holds(test, scope))
             case n.Never(condition=test):
                 return m.Never(span=span, condition=self.holds(test, scope))
             case n.Stays(duration=duration, condition=test):
-                limit = self.lasting(duration, scope, "how long it stays")
+                limit = self.lasting(duration, scope, "the duration of `stays`")
                 return m.Stays(span=span, duration=limit, condition=self.holds(test, scope))
         raise TypeError(f"not a statement: {type(node).__name__}")
 
     def holds(self, node: n.Expr, scope: Scope) -> m.Expression:
-        return condition(self.of, node, scope, "what is watched")
+        return condition(self.of, node, scope, "the condition")
 
     def lasting(self, node: n.Expr, scope: Scope, what: str) -> m.Expression:
         return self.of.amount(node, scope, "duration", what, positive=True)
@@ -126,13 +128,13 @@ class Statements:
             case n.Run():
                 return self.run(node, scope)
             case n.Over(duration=duration, body=body):
-                length = self.lasting(duration, scope, "how long it goes on")
+                length = self.lasting(duration, scope, "the duration of `over`")
                 timeline = Place("timeline", True, numbers.number_of(length), "over")
                 return m.Over(
                     span=node.span, duration=length, body=self.block(body, scope, timeline)
                 )
             case n.At(when=when, body=body):
-                start = self.of.amount(when, scope, "duration", "a time", least=0)
+                start = self.of.amount(when, scope, "duration", "the time after `at`", least=0)
                 self.check_time(node, start, place)
                 inside = self.block(body, scope, place.action("at"))
                 return m.At(span=node.span, when=start, body=inside)
@@ -141,7 +143,7 @@ class Statements:
         workloads = [self.of.names.declared(name, scope, "workload") for name in node.workloads]
         found = tuple(workload for workload in workloads if workload)
         length = (
-            self.lasting(node.duration, scope, "how long a run goes on") if node.duration else None
+            self.lasting(node.duration, scope, "the duration of a run") if node.duration else None
         )
         if length is None:
             self.check_end(node, found)
@@ -153,18 +155,21 @@ class Statements:
             duration=length,
             rate=self.of.amount(rate, scope, "rate", "the rate", positive=True) if rate else None,
             body=self.block(node.body, scope, timeline),
-            until=observed(self.calls, until, scope, "what ends a run") if until else None,
+            until=observed(self.calls, until, scope, "the condition after `until`")
+            if until
+            else None,
         )
 
     def check_end(self, node: n.Run, workloads: tuple[m.Reference, ...]) -> None:
-        """Without a duration every workload must know by itself when it is done."""
+        """Check that every workload of a run without a duration has a number of operations."""
         for reference in workloads:
             model = self.of.names.model(reference.key)
             if isinstance(model, m.Workload) and model.operations is None:
                 self.problems.report(
                     "endless-run",
                     node.span,
-                    f"nothing ends this run: `{reference.name}` has no number of operations",
+                    f"this run never ends: it has no duration, and `{reference.name}` has no "
+                    "number of operations",
                     help=f"write `run {reference.name} for 30s`, or `operations N` in the workload",
                 )
 
@@ -174,9 +179,9 @@ class Statements:
             self.problems.report(
                 "at-after-end",
                 node.when.span,
-                f"this comes {when:g}s after the start, the {place.block} ends after "
+                f"this is scheduled at {when:g}s, but the {place.block} ends after "
                 f"{place.length:g}s",
-                help=f"let it come earlier, or the {place.block} last longer than {when:g}s",
+                help=f"schedule it earlier, or make the {place.block} longer than {when:g}s",
             )
 
     # --- blocks ---------------------------------------------------------------------------------
@@ -185,7 +190,7 @@ class Statements:
         span = node.span
         match node:
             case n.RepeatTimes(times=times, body=body):
-                count = self.of.amount(times, scope, "number", "how often", least=1)
+                count = self.of.amount(times, scope, "number", "the number of repetitions", least=1)
                 inside = self.block(body, scope, place.same())
                 return m.RepeatTimes(span=span, times=count, body=inside)
             case n.RepeatEvery(every=every, body=body):
@@ -199,7 +204,7 @@ class Statements:
             case n.When(condition=test, body=body, otherwise=otherwise):
                 return m.When(
                     span=span,
-                    condition=condition(self.of, test, scope, "what follows `when`"),
+                    condition=condition(self.of, test, scope, "the condition after `when`"),
                     body=self.block(body, scope, place.same()),
                     otherwise=self.block(otherwise or (), scope, place.same()),
                 )
@@ -219,7 +224,7 @@ class Statements:
 
     def pick(self, node: n.Pick, scope: Scope, place: Place) -> m.Pick:
         count = (
-            self.of.amount(node.count, scope, "number", "how many to pick", least=1)
+            self.of.amount(node.count, scope, "number", "the number of choices to pick", least=1)
             if node.count
             else None
         )
@@ -228,7 +233,7 @@ class Statements:
             self.problems.report(
                 "too-many-picked",
                 node.span,
-                f"there are {len(node.choices)} choices, {wanted:g} cannot be picked",
+                f"cannot pick {wanted:g} of {len(node.choices)} choices",
             )
         choices = tuple(
             m.Weighted(
@@ -255,7 +260,7 @@ class Statements:
         elif node.largest:
             found = self.searched(values, scope)
         else:
-            found = self.of.typed(values, scope, "list", "what a loop goes through")
+            found = self.of.typed(values, scope, "list", "the values of a loop")
         kind = found.type if isinstance(found, m.Interval) else element_type(found)
         kind = "any" if made else kind
         inner = scope.inner({name.id: Local("loop", kind, name.span)})
@@ -273,20 +278,23 @@ class Statements:
         return m.Generated(span=node.span, count=count, form=node.form)
 
     def searched(self, values: n.Expr, scope: Scope) -> m.Expression:
-        """Read the values among which the largest is looked for: they have an order."""
+        """Resolve the values of `find largest`, which must be ordered."""
         found = self.of.analyse(values, scope)
         if isinstance(found, m.Interval):
             if found.type not in ("number", "any"):
                 message = (
-                    f"a range to search has whole numbers, each end of this is {named(found.type)}"
+                    "the ends of a search range must be whole numbers, but each is "
+                    f"{named(found.type)}"
                 )
                 help = "list the amounts to try: [100/s, 200/s, 400/s]"
                 self.problems.report("wrong-type", values.span, message, help=help)
         elif not fits(found.type, "list"):
-            self.of.mismatch(values, found.type, "list", "what is searched")
+            self.of.mismatch(values, found.type, "list", "the values to search")
         elif (kind := element_type(found)) not in (*COMPUTABLE, "any"):
-            message = f"`find largest` compares numbers or amounts, each of these is {named(kind)}"
-            help = "for instance `[100/s, 200/s, 400/s]`"
+            message = (
+                f"`find largest` compares numbers or amounts, but each of these is {named(kind)}"
+            )
+            help = "for example, `[100/s, 200/s, 400/s]`"
             self.problems.report("wrong-type", values.span, message, help=help)
         return found
 
@@ -297,7 +305,7 @@ class Statements:
 
 
 def element_type(values: m.Expression) -> str:
-    """Return the type that all elements share, `any` when they differ."""
+    """Return the type that all elements share, or `any` if they differ."""
     if values.type in ("nodes", "cluster"):
         return "nodes"
     if isinstance(values, m.ListOf):

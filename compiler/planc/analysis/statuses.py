@@ -1,4 +1,4 @@
-"""Checks a client's `ok on` and `absent on`, which give HTTP statuses a meaning."""
+"""Resolver for a client's `ok on` and `absent on`, which classify HTTP statuses."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from planc.syntax import nodes as n
 
 _FINAL_STATUS = re.compile(r"[2-5]\d\d")
 _OTHER_PROTOCOLS = {
-    "ok on": "ask for the response in the operation's `returns`",
+    "ok on": "use the response in the operation's `returns`",
     "absent on": "write a condition instead: `absent when ...`",
 }
 
@@ -23,7 +23,10 @@ def declared_statuses(body: Body, client: n.Client) -> dict[str, tuple[int, ...]
         statuses = []
         for name in body.ids(word):
             if client.protocol != "http":
-                message = f"`{word}` is for clients over http, this one is over {client.protocol}"
+                message = (
+                    f"`{word}` applies only to clients over http, but this client is over "
+                    f"{client.protocol}"
+                )
                 report("foreign-setting", name.span, message, help=instead)
                 break
             if not _FINAL_STATUS.fullmatch(name.id):

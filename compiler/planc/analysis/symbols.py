@@ -1,7 +1,7 @@
-"""The declared names of a file and of the libraries it uses.
+"""Symbol tables of files and their libraries.
 
-Declarations may stand in any order, so a symbol is resolved when it is first needed: `Symbol.model`
-analyses the declaration then, once, and finds out when a declaration leads back to itself.
+Declarations may appear in any order, so a symbol is resolved on first use. `Symbol.model` analyses
+the declaration once and detects cycles.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ DEEPEST = 50
 
 @dataclass(eq=False)
 class Symbol:
-    """A declared name; `model` is None when its declaration is wrong, which was reported then."""
+    """A declared name. `model` is None if the declaration is invalid, which has been reported."""
 
     name: str
     node: Declared
@@ -52,7 +52,7 @@ class Symbol:
     problems: Problems
     analyse: Callable[[Symbol], m.Declaration | None]
     label: str = ""
-    """What the key ends with, where the name alone is not unique in its file."""
+    """The suffix of the key, if the name is not unique in its file."""
     _model: m.Declaration | None = None
     _links: tuple[str, ...] | None = None
     _state: str = "new"
@@ -71,12 +71,12 @@ class Symbol:
 
     @property
     def busy(self) -> bool:
-        """Whether the declaration is being analysed at this moment."""
+        """Whether the declaration is currently being analysed."""
         return self._state == "busy"
 
     @property
     def links(self) -> tuple[str, ...]:
-        """The keys of the declarations that this one names itself."""
+        """The keys of the declarations that this one refers to directly."""
         if self._links is None:
             self._links = tuple(dict.fromkeys(m.references(self.model)))
         return self._links
@@ -87,8 +87,8 @@ class Symbol:
             self.problems.report(
                 "endless-declaration",
                 self.span,
-                f"`{self.name}` is made of itself",
-                label=f"this {self.kind} leads back here",
+                f"`{self.name}` is defined in terms of itself",
+                label=f"this {self.kind} is part of a cycle",
             )
         if self._state == "new" and self._shallow():
             self._state = "busy"
@@ -101,13 +101,15 @@ class Symbol:
         return self._model
 
     def _shallow(self) -> bool:
-        """Report a chain of declarations that nobody can follow, the compiler included."""
+        """Return whether the chain of declarations is within the depth limit, and report it if
+        not.
+        """
         if self.problems.open_declarations < DEEPEST:
             return True
         self.problems.report(
             "nested-too-deeply",
             self.span,
-            f"more than {DEEPEST} declarations lead to `{self.name}`, each by the next",
+            f"a chain of more than {DEEPEST} declarations leads to `{self.name}`",
             help="declare things before they are used",
         )
         return False
@@ -115,21 +117,21 @@ class Symbol:
 
 @dataclass(eq=False)
 class FileSymbols:
-    """What can be said in one file."""
+    """The symbols that are visible in one file."""
 
     path: str
     symbols: dict[str, Symbol] = field(default_factory=dict)
     used: list[FileSymbols] = field(default_factory=list)
     aliases: dict[str, FileSymbols] = field(default_factory=dict)
     incomplete: bool = False
-    """Whether a name may be missing because something could not be read."""
+    """Whether a name may be missing because of a syntax error or an unresolved `use`."""
 
     @property
     def folder(self) -> str:
         return self.path.rpartition("/")[0]
 
     def find(self, name: str) -> Symbol | None:
-        """Find a name of this file, one that a library brings, or `library.name`."""
+        """Find a name of this file, a name imported from a library, or `library.name`."""
         if name in self.symbols:
             return self.symbols[name]
         alias, dot, inner = name.partition(".")
@@ -139,7 +141,7 @@ class FileSymbols:
         return next((file.symbols[name] for file in self.used if name in file.symbols), None)
 
     def visible(self) -> list[Symbol]:
-        """Return every symbol that can be said without an alias, own ones first."""
+        """Return the symbols that are visible without an alias, the file's own first."""
         found = dict(self.symbols)
         for file in self.used:
             found = {**file.symbols, **found}
@@ -148,11 +150,11 @@ class FileSymbols:
 
     @cached_property
     def clusters(self) -> list[Symbol]:
-        """The clusters that can be named without an alias."""
+        """The clusters that are visible without an alias."""
         return [symbol for symbol in self.visible() if symbol.kind == "cluster"]
 
     def of_kind(self, kind: str) -> list[str]:
-        """Return the names of all things of one kind, those of named libraries with their dot."""
+        """Return the names of all symbols of one kind, qualified with an alias where needed."""
         found = [symbol.name for symbol in self.visible() if symbol.kind == kind]
         for alias, library in self.aliases.items():
             inner = (symbol for symbol in library.symbols.values() if symbol.kind == kind)

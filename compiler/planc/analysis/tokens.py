@@ -1,4 +1,4 @@
-"""A client's token: which call brings it, and the header that it is sent in."""
+"""Resolver for a client's `auth call`, which obtains a token, and for the token's header."""
 
 from __future__ import annotations
 
@@ -24,16 +24,17 @@ def client_token(body: Body, calls: Calls, scope: Scope, over: str) -> m.ClientC
         calls.problems.report(
             "no-token",
             node.span,
-            f"a token is obtained and sent over http, not over {over if over != 'http' else asked}",
-            help="a client over Python can log in by itself, in its own class",
+            "tokens are obtained and sent only over http, not over "
+            f"{over if over != 'http' else asked}",
+            help="a client over Python can log in from its own class",
         )
         return None
     if made is not None and calls.returns_nothing(made):
         calls.problems.report(
             "no-token",
             node.call.span,
-            f"`{made.client.name}.{made.operation}` returns nothing that could be a token",
-            help="say what it takes from the answer: `returns json.token`",
+            f"`{made.client.name}.{made.operation}` returns no value to use as a token",
+            help="add a `returns` clause to the operation, such as `returns json.token`",
         )
     return made
 
@@ -44,7 +45,7 @@ def with_token(scope: Scope) -> Scope:
 
 
 def headers_with(token: m.ClientCall | None, headers: Headers) -> Headers:
-    """Add the usual header of a token, where the client has none in which it is sent."""
+    """Add a bearer authorization header, unless another header already sends the token."""
     if token is None or any(_names_token(value) for _, value in headers):
         return headers
     span = token.span

@@ -1,4 +1,4 @@
-"""Resolve faults: those of the language, and the declared ones made of them."""
+"""Resolver for injections of built-in faults and invocations of declared faults."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from planc.vocabulary import FAULTS, FaultWord
 from planc_vocabulary.faults import SENT
 
 FOR_GOOD = "good"
-"""After `for`, unless the plan has a duration of that name: longer than the block."""
+"""`for good` makes a fault outlast its block, unless the plan has a duration named `good`."""
 _WORDS_OF_SIGNALS = {
     "KILL": "crash", "TERM": "stop", "INT": "stop", "QUIT": "stop", "STOP": "pause",
     "TSTP": "pause", "CONT": "resume",
 }  # fmt: skip
-"""Signals that have a word of their own in the language."""
+"""The signals for which the language has a dedicated fault."""
 
 
 class Troubles:
@@ -29,7 +29,7 @@ class Troubles:
         self.problems = of.problems
 
     def trouble(self, node: n.Fault, scope: Scope) -> m.Trouble:
-        """Resolve a fault of the list."""
+        """Resolve the injection of a built-in fault."""
         word = FAULTS[node.kind]
         scope = scope.with_sides() if has_sides(node) else scope
         resolve = self.end if word.category == "link" and node.kind != "bridge" else self.nodes
@@ -43,7 +43,7 @@ class Troubles:
             targets=targets,
             links=self.links(node.links, scope) if node.links else None,
             amount=self.amount(node, word, scope),
-            pattern=self.of.text(pattern, scope, "the files") if pattern else None,
+            pattern=self.of.text(pattern, scope, "the file pattern") if pattern else None,
             duration=self.duration(node, word, scope),
             every=self.every(node, targets, scope),
             ability=None if word.ability == "hooks" else word.ability,
@@ -58,13 +58,14 @@ class Troubles:
         return self.of.functions.nodes(node, scope)
 
     def end(self, node: n.Expr, scope: Scope) -> m.Expression:
-        """Resolve an end of links: nodes, or a mock, which is on the network as well."""
+        """Resolve a link endpoint, which is a set of nodes or a mock."""
         symbol = scope.file.find(node.id) if isinstance(node, n.Name) else None
         if symbol is not None and symbol.kind == "mock" and scope.find(symbol.name) is None:
             return self.of.names.reference(symbol, node.span)
         return self.nodes(node, scope)
 
-    # --- how much, how long ---------------------------------------------------------------------
+    # --- amounts and durations
+    # ----------------------------------------------------------------------
 
     def amount(self, node: n.Fault, word: FaultWord, scope: Scope) -> m.Expression | None:
         if node.amount is None or word.amount is None:
@@ -73,25 +74,28 @@ class Troubles:
             return self.signal(node.amount)
         what = f"the amount of `{word.form}`"
         if isinstance(node.amount, n.Spread) and not word.spread:
-            message = f"`{word.form}` takes no `+/-`"
+            message = f"`{word.form}` does not accept `+/-`"
             self.problems.report("needless-spread", node.amount.span, message)
         if word.negative:
             least = -1.0 if word.amount == "percent" else None
             return self.of.amount(node.amount, scope, word.amount, what, least=least)
         found = self.of.amount(node.amount, scope, word.amount, what, positive=True)
         if numbers.number_of(found) == 0 and word.amount == "percent":
-            self.problems.report("fault-of-nothing", node.amount.span, f"{what} is nothing at all")
+            self.problems.report(
+                "fault-of-nothing", node.amount.span, f"{what} is zero, so the fault has no effect"
+            )
         return found
 
     def signal(self, node: n.Expr) -> m.Expression:
-        """Resolve the name of a signal, which may be written SIGHUP as well."""
+        """Resolve a signal name such as HUP or SIGHUP."""
         written = "".join(map(str, node.parts)) if isinstance(node, n.Text) else ""
         name = written.upper().removeprefix("SIG")
         if name in _WORDS_OF_SIGNALS:
             self.problems.report(
                 "unknown-choice",
                 node.span,
-                f"`send` is for signals on which a node goes on; {name} does not leave it alone",
+                f"`send` is for signals that leave a node running normally, and {name} has its "
+                "own fault",
                 help=f"write `{_WORDS_OF_SIGNALS[name]} T`",
             )
         elif name not in SENT:
@@ -107,17 +111,21 @@ class Troubles:
             self.problems.report(
                 "cannot-last",
                 node.duration.span,
-                f"`{word.form}` is done at once: there is nothing that could last",
-                help="leave out `for`",
+                f"`{word.form}` is instantaneous and cannot have a duration",
+                help="remove `for`",
             )
         if self.is_for_good(node.duration, scope):
             if node.kind == "restart":
-                message = "a restart is over when the node runs again"
+                message = (
+                    "a restart ends when the node is running again, so it cannot last `for good`"
+                )
                 self.problems.report(
                     "cannot-last", node.duration.span, message, help="write `stop T for good`"
                 )
             return m.Apply(span=node.duration.span, type="duration", function="for_good")
-        return self.of.amount(node.duration, scope, "duration", "how long it lasts", positive=True)
+        return self.of.amount(
+            node.duration, scope, "duration", "the duration of a fault", positive=True
+        )
 
     def is_for_good(self, node: n.Expr, scope: Scope) -> bool:
         if not isinstance(node, n.Name) or node.id != FOR_GOOD:
@@ -138,21 +146,22 @@ class Troubles:
             self.problems.report(
                 "every-without-each",
                 node.every.span,
-                "`every` says how far apart the nodes follow each other",
+                "`every` is the interval between nodes, so it needs `each of`",
                 help=f"write `{node.kind} each of CLUSTER every 2s`",
             )
         return self.of.amount(node.every, scope, "duration", "`every`", positive=True)
 
-    # --- which nodes ----------------------------------------------------------------------------
+    # --- targets
+    # ------------------------------------------------------------------------------------
 
     def check_sides(self, node: n.Fault, targets: tuple[m.Expression, ...]) -> None:
-        """A node is on one side of a partition, and `others` need somebody to be other than."""
+        """Check that `others` is one of several sides, and that no node is on two sides."""
         others = [target for target in targets if _is_others(target)]
         if others and (len(others) > 1 or len(targets) == 1):
             self.problems.report(
                 "others-alone",
                 others[-1].span,
-                "`others` are the nodes that no other side of the statement names: one side only",
+                "`others` must be exactly one of several sides",
             )
         if not node.kind.startswith("partition"):
             return
@@ -160,9 +169,9 @@ class Troubles:
             self.problems.report(
                 "one-sided-partition",
                 node.span,
-                "a partition of one side cuts nothing",
-                help="write `partition A | others`, or `partition A | B`; "
-                "`isolate A` cuts nodes off from clients, too",
+                "a partition needs at least two sides",
+                help="write `partition A | others`, or `partition A | B`; `isolate A` also "
+                "disconnects nodes from clients",
             )
         seen: dict[tuple[str, str], m.NodeReference] = {}
         for target in targets:
@@ -180,7 +189,9 @@ class Troubles:
     def check_hooks(
         self, node: n.Fault, word: FaultWord, targets: tuple[m.Expression, ...]
     ) -> None:
-        """A byzantine fault is the service's own doing: it must offer it."""
+        """Check that the service has a hook for a byzantine fault, which it must implement
+        itself.
+        """
         if word.ability != "hooks":
             return
         for target in targets:
@@ -190,15 +201,15 @@ class Troubles:
                 self.problems.report(
                     "no-such-hook",
                     target.span,
-                    f"the service `{services[0].name}` has no hook `{word.kind}`: "
-                    f"it cannot do `{word.form}`",
-                    help=f"declare in the service what it does: hook {word.kind} ...",
+                    f"the service `{services[0].name}` has no hook `{word.kind}`, which "
+                    f"`{word.form}` needs",
+                    help=f"declare it in the service: hook {word.kind} ...",
                 )
 
     # --- declared faults ------------------------------------------------------------------------
 
     def use(self, node: n.FaultCall, scope: Scope, place: Place) -> m.FaultUse | None:
-        """Resolve the use of a declared fault."""
+        """Resolve the invocation of a declared fault."""
         symbol = self.of.names.symbol(node.name, scope, "fault")
         if symbol is not None and len(node.arguments) > 1 and _may_have_sides(symbol.node):
             scope = scope.with_sides()
@@ -226,21 +237,23 @@ class Troubles:
             self.problems.report(
                 "declared-fault-for",
                 node.duration.span,
-                f"`{symbol.name}` says itself how long it lasts",
+                f"`{symbol.name}` is a declared fault, which sets its own duration",
                 help=self.without_for(made, place),
             )
         return made
 
     def without_for(self, use: m.FaultUse, place: Place) -> str:
-        """Say what to do instead of a `for` behind a declared fault."""
+        """Return the fix for a `for` after a declared fault."""
         if not self.repeats(use):
-            return "leave `for` out here; put it behind the statements in the fault"
+            return "remove `for` here, and add it to the statements in the fault"
         if place.ends:
-            return "leave `for` out: it goes on until the run or the `over` around it ends"
-        return "leave `for` out, and put it inside `over D { }`: it goes on until that ends"
+            return "remove `for`: the fault repeats until the enclosing `run` or `over` ends"
+        return (
+            "remove `for`, and put the fault inside `over D { }`: it repeats until that block ends"
+        )
 
     def repeats(self, use: m.FaultUse) -> bool:
-        """Say whether a declared fault goes on until the block around it ends."""
+        """Return whether a declared fault repeats until the enclosing block ends."""
         declared = [self.of.names.model(use.key), *needed([use.key], self.of.names.registry)]
         items = (item for each in declared for item in m.walk(each))
         return any(isinstance(item, m.RepeatEvery) for item in items)
@@ -259,7 +272,7 @@ class Troubles:
     def check_arguments(
         self, node: n.FaultCall, arguments: tuple[m.Expression, ...], model: m.Fault
     ) -> None:
-        """What a fault is given must be what its statements make of it."""
+        """Check the arguments of a declared fault against its inferred parameter types."""
         wanted = parameter_types(model)
         for name, written, given in zip(model.parameters, node.arguments, arguments, strict=False):
             want = wanted.get(name, "any")

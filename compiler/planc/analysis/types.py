@@ -1,7 +1,7 @@
-"""Types of expressions: which fit where, and what people mean when one does not.
+"""Type compatibility rules, and suggestions for numbers that lack a unit.
 
-Beside the types of the vocabulary there are those of declared things: a cluster is a set of nodes,
-a mock or a client is only itself. `any` comes from outside and fits everywhere.
+Declarations have types in addition to those of the vocabulary. A cluster is also a set of nodes; a
+mock or a client is compatible only with its own type. `any` is compatible with every type.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ COMPUTABLE = QUANTITIES | {"number"}
 _ARTICLES = {
     "any": "a value",
     "nodes": "nodes",
-    "text": "a text",
+    "text": "a string",
     "bool": "a condition",
     "none": "none",
     "nothing": "nothing",
@@ -46,19 +46,19 @@ _PROPOSED = {"duration": "s", "size": "B", "rate": "/s", "bandwidth": "Mbit/s", 
 
 
 def fits(got: str, want: str) -> bool:
-    """Say whether a value of type `got` can stand where `want` is needed."""
+    """Return whether a value of type `got` is valid where `want` is required."""
     return got == want or "any" in (got, want) or got in _FITS.get(want, ())
 
 
 def named(type_name: str) -> str:
-    """Return the type with its article: "a duration", "nodes"."""
+    """Return the name of a type for messages: "a duration", "nodes"."""
     return _ARTICLES.get(type_name, f"a {type_name}")
 
 
 def with_unit(node: n.Expr, want: str, *, small: bool = False) -> str | None:
-    """Propose a bare number with the unit it probably lacks: `50` -> `50ms` where times are small.
+    """Suggest a unit for a bare number, such as `50ms` for `50` if `small` is set.
 
-    None when `node` is not a bare number or no unit is missing.
+    Return None if `node` is not a bare number or the type has no unit.
     """
     if not isinstance(node, n.Number) or want not in _PROPOSED:
         return None
@@ -69,5 +69,5 @@ def with_unit(node: n.Expr, want: str, *, small: bool = False) -> str | None:
 
 
 def replace(span: Span, text: str | None) -> tuple[Edit, ...]:
-    """Make the fix that a proposal allows."""
+    """Return the edit that applies a suggestion, if there is one."""
     return (Edit(span, text),) if text else ()

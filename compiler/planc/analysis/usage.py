@@ -1,4 +1,4 @@
-"""What is made use of by what: clusters to start, mocks to serve, declarations to write out."""
+"""Dependency analysis: the clusters, mocks and declarations that a scenario needs."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def _names(kind: type[n.Node]) -> tuple[str, ...]:
 
 
 def parts(node: Any) -> Iterator[n.Node]:
-    """Yield every node below `node`, itself included."""
+    """Yield `node` and all of its descendants."""
     waiting = [node]
     while waiting:
         current = waiting.pop()
@@ -32,9 +32,10 @@ def parts(node: Any) -> Iterator[n.Node]:
 
 
 def mentioned(node: n.Node, file: FileSymbols) -> list[str]:
-    """Return the keys of the clusters that a scenario or fault speaks of by any name.
+    """Return the keys of the clusters that a scenario or fault mentions.
 
-    By their own, or by that of a workload or machine on them: whose nodes may be called `n1`.
+    A workload or state machine counts as a mention of its cluster. The nodes of these clusters can
+    be referred to by bare names such as `n1`.
     """
     found: dict[str, None] = {}
     for name in _said(node, file):
@@ -56,7 +57,7 @@ def has_sides(fault: n.Fault) -> bool:
 
 
 def _said(node: n.Node, file: FileSymbols) -> Iterator[str]:
-    """Yield the names below a node, `others` among them where it is not the word."""
+    """Yield the names used in a subtree, including `others` where it is not the keyword."""
     words: set[int] = set()
     declared = file.find(OTHERS) is not None
     for part in parts(node):
@@ -89,7 +90,7 @@ def bare_nodes(
 
 
 def needed(keys: Iterable[str], registry: Mapping[str, Symbol]) -> list[m.Declaration]:
-    """Return every declaration that `keys` lead to, each after those that it needs itself."""
+    """Return the transitive dependencies of `keys`, including those keys, in dependency order."""
     done: dict[str, m.Declaration] = {}
     seen: set[str] = set()
     waiting = list(keys)[::-1]

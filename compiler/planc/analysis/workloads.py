@@ -1,4 +1,4 @@
-"""Resolve `workload`: what load is put on which cluster."""
+"""Resolver for `workload` declarations: rate, mix, keys, values and target nodes."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from planc_vocabulary.meanings import GENERATED_ROLES
 
 
 def workload(of: Expressions, symbol: Symbol) -> m.Workload | None:
-    """Resolve a workload; None when it is not known on what or by which client."""
+    """Resolve a workload. Return None if its cluster or its client is unknown."""
     assert isinstance(symbol.node, n.Workload)
     return _Workload(of, symbol, symbol.node).model()
 
@@ -41,8 +41,9 @@ class _Workload:
             self.problems.report(
                 "think-in-open-loop",
                 think.span,
-                "with a rate, requests are sent when they are due: nobody thinks in between",
-                help="leave out either `rate` or `think`",
+                "`think` does not apply to a workload with a `rate`, which sends requests on a "
+                "schedule",
+                help="remove either `rate` or `think`",
             )
         if client and cluster:
             self.check_meeting(client, cluster)
@@ -73,7 +74,7 @@ class _Workload:
         )
 
     def nodes(self, cluster: m.Reference) -> m.Expression | None:
-        """Resolve which nodes are asked; those of the cluster are known by their names."""
+        """Resolve the target nodes. The cluster's nodes can be referred to by bare names."""
         node = self.body.setting("nodes")
         model = self.of.names.model(cluster.key)
         if node is None or not isinstance(model, m.Cluster):
@@ -88,7 +89,7 @@ class _Workload:
             self.body.missing(
                 "workload-without-client",
                 self.node.name.span,
-                f"{self.body.what} does not say which client it uses",
+                f"{self.body.what} does not name a client",
                 "add `client NAME`",
             )
         if isinstance(node, n.Name | n.Attribute):
@@ -113,19 +114,19 @@ class _Workload:
             check_load(self.problems, done, *lines)
 
     def check_takers(self, operations: list[m.Operation], values: m.Values) -> None:
-        """A load that sends none of its generated values would pass without having tried one."""
+        """Report generated values that no operation sends, since the test would pass vacuously."""
         roles = {role for each in operations for role in read_meaning(each.means).roles}
         if operations and roles.isdisjoint(GENERATED_ROLES):
             self.problems.report(
                 "unused-values",
                 values.span,
-                "no operation of this load takes a generated value",
-                help="say which parameter it is: `value NAME`",
+                "no operation of this workload takes a generated value",
+                help="mark the parameter with `value NAME`",
                 severity=Severity.ERROR,
             )
 
     def check_meeting(self, reference: m.Reference, cluster: m.Reference) -> None:
-        """The client's port must be one of the cluster's services."""
+        """Check that the cluster's services have the port and the role that the client needs."""
         client = self.of.names.model(reference.key)
         services = self.of.names.services(cluster)
         if not isinstance(client, m.Client) or not services:
@@ -135,7 +136,8 @@ class _Workload:
             self.problems.report(
                 "no-such-role",
                 reference.span,
-                f"`{client.name}` goes to the leader, but no service of `{cluster.name}` has one",
+                f"`{client.name}` routes to the leader, but no service of `{cluster.name}` has "
+                "that role",
                 help='declare it in the service: role leader when status.role == "leader"',
             )
         self.check_port(client, services, reference, cluster)
@@ -153,7 +155,7 @@ class _Workload:
                 self.problems.report(
                     "client-port",
                     reference.span,
-                    f"`{client.name}` does not say to which port of `{several.name}` it talks",
+                    f"`{client.name}` does not specify which port of `{several.name}` it uses",
                     help=f"write `client {client.name} over {client.over} on port NAME`",
                 )
         Calls(self.of).check_client_port(client, services, reference.span)
@@ -178,7 +180,7 @@ class _Workload:
                 line.start, scope, "rate", "the rate", positive=line.end is None, least=0
             ),
             end=of.amount(line.end, scope, "rate", "the rate", positive=True) if line.end else None,
-            over=of.amount(line.over, scope, "duration", "the ramp", positive=True)
+            over=of.amount(line.over, scope, "duration", "the duration of the ramp", positive=True)
             if line.over
             else None,
         )
@@ -187,7 +189,7 @@ class _Workload:
         line = self.body.only(n.Mix)
         if line is None:
             return self.usual_mix(client)
-        self.body.unique([name for name, _ in line.parts], "the mix names")
+        self.body.unique([name for name, _ in line.parts], "the mix lists")
         model = self.of.names.model(client.key) if client else None
         found: list[tuple[str, float]] = []
         for name, share in line.parts:
@@ -200,7 +202,7 @@ class _Workload:
         return tuple(found)
 
     def usual_mix(self, client: m.Reference | None) -> tuple[tuple[str, float], ...]:
-        """Leave out queries such as `create()`, which are for the scenario to call."""
+        """Return the default mix. For SQL it excludes setup queries such as `create()`."""
         model = self.of.names.model(client.key) if client else None
         if not isinstance(model, m.Client) or model.over != "sql":
             return ()
@@ -213,14 +215,15 @@ class _Workload:
             self.problems.report(
                 "mix-not-whole",
                 line.span,
-                f"the shares of a mix are 100% together, these are {total * 100:g}%",
-                help=f"take {(total - 1) * 100:g}% away somewhere"
+                f"the shares of a mix must add up to 100%, but these add up to {total * 100:g}%",
+                help=f"reduce the shares by {(total - 1) * 100:g}%"
                 if total > 1
-                else f"{(1 - total) * 100:g}% are left for one more operation, or for one of these",
+                else f"assign the remaining {(1 - total) * 100:g}% to these operations or to "
+                "another one",
             )
 
     def steps(self, client: m.Reference | None) -> m.TransactionSteps | None:
-        """What transactions are made of, in the words of the judges."""
+        """Resolve the length and step mix of transactions, using the checkers' verbs."""
         line = self.body.only(n.TransactionSteps)
         if line is None:
             return None
@@ -236,7 +239,7 @@ class _Workload:
                 self.problems.report(
                     "strange-step",
                     name.span,
-                    f"`{name.id}` is no step that checkers of transactions understand",
+                    f"`{name.id}` is not a step that the transaction checkers understand",
                     help=f"a step is one of {', '.join(STEPS)}",
                 )
             elif value is not None:
@@ -257,7 +260,7 @@ class _Workload:
                 self.problems.report(
                     "needless-parameter",
                     line.parameter.span,
-                    f"`{line.distribution}` takes no number: only zipf has an exponent",
+                    f"`{line.distribution}` takes no parameter; only zipf has an exponent",
                 )
         count = self.of.amount(line.count, self.scope, "number", "the number of keys", least=1)
         return m.Keys(
@@ -281,6 +284,6 @@ class _Workload:
         low, high = (size.low, size.high) if isinstance(size, m.Interval) else (size, None)
         if numbers.number_of(low) is None and size.type != "any":
             self.problems.report(
-                "not-constant", line.size.span, "the size of a value must be known beforehand"
+                "not-constant", line.size.span, "the size of a value must be known at compile time"
             )
         return m.Values(span=line.span, form="size", low=low, high=high)

@@ -1,7 +1,8 @@
-"""From a resolved plan to the text of a pytest module.
+"""Code generator, which turns the model of a plan into a pytest module.
 
-    model -> lowered to calls of planc_runtime.api -> laid out on lines -> printed by a template
+    model -> calls of planc_runtime.api -> lines -> template
 
-Everything is decided in Python; the template only puts blocks under each other. Nothing of a plan
-is ever Python source: names come from tables, all else is a literal. `module.emit` is the way in.
+The template only concatenates blocks; all decisions are made in Python. No text of a plan ever
+becomes Python source: names come from tables, and everything else is a literal. The entry point is
+`module.emit`.
 """

@@ -1,4 +1,4 @@
-"""Statements as actions: in timelines, faults and choices a statement is a value that waits."""
+"""Lowering of statements to actions, the deferred values used in timelines, faults and choices."""
 
 from __future__ import annotations
 
@@ -27,14 +27,14 @@ from planc.vocabulary import FAULTS
 
 
 class Actions:
-    """Lower actions; a nested one gets a comment where its plan line differs from its parent's."""
+    """Lowers actions. A nested action gets a source mark if its line differs from its parent's."""
 
     def __init__(self, of: Expressions, places: Places) -> None:
         self.of = of
         self.places = places
 
     def arguments(self, body: Iterable[m.Statement], line: m.Item) -> list[Argument]:
-        """Lower the statements of a block that belongs to `line`."""
+        """Lower the statements of a block whose parent statement is `line`."""
         return [self.argument(each, line) for each in body]
 
     def argument(self, node: m.Statement, parent: m.Item) -> Argument:
@@ -42,7 +42,6 @@ class Actions:
         return Argument(self.lower(node), comment=None if same else self.places.comment(node))
 
     def lower(self, node: m.Statement) -> Code:
-        """Lower one action."""
         match node:
             case m.Trouble():
                 return self.inject(node)
@@ -71,7 +70,7 @@ class Actions:
         return self.step(node)
 
     def step(self, node: m.Statement) -> Code:
-        """Lower what is a step of a scenario elsewhere."""
+        """Lower a statement that can also be a step of a scenario."""
         of = self.of
         match node:
             case m.Wait(duration=duration):
@@ -87,10 +86,10 @@ class Actions:
             case m.Stays(condition=condition, duration=duration):
                 limit = keyword("seconds", of.number(duration))
                 return planc("do_stays", of.lower(condition), limit)
-        raise TypeError(f"{node.kind} is no action")
+        raise TypeError(f"{node.kind} is not an action")
 
     def given(self, use: m.FaultUse) -> list[Code]:
-        """Lower the arguments of a declared fault, where a bare value becomes a named one."""
+        """Lower the arguments of a declared fault. A literal is wrapped in a named expression."""
         return [
             self.of.lower(value)
             if is_expression(value)
@@ -125,7 +124,9 @@ class Actions:
         )
 
     def after_ready(self, node: m.AfterReady | None) -> list[Argument]:
-        """Give the argument of a service or a cluster: steps, as a function of its first node."""
+        """Return the `after_ready` argument of a service or cluster: a function of its first
+        node.
+        """
         if node is None:
             return []
         local = (
@@ -138,7 +139,8 @@ class Actions:
         ]
         return [keyword("after_ready", Lambda(name, planc("sequence", *steps)))]
 
-    # --- troubles -------------------------------------------------------------------------------
+    # --- faults
+    # -------------------------------------------------------------------------------------
 
     def inject(self, node: m.Trouble) -> Call:
         arguments = self.trouble(node)
@@ -179,7 +181,7 @@ class Actions:
 
 
 def expectation_arguments(of: Expressions, node: m.Expectation) -> list[Argument]:
-    """Give the expectation, and the window of a plain condition or a history."""
+    """Return the expectation and, for a condition or a history, its window."""
     found = [Argument(expectation(of, node))]
     if isinstance(node, m.ExpectCondition | m.ExpectHistory) and node.window is not None:
         found.append(keyword("window", of.window(node.window)))
@@ -187,7 +189,6 @@ def expectation_arguments(of: Expressions, node: m.Expectation) -> list[Argument
 
 
 def expectation(of: Expressions, node: m.Expectation) -> Code:
-    """Lower what is expected."""
     match node:
         case m.ExpectCondition(condition=condition):
             return observed(of, condition)
@@ -246,7 +247,7 @@ def measured(of: Expressions, node: m.ExpectMeasure) -> Code:
 
 
 def _in_bytes(bandwidth: Code) -> Code:
-    """Turn bits per second, which the language counts in, into the bytes that are measured."""
+    """Convert the language's bits per second to the bytes per second that are measured."""
     if isinstance(bandwidth, Constant) and isinstance(bandwidth.value, int | float):
         found = bandwidth.value / 8
         return Constant(int(found) if found == int(found) else found)

@@ -1,8 +1,8 @@
-"""What a generated module may hold, as data, and the check that it holds nothing else.
+"""Allowlist of the syntax that a generated module may contain, and its check.
 
-A plan is text of a stranger. Names come from tables and everything else from the literal printer,
-so that nothing of it can become code; this list is the second wall behind that first one, and every
-module is held against it before anybody sees it.
+A plan is untrusted input. The first defence is that names come from tables and everything else from
+the literal printer, so no text of a plan can become code. This allowlist is the second defence:
+every module is checked against it before it is written.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ NODES = frozenset(
         ast.GtE, ast.Add, ast.Sub, ast.Mult, ast.Div,
     }
 )  # fmt: skip
-"""The kinds of syntax nodes."""
+"""The allowed types of syntax nodes."""
 
 PLANC = frozenset(
     {
@@ -53,7 +53,7 @@ PLANC = frozenset(
         "for_values", "library", "inject",
     }
 )  # fmt: skip
-"""What may be called of `planc_runtime.api`."""
+"""The allowed functions of `planc_runtime.api`."""
 
 SCENARIO = frozenset(
     {
@@ -65,16 +65,16 @@ SCENARIO = frozenset(
 TIMELINE = frozenset({"at", "do", "always", "never"})
 CALLABLES = {"planc": PLANC, "s": SCENARIO, "run": TIMELINE}
 METHODS = frozenset({"is_", "is_not"})
-"""Of what `planc.history()` gives."""
+"""The allowed methods of the result of `planc.history()`."""
 ANNOTATIONS = frozenset({"Expr", "Action", "Scenario"})
 
 
 class Forbidden(Exception):
-    """A module holds what no plan may bring about: a defect of the emitter."""
+    """A module contains syntax outside the allowlist, which is a bug in the emitter."""
 
 
 def require_allowed(text: str) -> None:
-    """Raise Forbidden unless the module consists of nothing but what is listed here."""
+    """Raise an error if the module contains anything that is not on the allowlist."""
     nodes = list(ast.walk(ast.parse(text)))
     annotations = set(map(id, _annotations(nodes)))
     called = {id(node.func) for node in nodes if isinstance(node, ast.Call)}
@@ -98,7 +98,7 @@ def require_allowed(text: str) -> None:
             case ast.Name(id=name, ctx=ast.Load()):
                 _require(name in known, node, f"the name {name}")
             case ast.keyword(arg=None):
-                _require(False, node, "keywords out of a dict")
+                _require(False, node, "unpacked keyword arguments")
             case ast.Expr(value=value):
                 _require(_is_statement(value), node, "a bare value")
 
@@ -117,11 +117,11 @@ def _require_call(node: ast.Call, known: set[str]) -> None:
         case ast.Name(id=name):
             _require(name in known, node, f"a call of {name}")
         case _:
-            _require(False, node, "a call of something computed")
+            _require(False, node, "a call of a computed value")
 
 
 def _is_statement(value: ast.expr) -> bool:
-    """Say whether a bare value is a call, an awaited call, or the docstring."""
+    """Return whether an expression statement is a call, an awaited call or the docstring."""
     call = value.value if isinstance(value, ast.Await) else value
     return isinstance(call, ast.Call) or (
         isinstance(value, ast.Constant) and isinstance(value.value, str)
@@ -150,7 +150,7 @@ def _loaded(nodes: list[ast.AST]) -> set[str]:
 
 
 def _bound(nodes: list[ast.AST]) -> set[str]:
-    """Return every name that the module binds itself: builtins are not among them."""
+    """Return every name that the module binds. Builtins are not included."""
     found = {"planc"}
     for node in nodes:
         match node:

@@ -1,4 +1,4 @@
-"""Requests, commands and probes as calls of `planc_runtime.api`."""
+"""Lowering of requests, commands and probes to calls of `planc_runtime.api`."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ _ENDINGS = {"ok": "succeeds", "has": "answers", "fails": "fails", "late": "times
 
 
 def request(of: Expressions, node: m.Probe | m.Action) -> Code:
-    """Lower what a service or an operation asks of one node."""
+    """Lower a request that a service or an operation sends to one node."""
     match node:
         case m.HttpCall():
             return planc("http", *http_arguments(of, node))
@@ -37,7 +37,7 @@ def python(of: Expressions, node: m.PythonCall) -> Call:
 
 
 def http_arguments(of: Expressions, node: m.HttpCall) -> list[Argument]:
-    """Give the arguments that planc.http, s.http and planc.do_http share."""
+    """Return the arguments that planc.http, s.http and planc.do_http share."""
     arguments = [Argument(of.lower(node.method)), Argument(of.lower(node.url))]
     if node.port is not None:
         arguments.append(keyword("port", Constant(node.port)))
@@ -49,7 +49,7 @@ def http_arguments(of: Expressions, node: m.HttpCall) -> list[Argument]:
 
 
 def headers(of: Expressions, pairs: tuple[tuple[m.Expression, m.Expression], ...]) -> Code:
-    """Lower headers, whose names are texts as they stand."""
+    """Lower headers, whose names are string literals."""
     return Dict(tuple(entry(header_name(name), of.lower(value)) for name, value in pairs))
 
 
@@ -58,7 +58,7 @@ def header_name(name: m.Expression) -> str:
 
 
 def step(of: Expressions, node: m.Call) -> tuple[str, list[Argument]]:
-    """Give the method of a scenario that makes a call, and its arguments."""
+    """Return the name and the arguments of the scenario method that makes a call."""
     match node:
         case m.ClientCall():
             arguments = [of.lower(node.client), Constant(node.operation)]
@@ -74,7 +74,7 @@ def step(of: Expressions, node: m.Call) -> tuple[str, list[Argument]]:
 
 
 def condition(of: Expressions, node: m.Condition) -> Code:
-    """Lower what is waited for or expected: a condition, or the end of a call."""
+    """Lower an awaited or expected condition, which is an expression or a call outcome."""
     if not isinstance(node, m.Ending):
         return of.lower(node)
     if isinstance(node.call, m.PythonCall):

@@ -1,9 +1,8 @@
-"""Python expressions as a small tree, before they are laid out on lines.
+"""Minimal tree of Python expressions, which is the input of the line layout.
 
-Only the shapes that a generated module may hold exist here: there is no node for an arbitrary
-piece of source text, so that what is printed was decided by the emitter and not by a plan. Every
-node knows how it reads on one line, `flat`, from the moment it is made: it is asked for by all that
-hold it.
+The tree has only the node types that a generated module may contain. No node holds arbitrary source
+text, so the emitter, and never a plan, determines what is printed. Each node computes its
+single-line form, `flat`, on construction, because all of its ancestors need it.
 """
 
 from __future__ import annotations
@@ -22,9 +21,9 @@ class Code:
 
     def __init__(self, flat: str, must_break: bool = False) -> None:
         self.flat = flat
-        """How it reads on one line."""
+        """The single-line form."""
         self.must_break = must_break
-        """Whether a comment inside forbids one line."""
+        """Whether a nested comment prevents the single-line form."""
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}({self.flat!r})"
@@ -48,7 +47,7 @@ class Variable(Code):
 
 
 class Argument:
-    """An element of a call, list or dict: its value, the key or keyword, and its plan line."""
+    """An element of a call, list or dict, with its key or keyword and its source mark."""
 
     __slots__ = ("before", "comment", "flat", "must_break", "value")
 
@@ -61,7 +60,7 @@ class Argument:
 
 
 class Bracketed(Code):
-    """Anything that the formatter may put one element a line: calls, lists, tuples and dicts."""
+    """A call, list, tuple or dict, which can be laid out with one element per line."""
 
     __slots__ = ("arguments", "closing", "opening")
 
@@ -157,7 +156,7 @@ class Operation(Code):
         return not isinstance(self.left, Operation) and not isinstance(self.right, Operation)
 
     def _operand(self, operand: Code, right: bool) -> str:
-        """Print an operand, in parentheses where Python would read the bare one differently."""
+        """Print an operand, with parentheses if precedence requires them."""
         if isinstance(operand, Operation):
             loose = operand.binding <= self.binding if right else operand.binding < self.binding
             if loose or operand.binding == _COMPARISON:

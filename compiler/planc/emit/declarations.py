@@ -1,4 +1,4 @@
-"""Declarations of the model as assignments of a generated module."""
+"""Lowering of declarations to the assignments of a generated module."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ class Declarations:
         self.actions = Actions(of, places)
 
     def lower(self, node: Assigned) -> Call:
-        """Lower any declaration but a fault, which is a function."""
+        """Lower any declaration other than a fault, which becomes a function."""
         match node:
             case m.Let(name=name, value=value):
                 return planc("let", Constant(name), self.of.lower(value))
@@ -107,10 +107,11 @@ class Declarations:
             "plant", Constant(node.sentence), *arguments, *self.pairs("params", node.params)
         )
 
-    # --- clusters, clients, load ----------------------------------------------------------------
+    # --- clusters, clients, workloads
+    # ---------------------------------------------------------------
 
     def cluster(self, node: m.Cluster) -> list[Argument]:
-        """Give the arguments that planc.cluster and s.cluster share."""
+        """Return the arguments that planc.cluster and s.cluster share."""
         found = [Argument(Constant(node.name))]
         found += [Argument(self.nodes(member)) for member in node.members]
         found += self.pairs("set", node.settings)
@@ -169,7 +170,7 @@ class Declarations:
         )
 
     def is_telling(self, node: m.Operation) -> bool:
-        """Say whether the names of an operation are not enough to know what it means."""
+        """Return whether an operation's semantics differ from what its names imply."""
         return node.means not in ("", str(by_names(node.name, node.parameters)))
 
     def workload(self, node: m.Workload) -> list[Argument]:
@@ -209,7 +210,8 @@ class Declarations:
         high = [self.of.number(values.high)] if values.high is not None else []
         return planc("sized", self.of.number(values.low), *high)
 
-    # --- mocks, machines, schedules -------------------------------------------------------------
+    # --- mocks, state machines, schedules
+    # -----------------------------------------------------------
 
     def mock(self, node: m.Mock) -> list[Argument]:
         routes = [
@@ -262,7 +264,8 @@ class Declarations:
         found = [keyword("given", given)] if node.given else []
         return planc("interleaving", Constant(node.title), *turns, *found)
 
-    # --- shapes ---------------------------------------------------------------------------------
+    # --- argument helpers
+    # ---------------------------------------------------------------------------
 
     def numbers(self, **values: m.Expression | None) -> list[Argument]:
         return [keyword(name, self.of.number(value)) for name, value in values.items() if value]

@@ -1,4 +1,4 @@
-"""Expressions of the model as calls of `planc_runtime.api`."""
+"""Lowering of model expressions to calls of `planc_runtime.api`."""
 
 from __future__ import annotations
 
@@ -69,10 +69,10 @@ _OF_NODES = {"status": "status_of", "log": "log_of"}
 
 
 class Expressions:
-    """Lower expressions; `module` names declarations, `local` what a function binds itself.
+    """Lowers expressions. `module` names declarations, and `local` names a function's variables.
 
-    A name that neither knows belongs to a scope of the runtime (`node`, `json`, the parameter of an
-    operation) and is looked up there when the test runs.
+    Any other name, such as `node`, `json` or an operation's parameter, is looked up in a scope of
+    the runtime when the test runs.
     """
 
     def __init__(self, module: Names, local: Names | None = None) -> None:
@@ -83,17 +83,16 @@ class Expressions:
         return self.lower(expression) if expression is not None else Constant(None)
 
     def options(self, **values: m.Expression | None) -> list[Argument]:
-        """Return keyword arguments for those values that there are."""
+        """Return keyword arguments for the values that are not None."""
         return [keyword(name, self.lower(value)) for name, value in values.items() if value]
 
     def number(self, expression: m.Expression) -> Code:
-        """Lower a number of a setting: its value where that is known."""
+        """Lower a numeric setting, and inline its value if it is constant."""
         if isinstance(expression, m.Reference) and expression.known:
             return Constant(expression.value)
         return self.lower(expression)
 
     def lower(self, expression: m.Expression) -> Code:
-        """Lower any expression."""
         match expression:
             case m.Constant(value=value):
                 return Constant(value)
@@ -157,7 +156,9 @@ class Expressions:
         return planc("record", made) if wrapped else made
 
     def operand(self, expression: m.Expression) -> Code:
-        """Lower something that Python's own operators will be applied to: never a bare list."""
+        """Lower the operand of a Python operator, which must not be a plain list, dict or
+        string.
+        """
         match expression:
             case m.ListOf(items=items):
                 return self.items(items, wrapped=True)
@@ -190,7 +191,7 @@ class Expressions:
             return Negative(self.operand(operands[0]))
         left, right = operands
         if op in _MIRRORED and is_plain(left):
-            # A Python value on the left would answer the comparison itself, at once.
+            # A plain Python value on the left could evaluate the comparison immediately.
             op, left, right = _MIRRORED[op], right, left
         return Operation(op, self.left(left), self.lower(right))
 
@@ -226,7 +227,7 @@ def is_number(expression: m.Expression) -> bool:
 
 
 def is_plain(expression: m.Expression) -> bool:
-    """Say whether an expression is nothing but a Python literal."""
+    """Return whether an expression is lowered to a plain Python literal."""
     match expression:
         case m.Constant():
             return True
@@ -238,5 +239,5 @@ def is_plain(expression: m.Expression) -> bool:
 
 
 def is_expression(expression: m.Expression) -> bool:
-    """Say whether an expression is lowered to a `planc.Expr`, and not to a bare Python value."""
+    """Return whether an expression is lowered to a `planc.Expr`, and not to a plain value."""
     return not isinstance(expression, m.Constant | m.ListOf | m.RecordOf | m.Interval | m.Spread)

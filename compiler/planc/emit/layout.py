@@ -1,9 +1,9 @@
-"""Lay out expressions on lines exactly as `ruff format` would leave them.
+"""Line layout of expressions, which matches the output of `ruff format`.
 
-The rule is Black's: one line where it fits, else one element a line with a magic trailing comma,
-recursively. The trailing comma is what makes the result independent of the formatter's line
-length: a call that was broken at 88 columns stays broken at 100. Where no bracket can take such a
-comma (a long comparison of names), the statement is marked `# fmt: skip` instead.
+The rule is Black's: use one line if it fits, and otherwise one element per line with a magic
+trailing comma, recursively. The trailing comma makes the result independent of the formatter's line
+length: a call that is split at 88 columns stays split at 100. If no bracket can take such a comma,
+as in a long comparison of names, the statement is marked `# fmt: skip`.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ INDENT = "    "
 
 @dataclass(frozen=True, slots=True)
 class Statement:
-    """`before expression after  # comment`, for instance `x = await ` and `:`."""
+    """`before expression after  # comment`, where `before` may be `x = await ` and `after` `:`."""
 
     expression: Code
     before: str = ""
@@ -37,7 +37,7 @@ class Statement:
 
 
 def lay_out(statement: Statement, depth: int = 0) -> list[str]:
-    """Give the lines of a statement, `depth` blocks deep."""
+    """Return the lines of a statement, indented by `depth` levels."""
     printer = _Printer()
     tail = statement.after + _trailing(statement.comment)
     lines = printer.print(statement.expression, INDENT * depth, statement.before, tail)
@@ -47,9 +47,9 @@ def lay_out(statement: Statement, depth: int = 0) -> list[str]:
 
 
 def fits(line: str) -> bool:
-    """Say whether a line is short enough; wide characters are counted generously.
+    """Return whether a line is short enough. Every non-ASCII character counts as wide.
 
-    Counting too much is safe: the result is an unneeded line break that the formatter keeps.
+    An overestimate is safe: it causes an unnecessary line break, which the formatter keeps.
     """
     return len(line) <= WIDTH and (line.isascii() or len(line) + _wide(line) <= WIDTH)
 
@@ -74,7 +74,7 @@ class _Printer:
         return self.broken(code, indent, before, after)
 
     def broken(self, code: Code, indent: str, before: str, after: str) -> list[str]:
-        """Print over several lines, whether or not one would do."""
+        """Print on several lines, even if one line would fit."""
         match code:
             case Call(function=Method(value=Bracketed() as inner, name=name)) if not code.arguments:
                 return self.broken(inner, indent, before, f".{name}(){after}")
@@ -92,7 +92,7 @@ class _Printer:
         return [indent + before + code.flat + after]
 
     def bracketed(self, code: Bracketed, indent: str, before: str, after: str) -> list[str]:
-        # The comma of a tuple of one is no magic one.
+        # The comma of a one-element tuple is not a magic trailing comma.
         self.unstable = self.unstable or code.closing == ",)"
         lines = [indent + before + code.opening]
         self.unstable = self.unstable or not fits(lines[0])
@@ -106,10 +106,10 @@ class _Printer:
         return self.print(argument.value, indent, argument.before, tail)
 
     def operation(self, code: Operation, indent: str, before: str, after: str) -> list[str]:
-        """Break around the operator, which begins the second line.
+        """Break the line before the operator.
 
-        At least one operand must hold a magic trailing comma, else a wider setting of the
-        formatter would join the lines again.
+        At least one operand must contain a magic trailing comma. Otherwise a formatter with a wider
+        limit would join the lines again.
         """
         force_left = can_break(code.left)
         left = self.broken if force_left else self.print
@@ -119,7 +119,7 @@ class _Printer:
 
 
 def can_break(code: Code) -> bool:
-    """Say whether `code` has a bracket that can take a trailing comma."""
+    """Return whether `code` has a bracket that can take a trailing comma."""
     match code:
         case Call(function=Method(value=Bracketed() as inner)) if not code.arguments:
             return can_break(inner)

@@ -1,8 +1,8 @@
-"""Text of a plan as Python literals, so that nothing of a plan can become code.
+"""Printer of Python literals, which ensures that no text of a plan can become code.
 
-Every string, path and name that a plan holds passes through here on its way into a generated
-module. The printed form is the one `ruff format` would choose, and only printable characters
-that show what they are get through unescaped: a bidi control or a NUL is visible in the module.
+Every string, path and name of a plan passes through this module. The output is the form that `ruff
+format` would choose. All non-printable characters are escaped, so a bidirectional control character
+or a NUL is visible in the module.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ def string(text: str) -> str:
 
 
 def number(value: int | float) -> str:
-    """Print a number; an infinity or NaN, which has no literal, is refused."""
+    """Print a number. Infinity and NaN have no literal and are rejected."""
     if isinstance(value, float) and not math.isfinite(value):
         raise ValueError(f"{value} has no literal")
     return repr(value)
@@ -39,9 +39,9 @@ def constant(value: str | int | float | bool | None) -> str:
 
 
 def docstring(text: str) -> str:
-    """Print one line in triple quotes, ended by a full stop.
+    """Print a one-line docstring that ends with a full stop.
 
-    It informs and is never read back, so that quotes may become single ones in it.
+    The text is never read back, so its double quotes can become single quotes.
     """
     line = " ".join(text.split()).replace('"', "'")[:200] or "A plan"
     closing = "" if line[-1] in ".!?" else "."
@@ -49,7 +49,7 @@ def docstring(text: str) -> str:
 
 
 def comment(text: str) -> str:
-    """Print text for a comment: one line that no reader of Python takes for more than a comment.
+    """Escape text for a single-line comment that Python cannot interpret.
 
     Colons and equals signs are escaped because a path such as `coding:utf-7` in the first two
     lines would otherwise declare the module's encoding (PEP 263).

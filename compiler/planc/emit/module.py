@@ -1,4 +1,4 @@
-"""Print a module, and make sure of what it holds."""
+"""Entry point of the emitter, which renders a module and checks it against the allowlist."""
 
 from __future__ import annotations
 
@@ -24,17 +24,17 @@ class Module:
 
 
 def emit(plan: m.Plan, place: PlaceOf | None = None) -> Module:
-    """Print the module of a plan; the same plan gives the same bytes.
+    """Generate the module of a plan. The output is deterministic.
 
-    With a place for them, libraries are loaded from modules of their own. Raises Forbidden, which
-    is a defect of this package, rather than print anything but calls.
+    If `place` is given, libraries are loaded from their own modules. Raises `ForbiddenSyntax`,
+    which indicates a bug in this package, instead of returning code that is not on the allowlist.
     """
     lowered = view(plan, place)
     return Module(_printed(lowered.view), lowered.tests)
 
 
 def emit_library(library: m.Library, place: PlaceOf) -> str:
-    """Print the module of a library."""
+    """Generate the module of a library."""
     return _printed(view_library(library, place))
 
 

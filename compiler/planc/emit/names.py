@@ -1,8 +1,8 @@
-"""Python names for the names of a plan: valid, unique, and as close to the original as can be.
+"""Allocation of valid, unique Python names that stay close to the names in a plan.
 
-A name is changed only where Python or pytest would read it differently: keywords and builtins, the
-names that a module itself needs, and prefixes that pytest looks for (a fault called `test_chaos`
-must not become a test).
+A name changes only if Python or pytest would misinterpret it. This applies to keywords, builtins,
+the module's own names, and the prefixes that pytest collects: a fault named `test_chaos` must not
+become a test.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ _LONGEST = 60
 
 
 def identifier(name: str) -> str:
-    """Turn a name of a plan into a Python identifier of ASCII characters."""
+    """Convert a name in a plan to an ASCII Python identifier."""
     plain = re.sub(r"\W", "_", name, flags=re.ASCII)[:_LONGEST] or "x"
     if _LOOKED_FOR.match(plain) or plain[0].isdigit():
         plain = f"plan_{plain.lstrip('_')}"
@@ -31,7 +31,7 @@ def identifier(name: str) -> str:
 
 
 def name_of_test(title: str) -> str:
-    """Turn the fixed part of a scenario's title into the name of its test."""
+    """Convert the literal part of a scenario's title to the name of its test."""
     words = "_".join(words_of(title))
     if len(words) > _LONGEST:
         cut = words[:_LONGEST]
@@ -43,41 +43,41 @@ def name_of_test(title: str) -> str:
 
 
 class Names:
-    """A table of names, each given out once."""
+    """A table that allocates each Python name once."""
 
     def __init__(self, taken: Iterable[str] = ()) -> None:
         self._taken: set[str] = set(taken)
         self._given: dict[str, str] = {}
         self._numbers: dict[str, int] = {}
-        """The last suffix that each wanted name got."""
+        """The last numeric suffix that was used for each requested name."""
 
     def inside(self, keys: Iterable[str]) -> Names:
-        """Return the table of a function that needs the module's names for `keys`.
+        """Return the table for a function that uses the module-level names of `keys`.
 
-        Those it must not hide; any other name of the module may mean something else inside.
+        The function must not shadow those names, but it may shadow any other.
         """
         found = (self._given[key] for key in keys if key in self._given)
         return Names(name.partition(".")[0] for name in found)
 
     def block(self) -> Names:
-        """Return the table of a block, which knows and must not hide any name around it."""
+        """Return the table for a nested block, which sees and must not shadow all outer names."""
         inner = Names(self._taken)
         inner._given = dict(self._given)
         return inner
 
     def give(self, key: str, wanted: str) -> str:
-        """Return the Python name for `key`, always the same one."""
+        """Return the Python name for `key`, and allocate it on first use."""
         if key not in self._given:
             self._given[key] = self._free(wanted)
         return self._given[key]
 
     def bind(self, key: str, wanted: str) -> str:
-        """Return a new Python name for `key`, which hides what a block around calls by it."""
+        """Allocate a new Python name for `key`, replacing its name in outer blocks."""
         self._given.pop(key, None)
         return self.give(key, wanted)
 
     def inside_of(self, module: str, key: str, name: str) -> None:
-        """Say that a declaration is an attribute of a module."""
+        """Record that a declaration is an attribute of a library's module."""
         self._given[key] = f"{module}.{name}"
 
     def find(self, key: str) -> str | None:
@@ -94,12 +94,12 @@ class Names:
 
 
 def name_tests(names: Names, scenarios: Iterable[m.Scenario]) -> tuple[str, ...]:
-    """Name the tests of a plan, in its order, where its declarations have names already."""
+    """Name the tests of a plan in order. The declarations must be named already."""
     return tuple(names.give(f"test {each.name}", _of_title(each.title)) for each in scenarios)
 
 
 def name_all(plan: m.Plan) -> tuple[Names, tuple[str, ...]]:
-    """Name everything at the top of a plan's module that holds all it needs."""
+    """Name all top-level definitions of a self-contained module."""
     names = Names()
     for declaration in plan.declarations:
         names.give(declaration.key, identifier(declaration.name))
@@ -109,10 +109,10 @@ def name_all(plan: m.Plan) -> tuple[Names, tuple[str, ...]]:
 def name_apart(
     path: str, declarations: Iterable[m.AnyDeclaration], *, shared: bool
 ) -> tuple[Names, dict[str, str]]:
-    """Name what a file declares itself, and what it has of libraries as attributes of theirs.
+    """Name a file's own declarations, and name those of libraries as attributes.
 
-    `shared` says that the file is a library: its names must be known without it. Also returns the
-    names of the libraries, by their paths.
+    `shared` means that the file is a library, whose names must be predictable to its users. The
+    second result maps the path of each library to its Python name.
     """
     names, libraries = Names(), {}
     others = []
@@ -132,9 +132,10 @@ def name_apart(
 
 
 def exported(name: str) -> str:
-    """Return what a declaration of a library is called by whoever uses it.
+    """Return the name under which a library exports a declaration.
 
-    It follows from its name alone: two names that Python could not tell apart get a mark each.
+    It depends only on the declaration's name. A name that had to be changed gets a hash suffix, so
+    that two names cannot collide.
     """
     plain = identifier(name)
     return plain if plain == name else f"{plain.rstrip('_')}_{mark_of(name)}"

@@ -1,4 +1,6 @@
-"""What must be there before a scenario begins, said in its decorator as data."""
+"""Prerequisites of a scenario, which its decorator lists so that the runtime can check them
+early.
+"""
 
 from __future__ import annotations
 
@@ -8,7 +10,7 @@ from planc.vocabulary import MEASURES as WORDS
 
 
 def needs(plan: m.Plan, scenario: m.Scenario) -> tuple[str, ...]:
-    """Return the faults that a scenario injects and the measures that are read off its nodes."""
+    """Return the faults that a scenario injects and the measures that it samples from nodes."""
     found: dict[str, None] = {}
     for part in m.reached(plan, scenario):
         match part:
@@ -20,7 +22,7 @@ def needs(plan: m.Plan, scenario: m.Scenario) -> tuple[str, ...]:
 
 
 def python(plan: m.Plan, scenario: m.Scenario) -> tuple[str | m.Client, ...]:
-    """Return the functions and the clients in Python that a scenario runs."""
+    """Return the Python functions and clients that a scenario may run, sorted by name."""
     found: dict[str, str | m.Client] = {}
     for part in (*m.reached(plan, scenario), *m.walk(_after_ready(plan, scenario))):
         match part:
@@ -34,7 +36,9 @@ def python(plan: m.Plan, scenario: m.Scenario) -> tuple[str | m.Client, ...]:
 
 
 def _after_ready(plan: m.Plan, scenario: m.Scenario) -> tuple[m.AfterReady | None, ...]:
-    """Return the steps of the file's clusters that a scenario starts, and of all its services."""
+    """Return the `after ready` steps of a scenario's file-level clusters and of all its
+    services.
+    """
     clusters = [each for each in plan.declarations if each.key in scenario.clusters]
     keys = {*scenario.clusters, *m.references((*clusters, *scenario.own_clusters))}
     return tuple(
@@ -45,7 +49,7 @@ def _after_ready(plan: m.Plan, scenario: m.Scenario) -> tuple[m.AfterReady | Non
 
 
 def _client(plan: m.Plan, key: str) -> m.Client | None:
-    """Return the client that a name stands for or works with."""
+    """Return the client that a key refers to, directly or through a workload or state machine."""
     declared = plan.find(key)
     if isinstance(declared, m.Workload | m.Machine):
         return _client(plan, declared.client.key)

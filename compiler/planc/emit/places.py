@@ -1,4 +1,4 @@
-"""Plan lines as comments: the source map of a generated module."""
+"""Source marks: the comments that map a generated module to the lines of its plan."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from planc.emit.literals import comment
 
 
 class Places:
-    """Say where something stands: `:3`, or `systems/raft.plan:3` where it is not in this file."""
+    """Formats source marks: `:3`, or `systems/raft.plan:3` for a line of another file."""
 
     def __init__(self, path: str) -> None:
         self.path = path

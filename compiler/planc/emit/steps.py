@@ -1,4 +1,4 @@
-"""Statements as the lines of a test: one statement of the plan, one call."""
+"""Lowering of a scenario's statements to the body of its test, with one call per statement."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from planc.emit.units import unit_of
 
 
 class Steps:
-    """Write the body of one scenario's test."""
+    """Writes the body of one scenario's test."""
 
     def __init__(self, module: Names, local: Names, places: Places) -> None:
         self.module = module
@@ -27,19 +27,19 @@ class Steps:
         self.enter(local)
 
     def enter(self, local: Names) -> None:
-        """Let names mean from here on what `local` says."""
+        """Resolve names with `local` from now on."""
         self.local = local
         self.of = Expressions(self.module, local)
         self.actions = Actions(self.of, self.places)
 
     def body(self, scenario: m.Scenario) -> list[str]:
-        """Give the lines of the test's body."""
+        """Return the lines of the test's body."""
         clusters = [
             (self.local.give(each.key, identifier(each.name)), each)
             for each in scenario.own_clusters
         ]
         self.statements(scenario.body, 1)
-        # Last first: one gets a name only where something behind it uses that.
+        # Go backwards, because a cluster is assigned to a variable only if later code uses it.
         for name, cluster in reversed(clusters):
             behind, self.lines = self.lines, []
             named = any(re.search(rf"\b{name}\b", line.partition("  # ")[0]) for line in behind)
@@ -55,7 +55,7 @@ class Steps:
         self.lines += lay_out(Statement(code, before, after, comment), depth)
 
     def block(self, body: tuple[m.Statement, ...], depth: int) -> None:
-        """Write a block, whose names end with it."""
+        """Write a block in a new scope."""
         around = self.local
         self.enter(around.block())
         self.statements(body, depth)

@@ -1,4 +1,4 @@
-"""Units of amounts, which a module holds as bare numbers: named as the runtime names them."""
+"""Units of amounts in generated modules."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ UNITS = {
     "rate": "/s",
     "bandwidth": "bit/s",
 }
-"""By type."""
+"""The runtime's name for the base unit of each type."""
 
 
 def unit_of(values: Iterable[m.Expression]) -> str:
-    """Return the unit that all values share; empty where they share none."""
+    """Return the unit that all values share, or "" if there is none."""
     kinds = {value.type for value in values}
     return UNITS.get(kinds.pop(), "") if len(kinds) == 1 else ""
 

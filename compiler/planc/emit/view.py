@@ -1,4 +1,4 @@
-"""A plan as the template sees it: flat, decided, and laid out; nothing is left to choose."""
+"""View model for the module template: the laid-out blocks of a plan or a library."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ from planc.emit.units import UNITS, units_of
 from planc_vocabulary.formats import MODULE
 
 PlaceOf = Callable[[str], str]
-"""From the path of a library to its module, as seen from the module that loads it."""
+"""Maps a library's path to the path of its module, relative to the module that loads it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,7 +45,7 @@ class Block:
     lines: tuple[str, ...]
     function: bool = False
     space: int = 1
-    """Blank lines above it: two around functions."""
+    """The number of blank lines above it, which is two around functions."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,20 +54,20 @@ class ModuleView:
     command: str
     docstring: str
     start: tuple[str, ...]
-    """The plan itself, and the libraries that are loaded."""
+    """The lines that declare the plan and load its libraries."""
     blocks: tuple[Block, ...]
 
 
 @dataclass(frozen=True, slots=True)
 class Emitted:
-    """What is known of a module beside its text: the names of the tests, in the plan's order."""
+    """The view of a plan's module, and the names of its tests in order."""
 
     view: ModuleView
     tests: tuple[str, ...]
 
 
 def view(plan: m.Plan, place: PlaceOf | None = None) -> Emitted:
-    """Lower a plan; without a place for libraries, all that it has of them stands in its module."""
+    """Lower a plan. Without `place`, the library declarations that it uses are inlined."""
     if place is None:
         names, tests = name_all(plan)
         return _PlanModule(plan, names, plan.declarations).view(tests)
@@ -78,7 +78,7 @@ def view(plan: m.Plan, place: PlaceOf | None = None) -> Emitted:
 
 
 def view_library(library: m.Library, place: PlaceOf) -> ModuleView:
-    """Lower what a library declares."""
+    """Lower the declarations of a library."""
     names, libraries = name_apart(library.path, library.declarations, shared=True)
     own = tuple(each for each in library.declarations if each.span.path == library.path)
     return _Module(
@@ -87,7 +87,7 @@ def view_library(library: m.Library, place: PlaceOf) -> ModuleView:
 
 
 def loaded(libraries: Mapping[str, str], place: PlaceOf) -> tuple[str, ...]:
-    """Give the lines that load the modules of libraries."""
+    """Return the lines that load the modules of libraries."""
     return tuple(
         line
         for path, name in libraries.items()
@@ -96,7 +96,7 @@ def loaded(libraries: Mapping[str, str], place: PlaceOf) -> tuple[str, ...]:
 
 
 class _Module:
-    """A module of declarations: `start` are its first lines."""
+    """Builds a module of declarations. `start` holds its first lines."""
 
     def __init__(
         self,
@@ -215,7 +215,7 @@ class _PlanModule(_Module):
         return planc("scenario", *arguments)
 
     def run(self, function: str | m.Client) -> Code:
-        """Name a function, or a client over python."""
+        """Lower a Python reference or a Python client."""
         if isinstance(function, str):
             return Constant(function)
         return Variable(self.names.give(function.key, identifier(function.name)))
@@ -233,9 +233,9 @@ class _PlanModule(_Module):
 
 
 class _TitleExpressions(Expressions):
-    """In a title the columns are looked up when the test runs, under their Python names.
+    """Lowers a title, whose columns are looked up at run time by their Python names.
 
-    They are shown with their units, which the numbers of a module have lost.
+    Amounts are formatted with their units, because the values are plain numbers at run time.
     """
 
     def __init__(self, module: Names, parameters: dict[str, str]) -> None:
@@ -251,12 +251,12 @@ class _TitleExpressions(Expressions):
 
 
 def row_of(cells: tuple[Argument, ...]) -> Code:
-    """Print a row of a table; a single cell in a list, which can be laid out on several lines."""
+    """Lower a table row. A single cell becomes a list, which can be split over several lines."""
     return Tuple(cells) if len(cells) > 1 else List(cells)
 
 
 def spaced(blocks: list[Block]) -> list[Block]:
-    """Set functions apart."""
+    """Put two blank lines around each function."""
     before = [False, *(block.function for block in blocks)]
     return [
         replace(block, space=2 if block.function or above else 1)
@@ -265,7 +265,7 @@ def spaced(blocks: list[Block]) -> list[Block]:
 
 
 def signature(head: str, parameters: list[str], returns: str, comment: str | None) -> list[str]:
-    """Lay out the first line or lines of a function."""
+    """Lay out the signature of a function."""
     tail = f"  # {comment}" if comment else ""
     line = f"{head}({', '.join(parameters)}) -> {returns}:{tail}"
     if fits(line) or not parameters:

@@ -1,9 +1,9 @@
-"""What a reviewer who knows distributed systems would ask about a plan that has no mistakes.
+"""Linter, which warns about plans that are valid but weak or suspicious.
 
-    subjects (resolved plans, trees, texts) -> every rule that is wanted -> allowed? -> diagnostics
+    models, syntax trees and sources -> selected rules -> suppressions -> diagnostics
 
-A rule is one module of `rules`: its documentation, its examples, its check. The model is read, and
-sometimes the text; nothing that a plan names is run or imported.
+Each rule is a module in `rules` with its documentation, examples and check. Rules read the model
+and sometimes the source. They never run or import anything that a plan names.
 """
 
 from planc.lint.linter import RuleFailed, lint

@@ -1,7 +1,8 @@
-"""`allow RULE "reason"`: a finding that is meant, said where it stands.
+"""Suppression of lint findings with `allow RULE "reason"`.
 
-In a scenario it speaks of that scenario, at the top of a file of the whole file. `allow weaker` is
-`planc diff`'s and none of our business. A fix never touches what is allowed.
+An `allow` in a scenario applies to that scenario, and one at the top level applies to the whole
+file. `allow weaker` belongs to `planc diff` and is ignored here. Suppressed findings are never
+fixed.
 """
 
 from __future__ import annotations
@@ -19,20 +20,20 @@ OF_DIFF = "weaker"
 
 @dataclass
 class Said:
-    """One `allow`, and whether there was anything to allow."""
+    """One `allow`, and the number of findings that it suppressed."""
 
     rule: str
     reason: str
     span: Span
     name_span: Span
     within: Span | None
-    """The scenario it stands in; None for the whole file."""
+    """The span of its scenario, or None if it applies to the whole file."""
     used: int = 0
 
 
 @dataclass
 class Allows:
-    """All that the files of a run allow."""
+    """The suppressions in all linted files."""
 
     said: list[Said] = field(default_factory=list)
 
@@ -49,7 +50,7 @@ class Allows:
         return found
 
     def accept(self, diagnostic: Diagnostic) -> bool:
-        """Say whether a finding is allowed; the innermost `allow` gets the credit."""
+        """Return whether a finding is suppressed, and count it for the innermost `allow`."""
         fitting = [each for each in self.said if _speaks(each, diagnostic)]
         for each in sorted(fitting, key=lambda each: each.within is None)[:1]:
             each.used += 1
@@ -75,6 +76,6 @@ def _inside(span: Span, outer: Span) -> bool:
 
 
 def unused(said: Sequence[Said], ran: Iterable[str]) -> list[Said]:
-    """Return what allowed nothing although its rule looked."""
+    """Return the suppressions whose rule ran without producing a finding for them."""
     rules = set(ran)
     return [each for each in said if not each.used and each.rule in rules]

@@ -1,7 +1,7 @@
-"""What the examples of the rules stand on: a small library and the head of a plan.
+"""Shared fixture of the rules' examples: a small library and the start of a plan.
 
-An example is what comes behind this head. The tests run every one of them, and the documentation
-shows the head once.
+Each example is appended to this start. The tests run every example, and the documentation shows the
+fixture once.
 """
 
 from __future__ import annotations
@@ -47,13 +47,13 @@ workload registers on store {
 """
 
 CATALOGUE = ("con-linear", "con-failover", "con-partition")
-"""Rows of the catalogue of these examples."""
+"""The catalogue rows that the examples can cover."""
 
 FILES = {"kv.plan": LIBRARY}
 
 
 def plan_of(example: str) -> str:
-    """Return the plan that an example is the rest of."""
+    """Return the complete plan for an example."""
     if example.startswith(("plan ", "library ")):
         return example + "\n"
     return f"{HEAD}\n{example}\n"

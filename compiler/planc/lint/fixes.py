@@ -1,6 +1,6 @@
-"""Put fixes into a text: those that do not touch each other, one after the other.
+"""Application of non-overlapping automatic fixes to source text.
 
-What overlaps an edit already taken waits for the next round, which sees the plan as it is then.
+A fix that overlaps an accepted one is deferred to the next round, which lints the updated plan.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from planc.diagnostics import Diagnostic, Edit
 
 
 def chosen(diagnostics: Iterable[Diagnostic]) -> dict[str, list[Edit]]:
-    """Return the edits of one round by file; those of one diagnostic go together or not at all."""
+    """Return one round's edits by file. The edits of a diagnostic are accepted all or none."""
     taken: dict[str, list[Edit]] = {}
     for each in diagnostics:
         if each.fix and not any(_meets(edit, taken.get(edit.span.path, ())) for edit in each.fix):
@@ -22,7 +22,7 @@ def chosen(diagnostics: Iterable[Diagnostic]) -> dict[str, list[Edit]]:
 
 
 def apply(text: str, edits: Iterable[Edit]) -> str:
-    """Return a text with edits made that do not overlap."""
+    """Return the text after applying non-overlapping edits."""
     for edit in sorted(edits, key=lambda edit: (edit.span.start, edit.span.end), reverse=True):
         text = text[: edit.span.start] + edit.replacement + text[edit.span.end :]
     return text

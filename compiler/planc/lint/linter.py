@@ -1,4 +1,4 @@
-"""One run of the linter: every wanted rule over every subject, less what is allowed."""
+"""Driver of the linter, which runs the selected rules and applies suppressions."""
 
 from __future__ import annotations
 
@@ -15,20 +15,23 @@ UNUSED, UNKNOWN, EMPTY = "unused-allow", "unknown-rule", "allow-without-reason"
 
 
 class RuleFailed(Exception):
-    """A rule that a package brought has raised an exception."""
+    """A plug-in's rule raised an exception."""
 
     def __init__(self, rule: Rule, error: Exception) -> None:
         self.message = f"the lint rule `{rule.name}` failed: {type(error).__name__}: {error}"
-        self.help = f"it comes from `{rule.origin}`; --ignore {rule.name} goes on without it"
+        self.help = (
+            f"it comes from `{rule.origin}`; use --ignore {rule.name} to continue without it"
+        )
         super().__init__(self.message)
 
 
 def lint(
     plans: Iterable[Subject], files: Iterable[File], selection: Selection | None = None
 ) -> Diagnostics:
-    """Look at plans, and at files for themselves (libraries too); raises UnknownRule.
+    """Lint plans and individual files, including libraries. Raises UnknownRule.
 
-    A finding in a library that no file of the run is stays unsaid: it is for those who own it.
+    A finding in a library that is not among `files` is dropped, because it concerns that library's
+    owners.
     """
     chosen = selection or Selection()
     rules = chosen.rules()
@@ -54,7 +57,7 @@ def _findings(rules: list[Rule], plans: list[Subject], files: list[File]) -> Ite
 
 
 def _findings_of(rule: Rule, subject: Subject | File) -> list[Diagnostic]:
-    """Call a rule; one that somebody else brought may be wrong itself, and is named then."""
+    """Run a rule. If a plug-in's rule raises an exception, name the rule in the error."""
     try:
         return [rule.diagnostic(finding) for finding in rule.check(subject)]
     except Exception as error:
@@ -63,13 +66,13 @@ def _findings_of(rule: Rule, subject: Subject | File) -> list[Diagnostic]:
         raise RuleFailed(rule, error) from error
 
 
-# --- what the plans allow -----------------------------------------------------------------------
+# --- suppressions -------------------------------------------------------------------------------
 
 
 def _of_allows(
     rules: list[Rule], selection: Selection, allows: Allows, files: dict[str, File]
 ) -> Iterator[Diagnostic]:
-    """Yield what is wrong with the `allow`s themselves; nothing allows that."""
+    """Yield the findings about the `allow` lines themselves, which cannot be suppressed."""
     known = selection.known()
     ran = {each.name: each for each in rules}
     idle = unused(allows.said, ran)
@@ -96,7 +99,7 @@ def _unused(said: Said, file: File) -> Finding:
     where = "scenario" if said.within else "file"
     return Finding(
         said.span,
-        f"`allow {said.rule}` allows nothing: the rule finds nothing in this {where}",
+        f"`allow {said.rule}` is unused: the rule finds nothing in this {where}",
         help="remove the line",
         fix=(Edit(without(file, said.span), ""),),
     )
@@ -106,5 +109,5 @@ def _reasonless(said: Said) -> Finding:
     return Finding(
         said.span,
         f"`allow {said.rule}` gives no reason",
-        help="say to the next reader why this is meant",
+        help="explain to the next reader why the finding is acceptable",
     )

@@ -1,4 +1,4 @@
-"""Which names a tree says, and what is left of a file when a declaration goes."""
+"""Helpers for the unused-name rules: the names that a tree uses, and spans for deleting code."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ _BINDERS = (n.Let, n.For, n.ForEach, n.Cluster)
 
 
 def said(nodes: Iterable[n.Node]) -> set[str]:
-    """Return every name that is used below some nodes; what is only declared there is not.
+    """Return the names that are used in these subtrees, excluding declarations.
 
-    A dotted name is there with its first part, too.
+    A dotted name also counts as a use of its first part.
     """
     found: set[str] = set()
     for node in nodes:
@@ -42,9 +42,9 @@ def _names(node: n.Node, declared: set[int]) -> Iterator[str]:
 
 
 def without(file: File, span: Span, *, comments: bool = False) -> Span:
-    """Return what to remove so that something is gone: whole lines, and one empty line.
+    """Return the span that deletes a node: its whole lines, and a redundant blank line.
 
-    With `comments` also those that stand directly above it and speak of it.
+    With `comments`, the span includes the comment lines directly above the node.
     """
     lines = file.whole_lines(span, comments=comments)
     before = file.source.line(lines.line - 1).strip() if lines.line > 1 else ""

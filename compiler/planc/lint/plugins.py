@@ -1,8 +1,8 @@
-"""Rules that installed packages bring, for projects that ask for them.
+"""Loader for lint rules from plug-ins.
 
-A package names its rules in the entry point group `planc.lint_rules`; planc.yaml opts in to such an
-entry point by its name (`lint: {plugins: [NAME]}`). Nothing of any other package is imported, and
-never anything that a plan names.
+A package registers rules in the entry point group `planc.lint_rules`. A project opts in to an entry
+point by name in planc.yaml (`lint: {plugins: [NAME]}`). No other package is imported, and nothing
+that a plan names is imported.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ class PluginError(Exception):
 
 
 def brought(names: Sequence[str]) -> tuple[Rule, ...]:
-    """Load the rules of these entry points; raises PluginError with what is wrong."""
+    """Load the rules of these entry points. Raises PluginError."""
     if not names:
         return ()
     points = {point.name: point for point in entry_points(group=GROUP)}
@@ -33,12 +33,15 @@ def brought(names: Sequence[str]) -> tuple[Rule, ...]:
     for name in names:
         if name not in points:
             raise PluginError(
-                f"planc.yaml asks for the lint rules `{name}`, which no installed package brings",
-                did_you_mean(name, points) or f"packages bring them as entry points of `{GROUP}`",
+                f"planc.yaml lists the lint plug-in `{name}`, which no installed package provides",
+                did_you_mean(name, points)
+                or f"packages provide lint rules as entry points in the group `{GROUP}`",
             )
         for rule in _rules(points[name]):
             if rule.name in found or rule.name in all_rules():
-                raise PluginError(f"`{name}` brings a rule `{rule.name}`, and there is one already")
+                raise PluginError(
+                    f"`{name}` provides a rule `{rule.name}`, but that name is already in use"
+                )
             found[rule.name] = rule
     return tuple(found.values())
 
@@ -50,12 +53,13 @@ def _rules(point: EntryPoint) -> list[Rule]:
     except Exception as error:
         raise PluginError(
             f"the lint rules `{point.name}` cannot be loaded: {type(error).__name__}: {error}",
-            f"they are `{point.value}`",
+            f"the entry point refers to `{point.value}`",
         ) from error
     rules = list(value) if isinstance(value, Iterable) else [value]
     if not all(isinstance(each, Rule) for each in rules):
         raise PluginError(
-            f"`{point.value}` is no lint rule",
-            "an entry point names what `planc.lint.rule(...)` made, or a list of that",
+            f"`{point.value}` is not a lint rule",
+            "an entry point must refer to the result of `planc.lint.rule(...)`, or to a list of "
+            "them",
         )
     return rules

@@ -1,6 +1,7 @@
-"""The page of all rules, docs/reference/lint.md, made of what stands in their modules.
+"""Generator of docs/reference/lint.md from the rule modules.
 
-`python -m planc.lint.reference docs/reference` writes it; a test holds that it is current.
+`python -m planc.lint.reference docs/reference` writes the page, and a test checks that it is
+current.
 """
 
 from __future__ import annotations
@@ -18,58 +19,57 @@ _INTRODUCTION = """\
 
 <!-- Made from compiler/planc/lint/rules: python -m planc.lint.reference docs/reference -->
 
-`planc lint` says what a reviewer who knows distributed systems would ask about plans without
-mistakes. It runs and imports nothing of a plan. [Its options](../command-line.md#planc-lint) stand
-with the command line; `planc explain RULE` shows one rule.
+`planc lint` warns about plans that are valid but weak or suspicious. It never runs or imports
+anything that a plan names. The command-line reference lists
+[its options](../command-line.md#planc-lint), and `planc explain RULE` describes one rule.
 
-Accept a finding where it stands, in the scenario or at the top of the file, with the reason:
+To accept a finding, add an `allow` with a reason to the scenario or to the top of the file:
 
     scenario "the vote that was cast twice" {
       allow fixed-seed "the schedule that found it"
       seed  7
     }
 
-For a whole project [`planc.yaml`](../gates.md#settings) chooses the rules:
+[`planc.yaml`](../gates.md#settings) selects the rules for a whole project:
 
 ```yaml
 lint:
-  ignore: [covers-nothing]        # or select: [...], to have only some
+  ignore: [covers-nothing]        # or select: [...], to run only the listed rules
   plugins: [our-rules]            # entry points of installed packages
 ```
 
 ## Rules of your own
-A package brings rules as entry points of the group `planc.lint_rules`; a project names those that
-it wants under `lint.plugins` in planc.yaml. A rule is a function that is given a resolved plan
-(`planc.lint.Subject`: the model, the scenarios laid out in time, the files):
+A package provides rules as entry points in the group `planc.lint_rules`, and a project enables them
+under `lint.plugins` in planc.yaml. A rule is a function that receives a `planc.lint.Subject`, which
+holds the model of a plan, the static timeline of each scenario, and the source files:
 
 ```python
 from planc.lint import Finding, rule
 
-@rule("unowned-plan", "A plan that nobody owns", why="...", bad="...", good="...")
+@rule("unowned-plan", "A plan without an owner", why="...", bad="...", good="...")
 def check(plan):
     if not plan.plan.owner:
-        yield Finding(plan.file.tree.header.span, "nobody owns this plan", help="add `owner`")
+        yield Finding(plan.file.tree.header.span, "this plan has no owner", help="add `owner`")
 ```
 
 """
 
 
 def page() -> str:
-    """Return the page."""
     rules = list(all_rules().values())
     rows = [f"| [{each.name}](#{each.name}) | {_cell(each.summary)} | {_fix(each)} |"
             for each in rules]  # fmt: skip
     parts = [
         _INTRODUCTION,
         "## All rules",
-        "| rule | finds | fix |\n| --- | --- | --- |",
+        "| rule | reports | automatic fix |\n| --- | --- | --- |",
         *rows,
         "",
-        "The examples below stand in a plan that begins like this:",
+        "The examples below are appended to a plan that begins like this:",
         "",
         _block(HEAD),
         "",
-        "with this library beside it:",
+        "The plan uses this library:",
         "",
         _block(LIBRARY),
     ]
@@ -77,8 +77,8 @@ def page() -> str:
 
 
 def _section(rule: Rule) -> str:
-    lines = ["", f"## {rule.name}", f"{rule.summary}.", "", rule.why, "", "Found:", ""]
-    lines += [_block(rule.bad), "", "Not found:", "", _block(rule.good)]
+    lines = ["", f"## {rule.name}", f"{rule.summary}.", "", rule.why, "", "Reported:", ""]
+    lines += [_block(rule.bad), "", "Not reported:", "", _block(rule.good)]
     return "\n".join([*lines, ""])
 
 
@@ -98,5 +98,5 @@ if __name__ == "__main__":
     parser = argparse.ArgumentParser(
         "python -m planc.lint.reference", description="Write the reference of lint rules."
     )
-    parser.add_argument("folder", type=Path, help="where the page goes, such as docs/reference")
+    parser.add_argument("folder", type=Path, help="the output directory, such as docs/reference")
     Path(parser.parse_args().folder, NAME).write_text(page(), "utf-8")

@@ -1,4 +1,4 @@
-"""Which rules there are, and which of them are wanted."""
+"""Registry of lint rules, and the selection of rules for a run."""
 
 from __future__ import annotations
 
@@ -13,17 +13,17 @@ from planc.lint.rule import Rule
 
 
 class UnknownRule(Exception):
-    """A rule was named that there is not; `help` names the nearest."""
+    """A selected or ignored rule does not exist. `help` suggests the closest name."""
 
     def __init__(self, name: str, known: Iterable[str]) -> None:
         super().__init__(f"there is no lint rule `{name}`")
         self.message = f"there is no lint rule `{name}`"
-        self.help = did_you_mean(name, known) or "`planc lint --list` shows all"
+        self.help = did_you_mean(name, known) or "`planc lint --list` shows all rules"
 
 
 @cache
 def all_rules() -> dict[str, Rule]:
-    """Return planc's own rules by name, in order of their names: each is a module of `rules`."""
+    """Return the built-in rules, sorted by name. Each is a module in `rules`."""
     folder = Path(__file__).parent / "rules"
     names = (file.stem for file in folder.glob("*.py") if not file.stem.startswith("_"))
     found = [import_module(f"planc.lint.rules.{name}").check for name in names]
@@ -32,18 +32,18 @@ def all_rules() -> dict[str, Rule]:
 
 @dataclass(frozen=True)
 class Selection:
-    """The rules of a run. `select` alone leaves only what it names, `ignore` takes away."""
+    """The rules to run: those in `select` (all rules if it is empty), except those in `ignore`."""
 
     select: tuple[str, ...] = ()
     ignore: tuple[str, ...] = ()
     brought: tuple[Rule, ...] = ()
-    """Rules of installed packages that the project has opted in to."""
+    """The plug-in rules that the project has enabled."""
 
     def known(self) -> dict[str, Rule]:
         return {**all_rules(), **{each.name: each for each in self.brought}}
 
     def rules(self) -> list[Rule]:
-        """Return the wanted rules; raises UnknownRule."""
+        """Return the selected rules. Raises UnknownRule."""
         known = self.known()
         _require([*self.select, *self.ignore], known)
         wanted = self.select or tuple(known)

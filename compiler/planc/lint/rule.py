@@ -1,8 +1,8 @@
-"""What a lint rule is: a permanent name, its documentation, and a check.
+"""Definition of a lint rule: a permanent name, documentation and a check.
 
-The name says what the rule forbids and is what a plan writes after `allow`; there is no number
-beside it. Documentation stands where the check does: the module's docstring says why a reviewer
-would object, `bad` and `good` are scenarios or declarations that the tests run.
+The name describes the problem, and plans write it after `allow`. Rules have no numbers. The
+documentation is next to the check: the module's docstring gives the rationale, and `bad` and `good`
+are examples that the tests run.
 """
 
 from __future__ import annotations
@@ -20,13 +20,14 @@ if TYPE_CHECKING:
     from planc.lint.subject import File, Subject
 
 Scope = Literal["plan", "file", "allow"]
-"""What a check is given: a resolved plan, the tree of one file (libraries too), or nothing, because
-the linter itself knows: whether an `allow` did anything."""
+"""The input of a check: a resolved plan, or one file (which may be a library). Rules with the scope
+"allow" have no input, because the linter implements them.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """What a rule has to say; `message` is a sentence without a final point."""
+    """A problem that a rule reports. `message` is a sentence without a final full stop."""
 
     span: Span
     message: str
@@ -35,7 +36,7 @@ class Finding:
     notes: tuple[str, ...] = ()
     related: tuple[Related, ...] = ()
     fix: tuple[Edit, ...] = ()
-    """Edits after which the plan means the same and the finding is gone."""
+    """Edits that remove the finding without changing the plan's meaning."""
 
 
 Check = Callable[[Any], Iterable[Finding]]
@@ -44,32 +45,32 @@ Check = Callable[[Any], Iterable[Finding]]
 @dataclass(frozen=True)
 class Rule:
     name: str
-    """Permanent, lower-case words joined by dashes."""
+    """The permanent name, as lower-case words joined by dashes."""
     summary: str
-    """One line: what the rule finds."""
+    """One line that describes what the rule reports."""
     why: str
-    """Markdown: why a reviewer objects, and what to do about it."""
+    """The rationale and the remedy, in Markdown."""
     bad: str
     good: str
     severity: Severity
     fixable: bool
-    """Whether some of its findings bring a fix; a fix is always safe."""
+    """Whether some findings have an automatic fix. Fixes are always safe."""
     scope: Scope
     check: Check
     origin: str = "planc"
-    """The package that brings it."""
+    """The package that provides the rule."""
 
     def code(self) -> Code:
-        """Return what renderings tell of the rule."""
+        """Return the rule's metadata for diagnostic renderers."""
         return Code(self.name, self.name, self.summary, self.text(), "lint")
 
     def text(self) -> str:
-        """Return the long form, in Markdown, with what is found and what is not."""
+        """Return the full documentation in Markdown, with both examples."""
         bad, good = (indent(each, "    ") for each in (self.bad, self.good))
-        text = f"{self.why}\n\nFound:\n\n{bad}\n\nNot found:\n\n{good}\n"
+        text = f"{self.why}\n\nReported:\n\n{bad}\n\nNot reported:\n\n{good}\n"
         if self.scope != "allow":
-            text += f'\nWhere it is meant: `allow {self.name} "reason"`.\n'
-        return text + ("\n`planc lint --fix` mends it.\n" if self.fixable else "")
+            text += f'\nTo accept a finding, write `allow {self.name} "reason"`.\n'
+        return text + ("\n`planc lint --fix` fixes it.\n" if self.fixable else "")
 
     def diagnostic(self, finding: Finding) -> Diagnostic:
         return Diagnostic(
@@ -96,24 +97,28 @@ def rule(
     scope: Scope = "plan",
     why: str = "",
 ) -> Callable[[Check], Rule]:
-    """Make a rule of a check; `why` is the docstring of its module if it is not given.
+    """Turn a check into a rule. `why` defaults to the docstring of the check's module.
 
-    With the scope "plan" the check is called with a `Subject`, with "file" with a `File`.
+    The check receives a `Subject` if the scope is "plan", and a `File` if it is "file".
     """
 
     def make(check: Check) -> Rule:
-        words = why or sys.modules[check.__module__].__doc__ or ""
+        origin = check.__module__.partition(".")[0]
+        docstring = sys.modules[check.__module__].__doc__ or ""
+        if check.__module__.startswith("planc.lint.rules."):
+            # The first paragraph of a built-in rule only repeats the summary.
+            docstring = docstring.partition("\n\n")[2]
         return Rule(
             name=name,
             summary=summary,
-            why=dedent(words).strip(),
+            why=dedent(why or docstring).strip(),
             bad=dedent(bad).strip("\n"),
             good=dedent(good).strip("\n"),
             severity=severity,
             fixable=fixable,
             scope=scope,
             check=check,
-            origin=check.__module__.partition(".")[0],
+            origin=origin,
         )
 
     return make

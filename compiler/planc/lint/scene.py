@@ -1,8 +1,8 @@
-"""A scenario laid out in time: its load, its faults, and what is judged, with what the plan knows.
+"""Static timeline of a scenario: its workloads, faults and checks, as far as the plan fixes them.
 
-Offsets count from the start of the `run` or `over` that a fault stands in. What depends on chance
-or on the run itself (`pick`, `repeat every`, `when`, drawn times) is there without a time, and not
-`certain`: a rule that needs to know leaves it alone.
+Times are relative to the start of the enclosing `run` or `over`. A statement that depends on
+randomness or on the run (`pick`, `repeat every`, `when`, random times) has no time or is not
+`certain`. Rules that need this information skip such statements.
 """
 
 from __future__ import annotations
@@ -16,29 +16,33 @@ from planc import model as m
 from planc.lint.values import Declarations, number
 
 CONNECTS = ("start", "resume")
-"""Words of the vocabulary that undo, and are no trouble themselves."""
+"""The entries of the fault table that heal a fault instead of injecting one."""
 READ_AT_THE_END = (
     "no-lost-writes", "replicas-equal", "set-total", "counter-total", "queue-total",
     "at-least-once", "exactly-once",
 )  # fmt: skip
-"""Properties for which planc reads or drains after the load, so that they see any earlier fault."""
+"""The properties that use final reads or a drain after the workload, and so observe any earlier
+fault.
+"""
 _MOST_STEPS = 20_000
-"""Faults that use each other are expanded only this far: their size can be exponential."""
+"""The limit on the expansion of declared faults, which can be exponential if they invoke each
+other.
+"""
 
 
 @dataclass
 class Load:
-    """A workload at work."""
+    """One run of a workload."""
 
     workload: m.Workload
     client: m.Client | None
     block: Block
     rate: float | None
-    """Operations due in a second; of a ramp its end. None in a closed loop or when unknown."""
+    """Operations per second, or the final rate of a ramp. None for a closed loop or if unknown."""
     operations: float | None
-    """How many will be due; None when only the run can tell."""
+    """The number of scheduled operations, or None if it is known only at run time."""
     length: float | None
-    """Seconds until the last one is due, or the block ends."""
+    """Seconds until the last operation is due or the block ends."""
 
     @property
     def open_loop(self) -> bool:
@@ -48,7 +52,7 @@ class Load:
 
     @property
     def mix(self) -> dict[str, float]:
-        """The shares of the operations; a workload without `mix` does all of them alike."""
+        """The share of each operation. Without `mix`, all operations have equal shares."""
         if self.workload.mix:
             return dict(self.workload.mix)
         names = [each.name for each in self.client.operations] if self.client else []
@@ -57,7 +61,7 @@ class Load:
 
 @dataclass
 class Block:
-    """A `run` or an `over`, or what stands before, between and behind them (`part` is None)."""
+    """A `run` or an `over`, or the statements outside them (`part` is then None)."""
 
     part: m.Run | m.Over | None
     order: int
@@ -67,17 +71,19 @@ class Block:
 
 @dataclass(frozen=True)
 class Strike:
-    """A fault when it comes."""
+    """A fault injection and its position in time."""
 
     trouble: m.Trouble
     place: m.Item
-    """The statement of the scenario that brings it: the fault, or the use of a declared one."""
+    """The scenario's statement that causes it: the injection, or the invocation of a declared
+    fault.
+    """
     block: Block
     order: int
     start: float | None = None
     """Seconds from the start of the block."""
     length: float | None = None
-    """None: until something heals it, or unknown."""
+    """The duration, or None if it is unknown or the fault lasts until it is healed."""
     certain: bool = True
     at: m.At | None = None
 
@@ -87,7 +93,9 @@ class Strike:
 
     @property
     def end(self) -> float | None:
-        """When it is over, in seconds from the start of the block; it is with the block."""
+        """The end in seconds from the start of the block. A fault ends with its block at the
+        latest.
+        """
         if self.start is None or (self.trouble.duration is not None and self.length is None):
             return None
         if self.length is None:
@@ -98,7 +106,7 @@ class Strike:
 
 @dataclass(frozen=True)
 class Judged:
-    """A statement that looks whether something holds."""
+    """A statement that checks a condition or an expectation."""
 
     part: m.Statement
     block: Block
@@ -115,7 +123,7 @@ class Scene:
     judged: list[Judged] = field(default_factory=list)
     calls: list[tuple[int, m.Call]] = field(default_factory=list)
     steps: list[tuple[int, Block, m.Statement]] = field(default_factory=list)
-    """Every other statement: waits, heals, marks, explorations."""
+    """All other statements, such as waits, heals, marks and explorations."""
 
     @property
     def loads(self) -> list[Load]:
@@ -135,7 +143,7 @@ class Scene:
 
     @cached_property
     def has_escape(self) -> bool:
-        """Whether Python of the plan's author acts or judges, of which nothing is known."""
+        """Whether the scenario calls user code, whose effects are unknown."""
         return any(isinstance(each, m.PythonCall) for each in m.walk(self.scenario))
 
     def clusters(self) -> list[m.Cluster]:
@@ -150,7 +158,7 @@ class Scene:
 
 
 def read(scenario: m.Scenario, known: Declarations) -> Scene:
-    """Lay out a scenario."""
+    """Build the static timeline of a scenario."""
     reader = _Reader(Scene(scenario, known))
     reader.steps(scenario.body, _At(reader.block(None)))
     return reader.scene
@@ -158,7 +166,7 @@ def read(scenario: m.Scenario, known: Declarations) -> Scene:
 
 @dataclass(frozen=True)
 class _At:
-    """Where the reader stands."""
+    """The builder's current position in the timeline."""
 
     block: Block
     now: float | None = 0.0
@@ -200,7 +208,7 @@ class _Reader:
             case m.Expect() | m.Eventually() | m.Always() | m.Never() | m.Stays() | m.WaitUntil():
                 scene.judged.append(Judged(part, at.block, self.order, at.certain))
                 self.called(part)
-                # How long it waits is not known before.
+                # The length of the wait is not known statically.
                 waits = isinstance(part, m.Eventually | m.WaitUntil)
                 return replace(at, now=None) if waits else at
             case m.Bind(call=call) if call is not None:
@@ -259,7 +267,7 @@ class _Reader:
         )
 
     def use(self, part: m.FaultUse, at: _At) -> None:
-        """Enter a declared fault with the arguments it is given."""
+        """Expand a declared fault with its arguments."""
         declared = self.scene.known.get(part.key)
         if (
             not isinstance(declared, m.Fault)
@@ -272,7 +280,8 @@ class _Reader:
         self.steps(filled(declared.body, given), replace(at, place=at.place or part))
         self.open.pop()
 
-    # --- load -----------------------------------------------------------------------------------
+    # --- workloads
+    # ----------------------------------------------------------------------------------
 
     def run(self, part: m.Run | m.Over) -> None:
         block = self.block(part)
@@ -302,13 +311,13 @@ class _Reader:
         if due is not None:
             made.operations = due if made.operations is None else min(due, made.operations)
         elif made.operations is not None and block.length is not None:
-            # A closed loop may be cut off before it has done them all.
+            # A closed loop may be cut off before it completes all of its operations.
             made.operations = None
         return made
 
 
 def _due(ramp: m.Rate | None, rate: float | None, seconds: float | None) -> float | None:
-    """Return how many operations are due in so many seconds."""
+    """Return the number of operations that are due within `seconds`."""
     if rate is None or seconds is None:
         return None
     if ramp is None or ramp.end is None:
@@ -321,7 +330,7 @@ def _due(ramp: m.Rate | None, rate: float | None, seconds: float | None) -> floa
 
 
 def filled(part: Any, given: Mapping[str, m.Expression]) -> Any:
-    """Put arguments in the place of a declared fault's parameters."""
+    """Substitute arguments for the parameters of a declared fault."""
     if isinstance(part, m.Reference) and part.means == "parameter" and part.name in given:
         return given[part.name]
     if isinstance(part, tuple):

@@ -1,4 +1,4 @@
-"""What a rule looks at: a resolved plan with all that belongs to it, or the tree of one file."""
+"""Inputs of lint rules: a resolved plan with its files, or a single parsed file."""
 
 from __future__ import annotations
 
@@ -15,21 +15,21 @@ from planc.syntax import nodes as n
 
 @dataclass(frozen=True)
 class File:
-    """One file as it was written; its tree has no errors."""
+    """A parsed file without syntax errors."""
 
     path: str
     tree: n.File
     source: SourceFile
     root: Path
-    """Of the project."""
+    """The project root."""
 
     def text(self, span: Span) -> str:
         return self.source.text[span.start : span.end]
 
     def whole_lines(self, span: Span, *, comments: bool = False) -> Span:
-        """Return a span with its lines to both sides, the newline at the end included.
+        """Extend a span to whole lines, including the final newline.
 
-        With `comments` also those that stand alone in the lines directly above.
+        With `comments`, the span also includes the comment lines directly above it.
         """
         first, last = span.line, max(span.end_line, span.line)
         while comments and first > 1 and self.source.line(first - 1).lstrip().startswith("#"):
@@ -41,13 +41,13 @@ class File:
 
 @dataclass(frozen=True)
 class Subject:
-    """A plan without errors, and the files it was made of."""
+    """A plan without errors, and its source files."""
 
     plan: m.Plan
     files: Mapping[str, File]
-    """By their paths: the plan's own and those it uses."""
+    """The plan's file and its libraries, by path."""
     catalogue: frozenset[str] | None = None
-    """The rows that the project's catalogue has; None when planc.yaml names none."""
+    """The rows of the project's catalogue, or None if planc.yaml names no catalogue."""
 
     @property
     def file(self) -> File:
@@ -58,12 +58,12 @@ class Subject:
         return self.file.root
 
     def text(self, span: Span) -> str:
-        """Return what stands at a place, of whatever file."""
+        """Return the source text of a span in any of the files."""
         found = self.files.get(span.path)
         return found.text(span) if found else ""
 
     def own(self, part: m.Item) -> bool:
-        """Say whether something stands in the plan itself, not in a library."""
+        """Return whether a node is in the plan's own file, and not in a library."""
         return part.span.path == self.plan.path
 
     @cached_property
@@ -75,5 +75,5 @@ class Subject:
 
     @cached_property
     def scenes(self) -> tuple[Scene, ...]:
-        """The scenarios, laid out in time."""
+        """The static timeline of each scenario."""
         return tuple(read(scenario, self.declarations) for scenario in self.plan.scenarios)

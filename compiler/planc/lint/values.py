@@ -1,4 +1,4 @@
-"""What a plan already says before it runs: numbers, the nodes a target means, equal meaning."""
+"""Static evaluation for lint rules: numbers, target nodes and structural equality."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from planc.analysis import numbers
 number = numbers.number_of
 Declarations = Mapping[str, m.Declaration]
 Node = tuple[str, str]
-"""The key of a cluster, the name of a node."""
+"""The key of a cluster and the name of a node."""
 
 
 def lowest(value: m.Expression | None) -> float | None:
@@ -20,7 +20,7 @@ def lowest(value: m.Expression | None) -> float | None:
 
 
 def shape(part: Any) -> Any:
-    """Return what a part means as a value that compares equal wherever the part stands."""
+    """Return a comparable form of a model node that ignores locations and spelling."""
     if isinstance(part, m.Constant):
         return ("constant", part.type, type(part.value).__name__, part.value)
     if isinstance(part, m.Item):
@@ -36,7 +36,7 @@ def shape(part: Any) -> Any:
 
 
 def cluster_of(target: m.Expression, known: Declarations) -> m.Cluster | None:
-    """Return the one cluster that a target speaks of."""
+    """Return the cluster that a target refers to, if there is exactly one."""
     keys = {each.key for each in m.walk(target)
             if isinstance(each, m.Reference) and each.means == "cluster"}  # fmt: skip
     found = known.get(keys.pop()) if len(keys) == 1 else None
@@ -44,7 +44,7 @@ def cluster_of(target: m.Expression, known: Declarations) -> m.Cluster | None:
 
 
 def nodes_of(target: m.Expression | None, known: Declarations) -> frozenset[Node] | None:
-    """Return the nodes a target certainly is; None where chance or the run decides."""
+    """Return the nodes that a target selects, or None if that is decided at run time."""
     match target:
         case m.NodeReference(cluster=cluster, name=name):
             return frozenset({(cluster.key, name)})
@@ -64,7 +64,7 @@ def nodes_of(target: m.Expression | None, known: Declarations) -> frozenset[Node
 
 
 def least_hit(target: m.Expression, known: Declarations) -> int | None:
-    """Return how many nodes a target is at the least; None when that is not known."""
+    """Return the minimum number of nodes that a target selects, or None if it is unknown."""
     named = nodes_of(target, known)
     if named is not None:
         return len(named)
@@ -83,10 +83,10 @@ def least_hit(target: m.Expression, known: Declarations) -> int | None:
 
 
 def written(plan_text: str) -> str:
-    """Return a stretch of a plan in one line."""
+    """Collapse source text to one line."""
     return " ".join(plan_text.split())
 
 
 def constants(part: Any) -> Iterator[m.Constant]:
-    """Yield every literal below a part."""
+    """Yield every literal in a subtree."""
     return (each for each in m.walk(part) if isinstance(each, m.Constant))

@@ -1,7 +1,7 @@
-"""The model: a plan with every name resolved, every unit SI, every default filled in.
+"""Semantic model of a plan, with names resolved, units in SI and defaults filled in.
 
-It is made by `planc.analysis` and read by everything behind it: the emitter, lint, diff, explain,
-diagrams, the language server. It is JSON-serializable and keeps the place of everything.
+`planc.analysis` builds the model. The emitter, linter, diff, explain, diagrams and language server
+read it. It is JSON-serializable, and every item keeps its source location.
 """
 
 from planc.model.base import Item, Part

@@ -1,8 +1,8 @@
-"""What every part of the model shares: it is frozen, it is JSON, and it knows where it stands.
+"""Base classes of model nodes, which are immutable, JSON-serializable and located in the source.
 
-Parts are made by the thousand on every compilation and read from JSON almost never. So they are
-plain classes that store what they are given, held to their fields by the type checker, and pydantic
-is asked only when a model is written as JSON or validated from it.
+Every compilation creates thousands of nodes, but nodes are rarely read from JSON. They are
+therefore plain classes whose field types only the type checker verifies. pydantic is used only to
+write a model as JSON or to validate JSON.
 """
 
 from __future__ import annotations
@@ -19,9 +19,9 @@ _ADAPTERS: dict[type[Part], Any] = {}
 
 @dataclass_transform(kw_only_default=True, frozen_default=True)
 class Part:
-    """A frozen value; a missing or unknown field is refused, types are the type checker's business.
+    """An immutable model node. Missing and unknown fields are rejected; types are not checked.
 
-    In JSON a part is an object, a place the list of its numbers.
+    In JSON, a node is an object and a span is a list.
     """
 
     __pydantic_config__: ClassVar[dict[str, Any]] = {"extra": "forbid"}
@@ -39,7 +39,7 @@ class Part:
             raise TypeError(f"{type(self).__name__} has no {', '.join(given)}")
 
     def __setattr__(self, name: str, value: object) -> None:
-        raise AttributeError(f"{type(self).__name__} is frozen: `{name}` keeps its value")
+        raise AttributeError(f"{type(self).__name__} is frozen: `{name}` cannot be assigned")
 
     def __eq__(self, other: object) -> bool:
         return type(self) is type(other) and self.__dict__ == other.__dict__
@@ -52,16 +52,16 @@ class Part:
         return f"{type(self).__name__}({', '.join(inner)})"
 
     def changed(self, **values: Any) -> Self:
-        """Return a copy with other values."""
+        """Return a copy in which the given fields are replaced."""
         return type(self)(**{**self.__dict__, **values})
 
     def to_json(self) -> str:
-        """Write the part and all that it holds."""
+        """Serialize the node and its children."""
         return str(_adapter(type(self)).dump_json(self), "utf-8")
 
     @classmethod
     def from_json(cls, text: str | bytes) -> Self:
-        """Read what `to_json` wrote; raises pydantic's ValidationError for anything else."""
+        """Parse the output of `to_json`. Raises pydantic's ValidationError for invalid input."""
         found: Self = _adapter(cls).validate_json(text)
         return found
 
@@ -79,7 +79,7 @@ def fields(kind: type[Part]) -> tuple[tuple[str, Any], ...]:
 
 
 def _adapter(kind: type[Part]) -> Any:
-    """Let pydantic know the parts, which it reads as dataclasses."""
+    """Return a pydantic adapter, after turning all node classes into dataclasses for it."""
     if kind not in _ADAPTERS:
         from dataclasses import dataclass
 
@@ -93,6 +93,6 @@ def _adapter(kind: type[Part]) -> Any:
 
 
 class Item(Part):
-    """A part of a plan that somebody wrote at `span`, in the plan or in a library."""
+    """A model node with a source location in a plan or a library."""
 
     span: Span

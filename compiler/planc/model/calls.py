@@ -1,4 +1,4 @@
-"""What a plan can ask of a system: requests, commands, probes, and Python's own."""
+"""Model nodes for calls to the system under test: requests, commands, probes and Python calls."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ class ClientCall(Item):
     arguments: tuple[Expression, ...]
     on: Expression | None = None
     origin: Expression | None = None
-    """The node that it comes from, or the name of a host."""
+    """The node or named host from which the call is sent."""
 
 
 class HttpCall(Item):
-    """`method` is an upper-case word, or the name of a case column that holds one."""
+    """An HTTP request. `method` is an upper-case method or a column of `cases` that holds one."""
 
     kind: Literal["http"] = "http"
     method: Expression
@@ -39,7 +39,7 @@ class ExecCall(Item):
 
 
 class PythonCall(Item):
-    """Resolved only when the test runs; nothing is imported at compile time."""
+    """A call of user code. It is resolved at run time; the compiler imports nothing."""
 
     kind: Literal["python"] = "python"
     reference: str
@@ -67,14 +67,14 @@ class TcpLine(Item):
 
 
 class SqlQuery(Item):
-    """Several are one transaction; each sees the rows of the one before it."""
+    """SQL queries that run in one transaction. Each can use the rows of the previous one."""
 
     kind: Literal["query"] = "query"
     texts: tuple[Expression, ...]
 
 
 class SqlTransaction(Item):
-    """Steps, each one of these operations of the same client."""
+    """A transaction whose steps are the named operations of the same client."""
 
     kind: Literal["transaction"] = "transaction"
     operations: tuple[str, ...]
@@ -84,12 +84,12 @@ Call = ClientCall | HttpCall | ExecCall | PythonCall
 
 
 class Ending(Item):
-    """How a call has to end. It is made again each time that this is looked at."""
+    """The required outcome of a call. Each evaluation of the condition repeats the call."""
 
     kind: Literal["ending"] = "ending"
     call: Call
     form: str
-    """ok, has (then `has` holds of the answer), fails, late."""
+    """"ok", "has" (the response satisfies `has`), "fails" or "late"."""
     has: Expression | None = None
 
 

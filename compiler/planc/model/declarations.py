@@ -1,7 +1,7 @@
-"""The declarations of a plan with their defaults filled in and their names resolved.
+"""Model nodes for declarations, with defaults filled in and names resolved.
 
-A declaration is known by its `key`, "path#name": that of the file which declares it, wherever it
-is used. Numbers are SI throughout.
+A declaration is identified by its `key`, "path#name", where the path is that of the declaring file.
+All numbers are in SI units.
 """
 
 from __future__ import annotations
@@ -29,13 +29,13 @@ class Let(Declaration):
 
 class Source(Item):
     form: str
-    """wheel, package or path."""
+    """"wheel", "package" or "path"."""
     name: str
 
 
 class Need(Item):
     form: str
-    """binary or module."""
+    """"binary" or "module"."""
     name: str
     sources: tuple[Source, ...]
 
@@ -54,7 +54,7 @@ class Status(Item):
 class Metrics(Item):
     request: Request
     every: float | None = None
-    """Seconds between two readings; None for the default of the runtime."""
+    """Seconds between two scrapes, or None for the runtime's default."""
 
 
 class Role(Item):
@@ -81,7 +81,7 @@ class Hook(Item):
 
 
 class AfterReady(Item):
-    """Steps that are taken once for a cluster; they call its first node `node`."""
+    """Steps that run once per cluster. They refer to its first node as `node`."""
 
     body: tuple[Statement, ...]
 
@@ -89,7 +89,7 @@ class AfterReady(Item):
 class Service(Declaration):
     kind: Literal["service"] = "service"
     folder: str
-    """Of the file that declares it: what relative paths and Python references start from."""
+    """The directory of the declaring file, which is the base of paths and Python references."""
     command: Expression | None = None
     python: str | None = None
     cwd: Expression | None = None
@@ -98,12 +98,12 @@ class Service(Declaration):
     env: tuple[tuple[str, Expression], ...] = ()
     files: tuple[tuple[str, Expression], ...] = ()
     copies: tuple[tuple[str, str], ...] = ()
-    """Files of the project, by what they are called in the node's folder."""
+    """Project files to copy, by their name in the node's data directory."""
     modes: tuple[tuple[str, str], ...] = ()
-    """Of files that have one of their own, as for `chmod`."""
+    """Explicit file modes, written as for `chmod`."""
     ports: tuple[tuple[str, int], ...] = ()
     tls: tuple[str, ...] = ()
-    """The ports that speak TLS."""
+    """The ports that use TLS."""
     params: tuple[tuple[str, Expression], ...] = ()
     needs: tuple[Need, ...] = ()
     ready: Ready | None = None
@@ -115,7 +115,7 @@ class Service(Declaration):
     hooks: tuple[Hook, ...] = ()
     after_ready: AfterReady | None = None
     mortal: bool = False
-    """Whether its nodes may end by themselves."""
+    """Whether its nodes may exit without a fault."""
 
     def port_names(self) -> tuple[str, ...]:
         return tuple(name for name, _ in self.ports)
@@ -150,14 +150,14 @@ class Cluster(Declaration):
     retransmit: float | None = None
     after_ready: AfterReady | None = None
     node_names: tuple[str, ...] = ()
-    """Every node that can be named; of a count known only when the test runs, the largest."""
+    """The names of all nodes. If the count is known only at run time, the largest count is used."""
     node_services: tuple[str, ...] = ()
     """The key of each node's service, in the same order."""
     counted: bool = True
-    """Whether `node_names` is all of them."""
+    """Whether `node_names` is complete."""
 
 
-# --- clients and load ---------------------------------------------------------------------------
+# --- clients and workloads ----------------------------------------------------------------------
 
 
 class Operation(Item):
@@ -168,15 +168,15 @@ class Operation(Item):
     fails_when: Expression | None = None
     unknown_when: Expression | None = None
     means: str = ""
-    """What it and its parameters mean to loads and judges: "write(key, value)"."""
+    """The semantics of the operation for workloads and checkers, such as "write(key, value)"."""
 
 
 class ClientTls(Item):
     version: str | None = None
     name: Expression | None = None
-    """In the certificate that is shown; without one it is the client's."""
+    """The name in the client certificate. It defaults to the client's name."""
     shows: str | None = None
-    """A word of `planc_vocabulary.certificates.SHOWN`; None where no certificate is shown."""
+    """A key of `planc_vocabulary.certificates.CLIENT_CERTIFICATES`, or None for no certificate."""
 
 
 class Client(Declaration):
@@ -196,10 +196,10 @@ class Client(Declaration):
     route: str | None = None
     headers: tuple[tuple[Expression, Expression], ...] = ()
     connect: tuple[tuple[str, Expression], ...] = ()
-    """Arguments of the function by which a driver connects."""
+    """Arguments of the driver's `connect` function."""
     isolation: Expression | None = None
     token: ClientCall | None = None
-    """What brings the token that is sent with every request."""
+    """The call that obtains the token that is sent with every request."""
     tls: ClientTls | None = None
 
     def operation(self, name: str) -> Operation | None:
@@ -217,11 +217,11 @@ class Keys(Item):
     distribution: str
     parameter: float | None = None
     name: str | None = None
-    """What workloads that share them call them."""
+    """The name under which several workloads share these keys."""
 
 
 class TransactionSteps(Item):
-    """What the transactions of a load are like: `shares` are of read, append and write."""
+    """The length of generated transactions, and the shares of read, append and write steps."""
 
     low: Expression
     high: Expression
@@ -230,11 +230,11 @@ class TransactionSteps(Item):
 
 class Values(Item):
     form: str
-    """unique, size; like, unlike or python for those that are `described`."""
+    """"unique" or "size"; or "like", "unlike" or "python" if `described` is set."""
     low: Expression | None = None
     high: Expression | None = None
     described: Expression | None = None
-    """A schema, or the name of something in Python."""
+    """A schema or a Python reference."""
 
 
 class Workload(Declaration):
@@ -251,11 +251,11 @@ class Workload(Declaration):
     operations: Expression | None = None
     timeout: Expression | None = None
     nodes: Expression | None = None
-    """Those that are asked; None: all."""
+    """The target nodes, or None for all nodes."""
     processes: Expression | None = None
 
 
-# --- faults, mocks, machines --------------------------------------------------------------------
+# --- faults, mocks, state machines --------------------------------------------------------------
 
 
 class Fault(Declaration):
@@ -272,7 +272,7 @@ class MockReply(Item):
     headers: tuple[tuple[Expression, Expression], ...] = ()
     after: Expression | None = None
     cut: float | None = None
-    """After which share of the body the connection is closed."""
+    """The share of the body that is sent before the connection is closed."""
 
 
 class MockRoute(Item):
@@ -304,7 +304,7 @@ class Machine(Declaration):
 
 
 class Turn(Item):
-    """What a session says; `returns` is what makes it part of an anomaly."""
+    """A query of one session. `returns` is the result that indicates the anomaly."""
 
     session: str
     query: Expression

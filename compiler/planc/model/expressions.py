@@ -1,7 +1,7 @@
-"""Typed, resolved expressions: every name says what it means, every unit is SI.
+"""Model nodes for typed expressions, with names resolved and units in SI.
 
-`type` is the printed form of a type of `planc.analysis.types` ("duration", "list of node", "any").
-Durations are seconds, percents 0..1, sizes bytes, rates per second, bandwidths bits per second.
+`type` names a type of `planc.analysis.types`, such as "duration" or "any". Durations are in
+seconds, percentages in 0..1, sizes in bytes, rates per second and bandwidths in bits per second.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ Means = Literal[
     "schedule",
     "history",
 ]
-"""What a name stands for."""
+"""The kind of thing that a name refers to."""
 
 
 class Typed(Item):
@@ -35,23 +35,23 @@ class Typed(Item):
 
 
 class Constant(Typed):
-    """A literal, or what constant arithmetic came to."""
+    """A literal, or the result of constant folding."""
 
     kind: Literal["constant"] = "constant"
     value: Scalar
     written: str = ""
-    """As it stood in the plan (`50ms`), for readers; empty when it was computed."""
+    """The source text, such as `50ms`. It is empty for a computed value."""
 
 
 class Reference(Typed):
-    """A name. `means` says of what; declarations are found by `key` in `Plan.declarations`."""
+    """A resolved name. `means` is its kind, and `key` identifies it in `Plan.declarations`."""
 
     kind: Literal["reference"] = "reference"
     name: str
     means: Means
     key: str = ""
     value: Scalar = None
-    """Of a `let` whose value is known at compile time."""
+    """The value of a `let` that is known at compile time."""
     known: bool = False
 
 
@@ -95,7 +95,7 @@ class Operator(Typed):
 
 
 class Template(Typed):
-    """A text with interpolated parts; two plain parts never meet."""
+    """A string with interpolations. Two literal parts are never adjacent."""
 
     kind: Literal["template"] = "template"
     parts: tuple[str | Expression, ...]
@@ -120,7 +120,7 @@ class RecordOf(Typed):
 
 
 class Interval(Typed):
-    """`3s..6s`: drawn anew each time, from the scenario's seed."""
+    """`3s..6s`: a range that is sampled at each use, from the scenario's seed."""
 
     kind: Literal["interval"] = "interval"
     low: Expression
@@ -143,16 +143,16 @@ class Conditional(Typed):
 
 
 class Window(Item):
-    """During which part of the run a number or condition is judged."""
+    """The part of a run over which a measure or condition is evaluated."""
 
     form: str
-    """during faults, outside faults, before faults, after heal, or between (two marks)."""
+    """"during faults", "outside faults", "before faults", "after heal" or "between" (two marks)."""
     start: str | None = None
     end: str | None = None
 
 
 class Measure(Typed):
-    """A number of the run: `p99 latency of write on registers outside faults`."""
+    """A statistic of the run, such as `p99 latency of write on registers outside faults`."""
 
     kind: Literal["measure"] = "measure"
     name: str
@@ -161,7 +161,7 @@ class Measure(Typed):
     workload: Reference | None = None
     target: Expression | None = None
     metric: Expression | None = None
-    """The name of a Prometheus metric, of which `stat` is increase, rate, max, min or mean."""
+    """The name of a Prometheus metric. `stat` is then increase, rate, max, min or mean."""
     labels: Expression | None = None
     window: Window | None = None
 

@@ -1,4 +1,4 @@
-"""A plan, resolved: everything a reader of the model needs, libraries included by reference."""
+"""Root nodes of the model: plans, libraries and scenarios."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class Loop(Item):
 
 
 class Allowed(Item):
-    """`allow RULE "reason"`: a lint finding that is meant."""
+    """`allow RULE "reason"`: a suppression of a lint finding."""
 
     rule: str
     reason: str
@@ -33,7 +33,7 @@ class Scenario(Item):
     title: Expression
     """A string, or a template over the columns and loops."""
     name: str
-    """The title as it was written, braces and all; unique within the plan."""
+    """The title as written, including braces. It is unique within the plan."""
     loops: tuple[Loop, ...] = ()
     cases: Cases | None = None
     covers: tuple[str, ...] = ()
@@ -47,14 +47,14 @@ class Scenario(Item):
     skip_on: tuple[tuple[str, str], ...] = ()
     """Backend and reason."""
     mortal: bool = False
-    """Whether its nodes may end by themselves."""
+    """Whether its nodes may exit without a fault."""
     allows: tuple[Allowed, ...] = ()
     clusters: tuple[str, ...] = ()
-    """Keys of the file's clusters that it uses, in order of first use."""
+    """Keys of the file-level clusters that it uses, in order of first use."""
     mocks: tuple[str, ...] = ()
     own_clusters: tuple[Cluster, ...] = ()
     abilities: tuple[str, ...] = ()
-    """What a backend must be able to do, sorted."""
+    """The capabilities that a backend must have, sorted."""
     body: tuple[Statement, ...]
 
 
@@ -65,13 +65,13 @@ class Library(Part):
     """Relative to the project root, with forward slashes."""
     title: str
     uses: tuple[str, ...] = ()
-    """Every file that it was made of, itself excepted; sorted."""
+    """The sorted paths of all other files that it depends on."""
     declarations: tuple[AnyDeclaration, ...]
-    """Its own and those of others that they need; each after all that it refers to."""
+    """Its own declarations and those that they need from libraries, in dependency order."""
 
 
 class Plan(Part):
-    """One .plan file that begins with `plan`, and what it uses of libraries."""
+    """One .plan file that begins with `plan`, with the library declarations that it uses."""
 
     path: str
     """Relative to the project root, with forward slashes."""
@@ -85,17 +85,19 @@ class Plan(Part):
     simulator: int | None = None
     allows: tuple[Allowed, ...] = ()
     uses: tuple[str, ...] = ()
-    """Every file that this plan was made of, itself excepted; sorted."""
+    """The sorted paths of all other files that the plan depends on."""
     declarations: tuple[AnyDeclaration, ...]
-    """Its own and, of libraries, those it uses; each after all that it refers to."""
+    """Its own declarations and those that it uses from libraries, in dependency order."""
     scenarios: tuple[Scenario, ...]
 
     def declaration(self, key: str) -> AnyDeclaration:
-        """Find a declaration by its key; it is there."""
+        """Return the declaration with this key, which must exist."""
         return _by_key(self)[key]
 
     def find(self, key: str) -> AnyDeclaration | None:
-        """Find a declaration by its key; the clusters of single scenarios are not among them."""
+        """Return the declaration with this key, or None. Scenario-level clusters are not
+        included.
+        """
         return _by_key(self).get(key)
 
 

@@ -1,4 +1,4 @@
-"""The statements of scenarios and faults, resolved: what happens, and what must hold."""
+"""Model nodes for the statements of scenarios and faults, including expectations."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ class Run(Item):
     kind: Literal["run"] = "run"
     workloads: tuple[Reference, ...]
     duration: Expression | None
-    """With `until`: the time in which that must come about."""
+    """The length of the run. With `until`, it is the deadline for that condition."""
     rate: Expression | None
     body: tuple[Statement, ...]
     until: Condition | None = None
@@ -69,7 +69,7 @@ class Pick(Item):
 
 
 class Generated(Item):
-    """`200 values like SCHEMA`: how many, and what they are to the description."""
+    """`200 values like SCHEMA`: the number of values and their relation to the schema."""
 
     kind: Literal["generated"] = "generated"
     count: Expression
@@ -82,9 +82,9 @@ class For(Item):
     values: Expression
     body: tuple[Statement, ...]
     largest: bool = False
-    """Whether it looks for the largest value for which the body's expectations hold."""
+    """Whether the loop searches for the largest value for which the body's expectations hold."""
     generated: Generated | None = None
-    """Whether `values` describes values that are made: a schema, or the name of a function."""
+    """Set if `values` is a schema or a Python reference from which values are generated."""
 
 
 class When(Item):
@@ -165,7 +165,7 @@ class Links(Item):
 
 
 class Trouble(Item):
-    """A fault of the vocabulary; `name` is its word there, `ability` what a backend needs."""
+    """The injection of a built-in fault. `name` is its key in `FAULTS`."""
 
     kind: Literal["trouble"] = "trouble"
     name: str
@@ -179,13 +179,13 @@ class Trouble(Item):
 
 
 class FaultUse(Item):
-    """A declared fault at work."""
+    """The invocation of a declared fault."""
 
     kind: Literal["fault_use"] = "fault_use"
     key: str
     name: str
     parameters: tuple[str, ...]
-    """The fault's own names for its arguments."""
+    """The names of the fault's parameters."""
     arguments: tuple[Expression, ...]
 
 
@@ -203,13 +203,17 @@ class ExpectHistory(Item):
     property: str
     negated: bool = False
     model: str | None = None
-    """One of ours, or the plan's own as "module:function"."""
+    """A built-in consistency model, or a user-defined one as "module:function"."""
     workload: Reference | None = None
     window: Window | None = None
 
 
 class ExpectMeasure(Item):
-    """`form` is a comparison, "within" (`amount` of `value`) or "baseline" (by `amount`)."""
+    """A bound on a measure. `form` is a comparison, "within" or "baseline".
+
+    "within" allows a deviation of `amount` from `value`. "baseline" allows a regression of
+    `amount`.
+    """
 
     kind: Literal["measure"] = "measure"
     measure: Measure
@@ -232,7 +236,7 @@ class ExpectNoLogLine(Item):
     kind: Literal["log"] = "log"
     pattern: Expression
     target: Expression | None = None
-    """None: the nodes of all clusters."""
+    """The nodes whose logs are searched, or None for the nodes of all clusters."""
     ignoring_case: bool = False
     window: Window | None = None
     excepted: tuple[Window, ...] = ()
@@ -242,7 +246,7 @@ class ExpectReached(Item):
     kind: Literal["reached"] = "reached"
     name: Expression
     target: Expression | None = None
-    """None: any node."""
+    """The nodes that must reach the state, or None for any node."""
     window: Window | None = None
 
 

@@ -1,4 +1,4 @@
-"""Visit every part of a model, whatever it is made of."""
+"""Generic traversal of model nodes."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from planc.model.statements import FaultUse
 
 
 def walk(part: Any) -> Iterator[Part]:
-    """Yield `part` and everything below it, parents first, in the order of the fields."""
+    """Yield `part` and its descendants in pre-order, following the order of the fields."""
     waiting = [part]
     while waiting:
         current = waiting.pop()
@@ -24,7 +24,7 @@ def walk(part: Any) -> Iterator[Part]:
 
 
 def reached(plan: Plan, scenario: Scenario) -> Iterator[Part]:
-    """Yield every part of a scenario, and of the declared faults that it uses."""
+    """Yield every node of a scenario and of the declared faults that it invokes."""
     seen: set[str] = set()
     waiting: list[Part] = [scenario]
     while waiting:
@@ -36,7 +36,7 @@ def reached(plan: Plan, scenario: Scenario) -> Iterator[Part]:
 
 
 def references(part: Any) -> Iterator[str]:
-    """Yield the keys of the declarations that a part of the model names, in order."""
+    """Yield the keys of the declarations that a model node refers to, in order."""
     for item in walk(part):
         if isinstance(item, Reference | FaultUse) and item.key:
             yield item.key

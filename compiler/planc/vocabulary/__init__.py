@@ -1,8 +1,7 @@
-"""The words of the language, by name, in one place.
+"""Tables of the language's built-in faults, functions, measures, units and backends.
 
-The compiler never imports the runtime; what it has to know of it (which faults there are, what
-ability each needs, what each backend can do, which functions an expression may call) stands here as
-data. Parser, analysis, emitter, formatter, documentation and editor grammars read the same tables.
+The compiler never imports the runtime, so its knowledge of the runtime is data in these tables. The
+parser, analyzer, emitter, formatter, documentation and editor grammars all read them.
 """
 
 from planc.vocabulary.backends import BACKENDS, LATER_BACKENDS, Backend

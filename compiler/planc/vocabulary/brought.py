@@ -1,11 +1,11 @@
-"""What other packages bring: known by its name, and nothing is imported."""
+"""Discovery of plug-in names from entry points, without importing any plug-in."""
 
 from __future__ import annotations
 
 
 def brought(group: str) -> tuple[str, ...]:
-    """Return the names of a group of entry points, in order, as the packages' metadata has them."""
-    # Costs as much as reading a plan: only for names that are not ours.
+    """Return the sorted names of the entry points in a group, from package metadata."""
+    # This import costs as much as parsing a plan, and only names that are not built in need it.
     from importlib.metadata import entry_points
 
     return tuple(sorted({point.name for point in entry_points(group=group)}))

@@ -1,4 +1,4 @@
-"""What can be expected: properties of histories, measures, windows."""
+"""Tables of the history properties, measures and windows that `expect` accepts."""
 
 from __future__ import annotations
 
@@ -16,60 +16,61 @@ class HistoryProperty:
 HISTORY_PROPERTIES: dict[str, HistoryProperty] = {
     name: HistoryProperty(name, meaning)
     for name, meaning in {
-        "linearizable": "every operation takes effect at one moment between its call and its end",
-        "sequential": "one order of all operations keeps each client's own order",
-        "read-uncommitted": "transactions never overwrite each other's unfinished writes (no G0)",
-        "read-committed": "transactions see only what others had finished and committed (no G1)",
-        "read-atomic": "a transaction sees all or nothing of another one's writes",
-        "snapshot-isolated": "each transaction reads from one snapshot; no update is lost",
-        "strong-snapshot-isolated": "and that snapshot holds all that had been committed before",
-        "repeatable-read": "what a transaction read does not change before it ends (no G2-item)",
+        "linearizable": "every operation takes effect atomically between its invocation and its "
+        "completion",
+        "sequential": "a total order of all operations preserves each client's order",
+        "read-uncommitted": "transactions never overwrite each other's uncommitted writes (no G0)",
+        "read-committed": "transactions see only others' final, committed writes (no G1)",
+        "read-atomic": "a transaction sees all or none of another transaction's writes",
+        "snapshot-isolated": "each transaction reads from one snapshot, and no update is lost",
+        "strong-snapshot-isolated": "snapshot isolation in which each snapshot includes all earlier commits",
+        "repeatable-read": "items that a transaction read stay unchanged until it ends (no G2-item)",
         "serializable": "the transactions have the effect of some serial order",
-        "session-serializable": "and that order keeps the order of each client",
-        "strict-serializable": "and that order keeps real time",
-        "read-your-writes": "a client sees what it wrote itself",
+        "session-serializable": "some serial order of the transactions preserves the order of each client",
+        "strict-serializable": "some serial order of the transactions preserves real-time order",
+        "read-your-writes": "a client sees its own writes",
         "monotonic-reads": "a client never sees an older value after a newer one",
-        "monotonic-writes": "a client's writes take effect in its order",
-        "writes-follow-reads": "a write comes after the writes its client had read",
-        "at-least-once": "everything acknowledged was delivered",
-        "exactly-once": "everything acknowledged was delivered, and once",
-        "ordered-per-sender": "messages of one sender arrive in the order they were sent",
-        "unique-ids": "no id was given out twice",
-        "set-total": "the set holds every element that was added, and no other",
-        "counter-total": "the counter is the sum of what was added",
-        "queue-total": "what went into the queue came out of it or is still in it",
-        "bank-total": "all reads of all accounts add up to the same",
+        "monotonic-writes": "a client's writes take effect in the order in which it sent them",
+        "writes-follow-reads": "a write is ordered after the writes that its client had read",
+        "at-least-once": "every acknowledged message was delivered",
+        "exactly-once": "every acknowledged message was delivered exactly once",
+        "ordered-per-sender": "the messages of one sender arrive in the order in which they were sent",
+        "unique-ids": "no id was issued twice",
+        "set-total": "the set contains every element that was added, and no other",
+        "counter-total": "the counter equals the sum of its increments",
+        "queue-total": "every enqueued message was dequeued or is still in the queue",
+        "bank-total": "every read of all accounts returns the same total",
         "mutually-exclusive": "no two owners held a lock or a lease at the same time",
-        "fenced": "tokens grow, and nothing is accepted under an older one after a newer",
-        "watch-ordered": "watchers are told of every write once, in the order of the writes",
-        "watch-complete": "and no watcher missed a write between two it was told of",
-        "replicas-equal": "after everything was healed all nodes hold the same",
+        "fenced": "tokens increase, and no write with an older token is accepted after a newer one",
+        "watch-ordered": "watchers receive each write once, in the order of the writes",
+        "watch-complete": "no watcher misses a write between two writes that it received",
+        "replicas-equal": "all nodes hold the same data after all faults are healed",
     }.items()
 }
-"""As written after `history is`; `no acknowledged write is lost` is the property no-lost-writes."""
+"""The properties by their name after `history is`. `NO_LOST_WRITES` has its own syntax."""
 
 NO_LOST_WRITES = "no-lost-writes"
 
 MODELS = (
     "register", "key-value", "text", "set", "counter", "queue", "stack", "list", "lock", "lease",
 )  # fmt: skip
-"""What may follow `as`, beside a model of the plan's own: `as python "module:function"`."""
+"""The built-in models that may follow `as`. `as python "module:function"` names a custom one."""
 
 LATENCY_STATS = ("mean", "max")
-"""Beside the percentiles, `p50` or `p99.9`."""
+"""The statistics other than percentiles such as `p50` or `p99.9`."""
 
 
 @dataclass(frozen=True, slots=True)
 class MeasureWord:
     name: str
-    """`Measure.name` in the tree."""
+    """The value of `Measure.name` in the syntax tree."""
     form: str
     type: TypeName
     meaning: str
     per_operation: bool = True
     """Whether `of OP` may follow."""
     of_nodes: bool = False
-    """Whether it is read off the nodes while the scenario lasts."""
+    """Whether it is sampled from the nodes while the scenario runs."""
 
 
 MEASURES: dict[str, MeasureWord] = {
@@ -77,59 +78,62 @@ MEASURES: dict[str, MeasureWord] = {
     for word in (
         MeasureWord(
             "latency", "pNN latency | mean latency | max latency", "duration",
-            "the time from when an operation was due until it was served",
+            "the time from an operation's scheduled start until it was served",
         ),
         MeasureWord(
             "staleness", "pNN staleness | mean staleness | max staleness", "duration",
-            "for how long what was read had been replaced by another write",
+            "the time since the value that a read returned was overwritten",
         ),
         MeasureWord(
-            "throughput", "throughput", "rate", "operations served per second: also those refused",
+            "throughput", "throughput", "rate",
+            "operations served per second, including those that were refused",
         ),
         MeasureWord(
             "throughput in bytes", "throughput in bytes", "bandwidth",
-            "what operations wrote and read per second, without keys and what the protocol adds",
+            "bytes written and read per second, excluding keys and protocol overhead",
         ),
-        MeasureWord("goodput", "goodput", "rate", "operations per second that ended ok"),
-        MeasureWord("error rate", "error rate", "percent", "the share not served of operations"),
-        MeasureWord("availability", "availability", "percent", "the share served of operations"),
+        MeasureWord("goodput", "goodput", "rate", "successful operations per second"),
+        MeasureWord("error rate", "error rate", "percent", "the share of operations not served"),
+        MeasureWord("availability", "availability", "percent", "the share of operations served"),
         MeasureWord(
             "availability over time", "availability over time", "percent",
-            "the share of time that is no downtime: how many operations fell into it is not asked",
+            "the share of time that is not downtime, regardless of the number of operations",
         ),
         MeasureWord(
             "downtime", "downtime", "duration",
-            "the total of the outages longer than 0.5 s, of all operations or of one kind",
+            "the total length of the outages longer than 0.5 s, for all operations or for one "
+            "kind",
         ),
         MeasureWord(
             "recovery", "recovery after each fault", "duration",
-            "the time until every kind of operation is served again; of all faults the longest",
+            "the time until every kind of operation is served again; the maximum over all faults",
         ),
         MeasureWord(
             "send lag", "send lag", "duration",
-            "how late operations were sent: whether the load kept up with its rate", False,
+            "the delay with which operations were sent, which shows whether the rate was "
+            "sustained", False,
         ),
         MeasureWord(
             "share", "share of requests per node", "percent",
-            "the share of the requests that one node got; the largest", False,
+            "the largest share of the requests that one node received", False,
         ),
         MeasureWord(
             "memory growth", "memory growth of T", "size",
-            "how much the memory of a node rose, by the least-squares line; the greatest",
+            "the largest growth of a node's memory, from a least-squares fit",
             False, True,
         ),
         MeasureWord(
-            "open files", "open files of T", "number", "the most files that a node had open",
+            "open files", "open files of T", "number", "the largest number of files that a node had open",
             False, True,
         ),
         MeasureWord(
             "open files growth", "open files growth of T", "number",
-            "how much the open files of a node rose, by the least-squares line; the greatest",
+            "the largest growth of a node's open files, from a least-squares fit",
             False, True,
         ),
         MeasureWord(
             "metric", "increase | rate | max | min | mean of metric S of T", "any",
-            "of a Prometheus metric, read again and again; each node has to hold", False, True,
+            "a statistic of a scraped Prometheus metric, checked for each node", False, True,
         ),
     )
 }  # fmt: skip

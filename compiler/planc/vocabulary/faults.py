@@ -1,4 +1,4 @@
-"""The faults of the language; their rows stand where the runtime reads them, too."""
+"""Re-export of the fault table that the compiler shares with the runtime."""
 
 from planc_vocabulary.faults import FAULTS as FAULTS
 from planc_vocabulary.faults import FaultWord as FaultWord

@@ -1,4 +1,4 @@
-"""The functions an expression may call, with their signatures."""
+"""Signatures of the built-in functions that an expression may call."""
 
 from __future__ import annotations
 
@@ -14,11 +14,13 @@ class FunctionWord:
     parameters: tuple[TypeName, ...]
     """`any` accepts every type."""
     returns: TypeName
-    """`any` for min, max, first, ...: the type of what they are given."""
+    """`any` for functions such as min, max and first, whose result type depends on the
+    arguments.
+    """
     variadic: bool = False
     """Whether the last parameter may be repeated."""
     needs: str = ""
-    """`world` when it looks at running nodes: no place in a declaration's default."""
+    """"world" if it inspects running nodes, so that it cannot be a declaration's default."""
     by: bool = False
     """Whether `by FIELD` may follow: count(leaders(store) by term)."""
 
@@ -37,7 +39,7 @@ def _function(
 
 
 SCHEMA_FILE = "schema_file"
-"""The function whose result the compiler writes into the module."""
+"""The function that the compiler evaluates. The generated module contains its result."""
 
 FUNCTIONS: dict[str, FunctionWord] = {
     function.name: function
@@ -85,4 +87,4 @@ FUNCTIONS: dict[str, FunctionWord] = {
         _function("url", "nodes any", "text", needs="world"),
     )
 }
-"""`leader(C)` and the like take a cluster; `endpoint(T, PORT)` takes the name of a port."""
+"""`leader(C)` and similar functions take a cluster. `endpoint(T, PORT)` takes a port name."""

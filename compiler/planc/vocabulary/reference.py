@@ -1,4 +1,6 @@
-"""Write the manual's page of limits: `python -m planc.vocabulary.reference docs/reference`."""
+"""Generator of the manual's page of limits: `python -m planc.vocabulary.reference
+docs/reference`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The names of the types an expression can have."""
+"""Names of the types that an expression can have."""
 
 from typing import Literal
 
@@ -19,4 +19,4 @@ TypeName = Literal[
     "workload",
     "history",
 ]
-"""`any` is what comes from outside (a reply, a status): its type is known when the test runs."""
+"""`any` is the type of external data, such as a response, which is known only at run time."""

@@ -1,7 +1,8 @@
-"""Units: what may follow a number without a space, and what it is worth.
+"""Table of the unit suffixes of numbers, with their conversion factors.
 
-Durations are in seconds, sizes in bytes, rates per second, bandwidths in bits per second, a percent
-is a fraction. Sizes know both families: `1MB` is a million bytes, `1MiB` is 1,048,576.
+Durations are in seconds, sizes in bytes, rates per second and bandwidths in bits per second. A
+percentage is a fraction. Sizes are decimal or binary: `1MB` is 1,000,000 bytes and `1MiB` is
+1,048,576.
 """
 
 from __future__ import annotations
@@ -77,4 +78,4 @@ LIKELY_MEANT: dict[str, str] = {
     **dict.fromkeys(("/hour",), "/h"),
     **dict.fromkeys(("percent", "pct"), "%"),
 }
-"""Units as people write them elsewhere, and the one the language has."""
+"""Common spellings of units from other tools, mapped to the spelling of the plan language."""

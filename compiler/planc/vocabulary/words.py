@@ -1,4 +1,4 @@
-"""The small closed sets of words."""
+"""Small closed sets of keywords, such as routes, key distributions and HTTP methods."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ CLIENT_PROTOCOLS = tuple(PROTOCOLS)
 ROUTES = ("any", "sticky", "leader", "each")
 
 DISTRIBUTIONS = ("uniform", "zipf", "latest", "sequential")
-"""Of keys; only `zipf` takes a parameter."""
+"""Key distributions. Only `zipf` takes a parameter."""
 
 OUTCOME_WORDS = ("timeout", "connection lost", "connection refused", "4xx", "5xx")
-"""After `unknown on` and `fail on`, beside HTTP status codes."""
+"""The keywords that `unknown on` and `fail on` accept in addition to status codes."""
 
 HTTP_METHODS = ("GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "TRACE", "CONNECT")
 

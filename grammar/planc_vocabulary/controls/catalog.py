@@ -1,4 +1,4 @@
-"""The controls, with the advice for a scenario that survives each of them."""
+"""Catalog of the controls, with advice for a scenario that does not detect each one."""
 
 from __future__ import annotations
 
@@ -46,14 +46,14 @@ CONTROLS: dict[str, Control] = {
         ),
         Control(
             "no-recovery",
-            "all nodes stop at a fault and never come back",
+            "all nodes stop at a fault and never recover",
             "let the load continue after the fault for longer than the limit, and expect "
             "`recovery after each fault` or a successful call after the fault",
             settings=("fault",),
         ),
         Control(
             "isolated-replicas",
-            "the nodes of each cluster stop hearing from each other",
+            "the nodes of each cluster cannot reach each other",
             "write through one node and read from the others, or expect "
             "`history is replicas-equal`",
         ),
@@ -109,7 +109,7 @@ CONTROLS: dict[str, Control] = {
         ),
         Control(
             "repeated-ids",
-            "an id or a fencing token is given out again",
+            "an id or a fencing token is issued twice",
             "make the operation return the id (`returns`), and request several",
         ),
         Control(

@@ -1,4 +1,4 @@
-"""Which controls must break each history property and each measure.
+"""Tables of the controls that must break each history property and each measure.
 
 A control is listed only if a system with that defect violates the property. `monotonic-reads`, for
 example, allows writes to be lost, so `dropped-writes` is not listed for it.
@@ -62,7 +62,9 @@ class MeasureControls:
 _SERVED = MeasureControls(
     ("false-successes",), ("error-responses", "no-recovery"), True, ("brownout",)
 )
-_OF_NODES = MeasureControls(exempt="planc cannot change from outside what a node uses or counts")
+_OF_NODES = MeasureControls(
+    exempt="planc cannot change a node's resource usage or metrics from outside"
+)
 
 MEASURE_CONTROLS: dict[str, MeasureControls] = {
     "latency": MeasureControls(("late-responses",), regressed_by=("slowdown",)),

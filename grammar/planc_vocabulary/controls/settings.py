@@ -1,4 +1,4 @@
-"""The argument of `--control`: `NAME` or `NAME:SETTING=VALUE,...`."""
+"""Parser and printer for the argument of `--control`: `NAME` or `NAME:SETTING=VALUE,...`."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ class ControlSettings:
     fault: int = 1
     """The fault, counted from 1, at which the control starts."""
     onset: str = "fault"
-    """When the baseline ends: at the start, the first mark or the first fault."""
+    """The end of the baseline: the start, the first mark or the first fault."""
     load: bool = True
     """Whether the requests of workloads are affected."""
     lines: frozenset[int] | None = None

@@ -1,4 +1,4 @@
-"""JSON Schemas, normalized to the one form that the compiler and the runtime both read.
+"""Normalization of JSON Schemas to one form that the compiler and the runtime both read.
 
 Users write JSON Schema of any draft, OpenAPI's dialect, or the short forms of plans: the name of a
 type, or a record of required properties. The normal form is draft 2020-12 without annotations, in

@@ -1,4 +1,4 @@
-"""OpenAPI's `readOnly` and `writeOnly`: one schema describes requests and responses differently."""
+"""Request and response variants of a schema, from OpenAPI's `readOnly` and `writeOnly`."""
 
 from __future__ import annotations
 
@@ -39,13 +39,13 @@ def directed(top: Shape, direction: Direction) -> Shape:
         if "$ref" in shape:
             target = definitions[shape["$ref"].removeprefix(DEFINED)]
             if names - foreign(target):
-                # Other places share the definition, and do not exempt these names.
+                # Other schemas share the definition and do not exempt these names.
                 rest = {word: value for word, value in shape.items() if word != "$ref"}
                 shape = {**rest, "allOf": [*shape.get("allOf", ()), target]}
         passed_on = IN_PLACE - {"not", "if"}
         found = mapped(shape, lambda word, it: convert(it, names if word in passed_on else set()))
         if found.get(ONLY_IN) == direction:
-            del found[ONLY_IN]  # The choice is final, also if the result is read as a response.
+            del found[ONLY_IN]  # The choice is final, even if the result is read as a response.
         if "required" in found:
             found["required"] = [name for name in found["required"] if name not in names]
         if direction == "request":

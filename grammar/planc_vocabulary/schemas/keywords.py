@@ -1,4 +1,4 @@
-"""The keywords of schemas: which values each takes, and how older spellings are normalized."""
+"""Validation of schema keywords, and normalization of the spellings of older drafts."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ _RANGES = {
     **{f"uint{bits}": (0, 2**bits - 1) for bits in (8, 16, 32, 64)},
 }
 _FREE_FORMATS = words("password binary path double")
-"""Formats that every value of their type has."""
+"""Formats that every value of their type satisfies."""
 
 _COUNTS = words(
     "minLength maxLength minItems maxItems minProperties maxProperties minContains maxContains"
@@ -39,7 +39,7 @@ ANNOTATIONS = words(
     " $anchor $dynamicAnchor $recursiveAnchor"
     " $defs definitions components"
 )
-"""Words that accept everything; the last three hold what a `$ref` may lead to."""
+"""Keywords that constrain nothing. The last three contain targets of `$ref`."""
 REFERENCES = ("$ref", "$dynamicRef", "$recursiveRef")
 KEYWORDS = (
     ONE | SEVERAL | BY_NAME | _COUNTS | _BOUNDS | ANNOTATIONS
@@ -48,14 +48,14 @@ KEYWORDS = (
     | {*REFERENCES, ONLY_IN, FLOAT32}
 )  # fmt: skip
 _USUAL_NAMES = (ANNOTATIONS | words("dependencies discriminator contains")) - {"$defs"}
-"""Words that are as likely to be the names of a record's properties."""
+"""Keywords that are equally likely to be property names in a record."""
 _TAKE_TYPES = words("type items additionalProperties enum const title description")
-"""Words that may stand before the name of a type; any other is a property there."""
+"""Keywords whose value may be a type name. Any other name with such a value is a property."""
 _TAKE_RECORDS = (_TAKE_TYPES | ONE | BY_NAME) | words(
     "default example examples externalDocs xml contentSchema $defs definitions components"
     " dependencies dependentRequired discriminator"
 )
-"""The same before a record."""
+"""Keywords whose value may be a record."""
 
 
 def _items(value: Any) -> list[tuple[Any, Any]]:
@@ -63,9 +63,9 @@ def _items(value: Any) -> list[tuple[Any, Any]]:
 
 
 def is_record(schema: Shape) -> bool:
-    """Say whether a schema lists the properties of a record.
+    """Return whether a schema is the short form that lists the properties of a record.
 
-    Some may be named like a word of JSON Schema: `{ title: "string", pages: "integer" }`.
+    A property may have the name of a keyword: `{ title: "string", pages: "integer" }`.
     """
     names = {name for name in schema if not str(name).startswith("x-")}
     if not names & KEYWORDS:
@@ -98,7 +98,7 @@ def modernized(said: dict[str, Any]) -> dict[str, Any]:
 
 
 def settle_format(shape: dict[str, Any]) -> str | None:
-    """Keep only formats of strings. Return the format if it is unknown and nothing replaces it."""
+    """Keep only string formats. Return the format if it is unknown and nothing replaces it."""
     name: str | None = shape.get("format")
     if name is None or name in TEXT_FORMATS:
         return None
@@ -115,10 +115,10 @@ def settle_format(shape: dict[str, Any]) -> str | None:
 
 
 def checked(word: str, value: Any) -> Any:
-    """Return the value of a keyword in the normal form; raises BadSchema for a wrong one."""
+    """Return the normalized value of a keyword. Raises BadSchema if the value is invalid."""
     fits, wanted = _takes(word)
     if not fits(value):
-        raise BadSchema(f"`{word}` of a schema is {wanted}, not {value!r}")
+        raise BadSchema(f"`{word}` in a schema must be {wanted}, not {value!r}")
     for pattern in [value] if word == "pattern" else value if "pattern" in word else ():
         matcher(str(pattern))
     if word == "discriminator":
@@ -129,7 +129,7 @@ def checked(word: str, value: Any) -> Any:
 
 
 def _takes(word: str) -> tuple[Callable[[Any], bool], str]:
-    """Return what tells whether a word can have a value, and the same for people."""
+    """Return a predicate for the valid values of a keyword, and a description of them."""
     if word in _COUNTS:
         return lambda value: is_number(value) and value >= 0 and not value % 1, "a whole number"
     if word in _BOUNDS:
@@ -162,6 +162,6 @@ _TAKES: dict[str, tuple[Callable[[Any], bool], str]] = {
         "a record with a `propertyName`",
     ),
     **dict.fromkeys(
-        ("pattern", "format", *REFERENCES), (lambda value: isinstance(value, str), "a text")
+        ("pattern", "format", *REFERENCES), (lambda value: isinstance(value, str), "a string")
     ),
 }

@@ -29,6 +29,6 @@ def matcher(pattern: str) -> Callable[[str], object]:
             )
     except (RegressError, re.error, UnicodeError, OverflowError) as error:
         raise BadSchema(
-            f"the pattern {pattern!r} of the schema cannot be read: {error}",
-            "patterns are regular expressions of ECMA-262, as in JavaScript",
+            f"the schema's pattern {pattern!r} is invalid: {error}",
+            "patterns are ECMA-262 regular expressions, as in JavaScript",
         ) from None

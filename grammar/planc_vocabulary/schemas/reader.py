@@ -1,4 +1,4 @@
-"""Reads a schema of any dialect into the normal form."""
+"""Reader that converts a schema of any dialect to the normal form."""
 
 from __future__ import annotations
 
@@ -38,9 +38,9 @@ _DRAFT_4 = "http://json-schema.org/draft-04/schema#"
 
 
 def spelled_out(schema: Any) -> Shape:
-    """Return a schema of a plan in the normal form; raises BadSchema.
+    """Return the normal form of a schema that is written in a plan. Raises BadSchema.
 
-    One that names its `$schema` is a document of its own, also within another, without short forms.
+    A schema with `$schema` is a separate document, even if it is nested, and has no short forms.
     """
     return _Bundle().whole(Document(schema).root, _Dialect(short=True))
 
@@ -83,7 +83,9 @@ class _Dialect:
     """Whether the schema is written in a plan, which allows the short forms."""
 
     def of(self, root: Any) -> _Dialect:
-        """Return the dialect of a document. One that declares none has that of its referrer."""
+        """Return the dialect of a document. A document that declares none inherits its
+        referrer's.
+        """
         if not isinstance(root, Mapping):
             return self
         if version := root.get("openapi", root.get("swagger")):
@@ -95,13 +97,13 @@ class _Dialect:
 
     @property
     def ignores_siblings(self) -> bool:
-        """Say whether keywords next to a `$ref` are ignored, as they are up to draft 7."""
+        """Whether keywords next to a `$ref` are ignored, as they are up to draft 7."""
         return "draft-0" in self.draft
 
 
 @dataclass(slots=True)
 class _Bundle:
-    """One schema in the normal form, and the definitions that it collects."""
+    """Builder of one normalized schema and of the definitions that it refers to."""
 
     defined: dict[str, Shape] = field(default_factory=dict)
     names: dict[Hashable, str] = field(default_factory=dict)
@@ -159,8 +161,8 @@ class _Bundle:
         )
         if unknown and dialect.short and not dialect.openapi:
             raise BadSchema(
-                f"the schema uses {', '.join(unknown)}, which planc does not know",
-                "a word that says nothing about values may begin with `x-`",
+                f"the schema uses unknown keywords: {', '.join(unknown)}",
+                "prefix a keyword with `x-` if it does not constrain values",
             )
         self.ignored.update({f"the keyword `{word}`": None for word in unknown if word != "id"})
         said = {w: value for w, value in schema.items() if w in KEYWORDS and w not in ANNOTATIONS}
@@ -199,10 +201,10 @@ class _Bundle:
         return self.names[key]
 
     def _refuse_cycle(self, shape: Shape, way: tuple[str, ...], finite: set[str]) -> Shape:
-        """Raise BadSchema where the same value would be validated without end."""
+        """Raise BadSchema if validating a value would recurse forever."""
         name = shape.get("$ref", "").removeprefix(DEFINED)
         if name in way:
-            raise BadSchema(f"the schema {name} is described by itself")
+            raise BadSchema(f"the schema {name} is defined in terms of itself")
         if name and name not in finite:
             self._refuse_cycle(self.defined[name], (*way, name), finite)
             finite.add(name)

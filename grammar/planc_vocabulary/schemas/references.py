@@ -1,7 +1,7 @@
-"""Resolves `$ref`, `$dynamicRef` and `$recursiveRef` with the `referencing` library.
+"""Resolution of `$ref`, `$dynamicRef` and `$recursiveRef` with the `referencing` library.
 
-Nothing is fetched: a reference leads to the same document, to a file that the caller provides, or
-to a metaschema.
+Nothing is fetched. A reference points into the same document, a file that the caller provides, or a
+metaschema.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from referencing.jsonschema import DRAFT202012, lookup_recursive_ref, specificat
 
 from planc_vocabulary.schemas.shapes import BadSchema
 
-_INLINE = 'bring it into `$defs`, and refer to it as "#/$defs/NAME"'
+_INLINE = 'move it into `$defs`, and refer to it as "#/$defs/NAME"'
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,7 +37,7 @@ class Target:
         resource = specification.create_resource(subschema)
         inner = self.resolver.in_subresource(resource)
         try:
-            # Unlike `in_subresource`, a lookup adds the present resource to the dynamic scope.
+            # Unlike `in_subresource`, a lookup adds the current resource to the dynamic scope.
             found = self.resolver.lookup(resource.id())
         except exceptions.Unresolvable:
             return replace(self, schema=subschema, resolver=inner)
@@ -60,7 +60,7 @@ class Target:
             while cause is not None and not isinstance(cause, BadSchema):
                 cause = cause.__cause__
             raise cause or BadSchema(
-                f"the schema refers to {reference}, which is no place in the same document", _INLINE
+                f"the schema refers to {reference}, which is not in the same document", _INLINE
             ) from None
         return replace(self, schema=found.contents, resolver=found.resolver)
 
@@ -72,7 +72,7 @@ class Target:
             return None
 
     def identity(self) -> Hashable:
-        """Return the same for two targets in which every reference means the same."""
+        """Return a key that is equal for two targets whose references resolve identically."""
         scope = list(self.resolver.dynamic_scope())
         dynamic = (uri for uri, registry in reversed(scope) if _is_dynamic(uri, registry))
         return id(self.schema), tuple(dict.fromkeys(dynamic))
@@ -152,5 +152,5 @@ def _nothing_at(document: Any, reference: str) -> BadSchema:
         found = there[name]
     return BadSchema(
         f"the schema's document has nothing at {reference}",
-        f"where `{name}` is looked for there is: {', '.join(there) or 'nothing'}",
+        f"`{name}` was not found; the available names are: {', '.join(there) or 'none'}",
     )

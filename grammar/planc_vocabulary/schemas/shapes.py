@@ -1,4 +1,4 @@
-"""The normal form of a schema: its constants and keywords, and a map over its subschemas."""
+"""Normal form of a schema: its constants, its keywords, and a map over its subschemas."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
-"""Checks that need the values of a scenario: limits, ports, nodes, roles and marks.
+"""Preflight checks, which use the values of a scenario to check limits, ports, nodes and marks.
 
 Name resolution sees one expression at a time. These checks follow constants, table cells, loop
-variables and fault parameters to the place where they are used, as a run would. Nothing of the plan
-is executed, and what only a run can know is never reported.
+variables and fault parameters to their uses, as a run would. They execute nothing, and they never
+report what only a run can know.
 """
 
 from planc.analysis.preflight.scenarios import check_declarations, check_plan

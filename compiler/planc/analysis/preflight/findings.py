@@ -1,4 +1,4 @@
-"""Report what would go wrong in a run, with a severity that says how certain that is."""
+"""Reporting of predicted run-time failures, with a severity that reflects their certainty."""
 
 from __future__ import annotations
 
@@ -13,26 +13,28 @@ from planc_vocabulary.limits import Limit
 
 
 class Reach(IntEnum):
-    """Whether a run gets to the statement that is being checked."""
+    """The certainty that a run reaches the statement that is being checked."""
 
     ALWAYS = 0
     BY_CHANCE = 1
     UNKNOWN = 2
-    """It is behind a condition that may be there to prevent the very error."""
+    """The statement is guarded by a condition that may exist to prevent this error."""
 
 
 class Findings:
-    """Collects the findings of one file, each location once."""
+    """Collects the findings of one file, and reports each location once."""
 
     def __init__(self, problems: Problems, path: str, *, strict: bool = False) -> None:
         self._problems = problems
         self._path = path
         self.strict = strict
-        """Whether the plan has to run on a backend, as for `check --on`, not only compile."""
+        """Whether the plan must be runnable on a backend, as for `check --on`, and not only
+        valid.
+        """
         self._reported: set[tuple[str, Span]] = set()
         self.reach = Reach.ALWAYS
         self.origin: Span | None = None
-        """The latest location in this file on the way to what is being checked."""
+        """The last location in this file on the path to the statement that is being checked."""
 
     @contextmanager
     def reached(self, reach: Reach) -> Iterator[None]:
@@ -47,7 +49,7 @@ class Findings:
             self.origin = span
 
     def failure(self, name: str, span: Span, message: str, help: str, sure: bool = True) -> None:
-        """Report a step that cannot succeed; `sure` is false if that depends on a draw."""
+        """Report a step that cannot succeed. `sure` is false if that depends on a random choice."""
         if self.reach is Reach.ALWAYS and sure:
             self._report(name, span, message, help, Severity.ERROR)
         elif self.reach is not Reach.UNKNOWN:
@@ -58,10 +60,10 @@ class Findings:
     def unknown(self, name: str, span: Span, message: str, word: str, known: Iterable[str]) -> None:
         names = list(dict.fromkeys(known))
         listed = ", ".join(f"`{each}`" for each in names[:8]) or "none"
-        self.failure(name, span, message, did_you_mean(word, names) or f"there is {listed}")
+        self.failure(name, span, message, did_you_mean(word, names) or f"available: {listed}")
 
     def within(self, limit: Limit, value: object, span: Span) -> bool:
-        """Report a number that breaks a limit, and return whether it is within the limit."""
+        """Return whether a number is within a limit, and report it if it is not."""
         message = limit.violation(value) if isinstance(value, int | float) else None
         if message is not None:
             self._report("limit-exceeded", span, message, limit.fix, Severity.ERROR)

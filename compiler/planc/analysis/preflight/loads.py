@@ -1,4 +1,4 @@
-"""Check the amounts of workloads against their limits, alone and multiplied."""
+"""Preflight checks of workload amounts and their products against the limits."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from planc_vocabulary.limits import Limit
 
 
 def limited(of: Evaluator, limit: Limit, amount: m.Expression | None, names: Names) -> float | None:
-    """Return the largest value of an amount, or None if it is unknown or breaks the limit."""
+    """Return the largest value of an amount, or None if it is unknown or exceeds the limit."""
     if amount is None:
         return None
     value = of.value(amount, names)

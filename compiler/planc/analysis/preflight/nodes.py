@@ -1,4 +1,4 @@
-"""The nodes that a target may select, and whether they have what a statement needs."""
+"""Sets of nodes that a target may select, and checks of their ports and hooks."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def one(node: Node) -> Nodes:
 
 
 def place(cluster: str, lines: Iterable[tuple[m.Nodes, m.Service, int]]) -> Nodes:
-    """Name the nodes of a cluster as a run does, given the service and count of each line."""
+    """Name a cluster's nodes as the runtime does, given the service and count of each line."""
     placed, numbered = [], 0
     for line, service, count in lines:
         for position in range(1, count + 1):
@@ -59,7 +59,7 @@ def place(cluster: str, lines: Iterable[tuple[m.Nodes, m.Service, int]]) -> Node
 
 
 def require_port(findings: Findings, nodes: Nodes, port: str, span: Span, name: str) -> None:
-    """Report a target that lacks a port. Of several nodes, a run uses those that have it."""
+    """Report a target that lacks a port. Given several nodes, a run uses those that have it."""
     lacking = nodes.where(lambda node: port not in node.service.port_names())
     everyone = len(lacking.members) == len(nodes.members)
     if lacking.members and (everyone or nodes.single):
@@ -85,7 +85,7 @@ def require_only_port(findings: Findings, nodes: Nodes, span: Span, help: str) -
         findings.failure(
             "missing-port",
             span,
-            f"no port is named here, and the ports of `{unclear.members[0].name}` are: {ports}",
+            f"no port is specified, and the ports of `{unclear.members[0].name}` are: {ports}",
             help,
             sure=nodes.exact or unclear.members == nodes.members,
         )

@@ -1,4 +1,4 @@
-"""Start each test of a plan on paper: its table row, its clusters, then its statements."""
+"""Preflight checks of each test of a plan: its table row, its clusters and its statements."""
 
 from __future__ import annotations
 
@@ -105,7 +105,7 @@ class _Scenarios:
         return tables
 
     def _distinct(self, declarations: Sequence[m.Declaration], scenario: m.Scenario) -> bool:
-        """Report two clusters or mocks with one name, which a run cannot tell apart."""
+        """Report two clusters or mocks with the same name, which a run cannot distinguish."""
         first: dict[str, m.Declaration] = {}
         for each in declarations:
             if (other := first.setdefault(each.name, each)) is not each:
@@ -114,7 +114,7 @@ class _Scenarios:
                     scenario.title.span,
                     f"the scenario starts the `{each.name}` of `{other.span.path}` and the "
                     f"`{each.name}` of `{each.span.path}`",
-                    "rename one of them: a run knows clusters and mocks by their names alone",
+                    "rename one of them: a run identifies clusters and mocks by name only",
                 )
         return len(first) == len(declarations)
 
@@ -148,7 +148,8 @@ class _Scenarios:
         found = (self.of.declared(line.service.key) for line in cluster.members)
         return [each for each in found if isinstance(each, m.Service)]
 
-    # --- what happens when a cluster starts -----------------------------------------------------
+    # --- cluster start
+    # ------------------------------------------------------------------------------
 
     def _start(self, cluster: m.Cluster, names: Names) -> None:
         of = self.of
@@ -190,8 +191,9 @@ class _Scenarios:
                 self.findings.failure(
                     "no-tls-port",
                     use.span,
-                    f"`{service.name}` gets no certificate: no port of the scenario speaks TLS",
-                    "write `tls` behind the port: ports http 8443 tls",
+                    f"`{service.name}` gets no certificate, because no port in the scenario uses "
+                    "TLS",
+                    "write `tls` after the port: ports http 8443 tls",
                 )
         else:
             self.of.visit(use, {})
@@ -202,6 +204,6 @@ def _bound(name: str | None, row: Value) -> Names:
 
 
 def _word(part: m.Part, word: str) -> bool:
-    """Return whether a part is a field of a word of services, as `port.http` is of `port`."""
+    """Return whether a node is a field of a built-in name, as `port.http` is of `port`."""
     owner = part.value if isinstance(part, m.Member) else None
     return isinstance(owner, m.Reference) and (owner.means, owner.name) == ("word", word)

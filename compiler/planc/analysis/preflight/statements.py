@@ -1,4 +1,4 @@
-"""Follow the statements of one test with the values that they will have."""
+"""Preflight checks of the statements of one test, using their statically known values."""
 
 from __future__ import annotations
 
@@ -26,12 +26,12 @@ from planc.vocabulary import FAULTS
 from planc_vocabulary import limits, protocol_called
 
 BUDGET = 200_000
-"""How much work is spent on one scenario. What is not reached is checked when the test runs."""
+"""The work budget for one scenario. Statements beyond it are checked at run time."""
 _SAMPLE = 64
 _SHORTEST_ROUND = 0.001
 """The runtime pauses at least this long between two rounds of `repeat every`."""
 _HOOKS_ONLY = ("lie", "equivocate", "replay")
-"""The byzantine faults for which no fault of links can stand in."""
+"""The byzantine faults that no link fault can emulate."""
 
 Row = TypeVar("Row")
 
@@ -68,7 +68,7 @@ class Statements:
         inner = dict(names)
         for statement in body:
             self._counted(statement, inner)
-            # Inside one statement the order depends on time, so any of its marks may come first.
+            # Within one statement, the order depends on timing, so any of its marks may come first.
             self._check_windows()
 
     def _block(self, body: Sequence[m.Statement], names: Names) -> float:
@@ -182,7 +182,7 @@ class Statements:
             low, high = lowest(values), number(values)
             if low is not None and high is not None:
                 self.findings.within(limits.SEARCH_RANGE, high - low, loop.values.span)
-                # A search gets to the large values only if the system sustains the smaller ones.
+                # A search reaches the large values only if the system sustains the smaller ones.
                 items, reach = [low, (low + high) // 2], Reach.UNKNOWN
         elif isinstance(values, Nodes):
             items = [one(node) for node in values.members]
@@ -201,7 +201,7 @@ class Statements:
     def _declared_fault(self, use: m.FaultUse, names: Names) -> float:
         given = tuple(self.of.side(each, names) for each in use.arguments)
         fault = self.of.declared(use.key)
-        # Faults that use each other several times would take exponential time without this.
+        # Without this cache, faults that invoke each other repeatedly take exponential time.
         key = (use.key, given, self._length, self.findings.reach)
         if key not in self._faults and isinstance(fault, m.Fault):
             self._faults[key] = self._block(
@@ -238,14 +238,16 @@ class Statements:
         everyone = as_nodes(tuple(self.of.clusters[name] for name in clusters))
         if everyone is not None and len(everyone.members) == len(taken.members):
             names = " and ".join(f"`{name}`" for name in clusters)
-            message = f"`others` selects no node: the other sides have all nodes of {names}"
-            help = "`others` are of the same clusters; name another cluster by its name"
+            message = (
+                f"`others` selects no node, because the other sides include all nodes of {names}"
+            )
+            help = "`others` covers only the same clusters; refer to another cluster by its name"
             self.findings.failure("empty-target", span, message, help)
 
     # --- calls ----------------------------------------------------------------------------------
 
     def _observed(self, asked: m.Call | m.Condition | None, names: Names) -> None:
-        """Check a call, or a condition that may be about the end of a call."""
+        """Check a call, or a condition that may be a call outcome."""
         of = self.of
         call = asked.call if isinstance(asked, m.Ending) else asked
         of.visit(asked, names)
@@ -258,7 +260,7 @@ class Statements:
             origin = of.nodes(call.origin, names)
             everyone = getattr(call.origin, "function", "") in ("running", "nodes")
             if origin is not None and len(origin.members) > 1 and (origin.exact or everyone):
-                message = f"a call comes from one node, and these are {len(origin.members)}"
+                message = f"a call must come from one node, but this selects {len(origin.members)}"
                 help = "write `from any 1 of ...`, or name the node"
                 self.findings.failure(
                     "several-nodes", call.origin.span, message, help, origin.exact
@@ -274,7 +276,9 @@ class Statements:
         self.of.visit(client.token and client.token.arguments, {})
         if not self.of.clusters:
             message = f"the scenario starts no cluster that `{client.name}` could call"
-            self.findings.failure("which-cluster", span, message, "say where: call ... on NODES")
+            self.findings.failure(
+                "which-cluster", span, message, "specify the target: call ... on NODES"
+            )
         elif client.port is not None:
             require_port(self.findings, on, client.port, span, "client-port")
         elif protocol_called(client.over).needs_port and {n.service.ports for n in on.members} == {
@@ -297,7 +301,7 @@ class Statements:
                 help = f"declare a cluster of `{service.name}` in the scenario"
                 self.findings.failure("empty-target", explore.span, message, help)
         if nodes is not None:
-            # Each step draws one of the nodes.
+            # Each step chooses one of the nodes at random.
             self._reach(machine.client, nodes.some(single=True), explore.span)
 
     def _check_windows(self) -> None:

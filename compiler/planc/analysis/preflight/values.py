@@ -1,4 +1,4 @@
-"""Evaluate expressions as far as a plan determines them, and report what has no value."""
+"""Static values of expressions, and the operations on them."""
 
 from __future__ import annotations
 
@@ -18,9 +18,9 @@ Value = Any
 Names = MutableMapping[str, Value]
 UNKNOWN: Value = object()
 DATA: Value = object()
-"""An unknown value that is certainly not a node, such as a node's address."""
+"""An unknown value that is definitely not a node, such as a node's address."""
 _LONGEST = 200_000
-"""Longer texts and lists are not joined, so that doubling them costs no memory."""
+"""Longer strings and lists are not joined, so that repeated doubling cannot exhaust memory."""
 _SCALARS = (str, int, float, bool, type(None))
 _OF_VALUES: dict[str, Callable[..., Value]] = {
     "min": min, "max": max, "sum": sum, "int": int, "float": float,
@@ -28,7 +28,7 @@ _OF_VALUES: dict[str, Callable[..., Value]] = {
     "distinct": lambda items: tuple(dict.fromkeys(items)),
 }  # fmt: skip
 _OF_A_NODE = (*NODE_FIELDS, "port", "ports", "address", "state")
-"""The fields that a run finds on a node."""
+"""The fields that a node has at run time."""
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -59,15 +59,17 @@ class Evaluator:
         self.findings = findings
         self.declared = declared
         self.clusters: dict[str, Value] = {}
-        """The nodes by the name of their cluster; UNKNOWN where the count is not known."""
+        """The nodes of each cluster by its name, or UNKNOWN if the count is not known."""
         self.later: set[str] = set()
         """The names of the scenario's own clusters that have not been started yet."""
         self.windows: list[tuple[m.Window, Reach]] = []
         """The windows between marks that were seen and not checked yet."""
         self.has_sides = False
-        """Whether `others` has a meaning in what is being evaluated."""
+        """Whether the current expression is one of several sides of a fault, where `others` is
+        valid.
+        """
         self.work = 0
-        """How many expressions and nodes were visited."""
+        """The number of expressions and nodes that were visited."""
         self._constants: dict[str, Value] = {}
         self._of_clusters: dict[str, Value] = {}
         self._cluster_uses = 0
@@ -131,7 +133,7 @@ class Evaluator:
         return UNKNOWN
 
     def side(self, expression: m.Expression, names: Names) -> Value:
-        """Evaluate what is, or may become, one of several sides of a fault."""
+        """Evaluate an expression that is, or may become, one of several sides of a fault."""
         before, self.has_sides = self.has_sides, True
         try:
             return self.value(expression, names)
@@ -143,10 +145,12 @@ class Evaluator:
         return as_nodes(self.value(expression, names))
 
     def require_nodes(self, target: Value, span: Span) -> bool:
-        """Report a target that is certainly empty or no node at all, and return False for it."""
+        """Return whether a target may be valid. Report one that is definitely empty or not a
+        node.
+        """
         if target is DATA or isinstance(target, (*_SCALARS, Record)):
-            help = "say which nodes: n1, any 2 of store, leader(store)"
-            self.findings.failure("not-nodes", span, "the value of this is not a node", help)
+            help = "select nodes, for example n1, any 2 of store, or leader(store)"
+            self.findings.failure("not-nodes", span, "this value is not a node", help)
         elif isinstance(target, Nodes) and not target.members:
             help = "check the zone, and that the cluster has `spare` nodes if it selects spares"
             self.findings.failure("empty-target", span, "this selects no node", help)
@@ -155,7 +159,9 @@ class Evaluator:
         return False
 
     def for_port(self, target: m.Expression, names: Names) -> Nodes | None:
-        """Return the candidates of a target that needs a port: `any` draws among those with it."""
+        """Return the candidates of a target that needs a port. `any` chooses among those that have
+        it.
+        """
         value = self.value(target, names)
         nodes = as_nodes(value) if self.require_nodes(value, target.span) else None
         drawn = isinstance(target, m.Apply) and target.function == "any_of"
@@ -190,9 +196,9 @@ class Evaluator:
             self.findings.failure(
                 "cluster-not-started",
                 reference.span,
-                f"the scenario's own cluster `{reference.name}` is not there yet at this point",
-                "the clusters of the file start first, then those of the scenario in their order: "
-                f"declare the cluster that needs `{reference.name}` in the scenario, after it",
+                f"the scenario's cluster `{reference.name}` has not started at this point",
+                "file-level clusters start first, then the scenario's clusters in order: declare "
+                f"the cluster that needs `{reference.name}` in the scenario, after it",
             )
         found = self.clusters.get(reference.name, UNKNOWN)
         self.work += len(found.members) if isinstance(found, Nodes) else 0
@@ -218,7 +224,7 @@ class Evaluator:
         if field not in _OF_A_NODE:
             if not owner.single:
                 return self._node(owner, field, span)
-            message = f"a node has no `{field}`"
+            message = f"a node has no field `{field}`"
             self.findings.unknown("unknown-field", span, message, field, NODE_FIELDS)
         elif field == "status":
             self._require_status(owner, span)
@@ -238,7 +244,7 @@ class Evaluator:
         if type(items) is not tuple or not isinstance(index, int):
             return UNKNOWN
         if not -len(items) <= index < len(items):
-            message = f"there is no item {index} among {len(items)}"
+            message = f"the index {index} is out of range for {len(items)} items"
             self.findings.failure("unknown-field", span, message, "the first item has the index 0")
             return UNKNOWN
         return one(items[index]) if isinstance(owner, Nodes) else items[index]
@@ -285,7 +291,7 @@ class Evaluator:
             self.findings.failure(
                 "others-alone",
                 apply.span,
-                "`others` are the nodes that no other side names, and there is no other side here",
+                "`others` means the nodes on no other side, but there is no other side here",
                 "name the nodes; `others` is for a partition, or for links between two sides",
             )
         if not given:
@@ -325,7 +331,9 @@ class Evaluator:
         return UNKNOWN
 
     def _in_role(self, apply: m.Apply, nodes: Nodes) -> Value:
-        """Return who may have a role. A run looks at the whole clusters of the given nodes."""
+        """Return the nodes that may have a role. A run considers the whole clusters of the given
+        nodes.
+        """
         clusters = dict.fromkeys(node.cluster for node in nodes.members)
         everyone = as_nodes(tuple(self.clusters.get(name, UNKNOWN) for name in clusters))
         if everyone is None or not everyone.members:
@@ -336,7 +344,7 @@ class Evaluator:
             self.findings.failure(
                 "no-such-role",
                 apply.span,
-                f"`{nodes.members[0].service.name}` does not say how a leader is recognised",
+                f"`{nodes.members[0].service.name}` does not declare how to recognise a leader",
                 'declare it in the service: role leader when status.role == "leader"',
             )
             return UNKNOWN
@@ -348,7 +356,7 @@ class Evaluator:
             self.findings.failure(
                 "no-status",
                 span,
-                f"`{silent[0].service.name}` does not say where its status is read",
+                f"`{silent[0].service.name}` does not declare a status request",
                 'declare it in the service: status GET "/status" on PORT',
             )
 
@@ -368,7 +376,7 @@ class Evaluator:
 
 
 def as_nodes(value: Value) -> Nodes | None:
-    """Return a target, or the union of a list of targets; None if any of it is not known."""
+    """Return a target or the union of a list of targets, or None if any part is unknown."""
     if type(value) is not tuple:
         return value if isinstance(value, Nodes) else None
     parts = [part for each in value if (part := as_nodes(each)) is not None]
@@ -379,7 +387,7 @@ def as_nodes(value: Value) -> Nodes | None:
 
 
 def _text(parts: list[Value]) -> Value:
-    """Join a text. Other values than texts and integers are formatted by their unit in a run."""
+    """Join strings and integers. Other values are formatted with their unit only at run time."""
     if not all(type(part) in (str, int) for part in parts):
         return UNKNOWN
     pieces = list(map(str, parts))

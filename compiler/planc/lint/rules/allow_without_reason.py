@@ -1,5 +1,6 @@
-"""
-The reason is what the next reader needs: whether it still holds. An empty one is none.
+"""Lint rule for an `allow` that gives no reason.
+
+The next reader needs the reason to decide whether the suppression still applies.
 """
 
 from __future__ import annotations
@@ -25,7 +26,7 @@ from planc.lint.rule import Finding, rule
     """,
     good="""
     scenario "chaos" {
-      allow fixed-seed "a found bug is kept found"
+      allow fixed-seed "regression test for a known bug"
       seed 7
       run registers for 10s {
         at 2s  crash any 2 of store for 2s
@@ -35,5 +36,5 @@ from planc.lint.rule import Finding, rule
     """,
 )
 def check(subject: object) -> Iterator[Finding]:
-    """Find nothing here: the linter knows, when every rule has run."""
+    """Yield nothing. The linter implements this rule after all other rules have run."""
     yield from ()

@@ -1,6 +1,7 @@
-"""
-`any 5 of store` of five nodes draws nothing: it is all of them. Either fewer were meant, or the
-cluster has shrunk since. If all are meant, `all of store` says so.
+"""Lint rule for a random selection that always selects every node.
+
+In a cluster of five nodes, `any 5 of store` is not random. Either fewer nodes were intended, or the
+cluster has become smaller. To select every node, write `all of store`.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ from planc.lint.values import nodes_of, number
 
 @rule(
     "any-is-all",
-    "`any N of` as many nodes as there are",
+    "An `any N of` that selects every node",
     bad="""
     scenario "some crash" {
       run registers for 10s {
@@ -43,6 +44,6 @@ def check(plan: Subject) -> Iterator[Finding]:
             if of is not None and count is not None and 1 < count == len(of):
                 yield Finding(
                     part.span,
-                    f"these are all {len(of)} nodes: there is nothing to draw",
-                    help="draw fewer, or write `all of`",
+                    f"this selects all {len(of)} nodes, so the choice is not random",
+                    help="select fewer nodes, or write `all of`",
                 )

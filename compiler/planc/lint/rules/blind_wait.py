@@ -1,8 +1,8 @@
-"""
-A fixed `wait` before a look at the system is too long on a quick machine and too short on a slow
-one, where the scenario then fails although the system is healthy. `wait until CONDITION within
-10s` and `eventually within 10s CONDITION` go on as soon as it holds, and say what they were
-waiting for when it does not.
+"""Lint rule for a fixed delay before a check of the system's state.
+
+A fixed `wait` is too long on a fast host. On a slow host it is too short, and the scenario fails
+although the system is healthy. `wait until CONDITION within 10s` and `eventually within 10s
+CONDITION` continue as soon as the condition holds, and report the condition if it never does.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ _BODIES = ("body", "otherwise")
 
 @rule(
     "blind-wait",
-    "A fixed `wait` before a look at the system",
+    "A fixed `wait` before a check of the system's state",
     bad="""
     scenario "a leader is elected" {
       wait 5s
@@ -40,7 +40,7 @@ def check(plan: Subject) -> Iterator[Finding]:
                 if isinstance(wait, m.Wait) and _looks_at_world(then):
                     yield Finding(
                         wait.span,
-                        "a fixed time is waited before the system is looked at",
+                        "the scenario waits for a fixed time before it checks the system",
                         help="write `eventually within D CONDITION`, or `wait until CONDITION "
                         "within D`",
                     )
@@ -55,7 +55,7 @@ def _bodies(part: m.Item) -> Iterator[Sequence[m.Statement]]:
 
 
 def _looks_at_world(part: m.Statement) -> bool:
-    """Say whether a statement judges at once what nodes are like at this moment."""
+    """Return whether a statement checks the current state of nodes once."""
     if not isinstance(part, m.Expect) or not isinstance(part.expectation, m.ExpectCondition):
         return False
     return any(_of_world(each) for each in m.walk(part.expectation.condition))

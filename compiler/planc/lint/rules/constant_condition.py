@@ -1,6 +1,7 @@
-"""
-`expect 1 == 1`, `expect reply == reply`, `when true`: neither the system nor the run has a say.
-Left behind by an edit, or a comparison with the wrong side.
+"""Lint rule for conditions that are always true or always false.
+
+Conditions such as `expect 1 == 1`, `expect reply == reply` and `when true` do not depend on the
+system or the run. They are usually left over from an edit, or compare the wrong operands.
 """
 
 from __future__ import annotations
@@ -37,7 +38,11 @@ def check(plan: Subject) -> Iterator[Finding]:
         for part in m.walk(scenario.body):
             condition = _condition(part)
             if condition is not None and (why := _constant(condition)):
-                yield Finding(condition.span, why, help="compare what the system or the run says")
+                yield Finding(
+                    condition.span,
+                    why,
+                    help="compare a value that comes from the system or the run",
+                )
 
 
 def _condition(part: object) -> m.Expression | None:

@@ -1,11 +1,12 @@
-"""
-In a closed loop a client that waits for a slow answer does not ask meanwhile: the requests that
-would have been slow as well are never sent, and a stall of a second counts once instead of a
-hundred times (coordinated omission). A percentile of such a run flatters the system exactly when
-it is slow.
+"""Lint rule for latency percentiles that are measured in a closed loop.
 
-Give the workload a `rate`: latency then counts from the moment an operation was due. The mean and
-the throughput of a closed loop are honest numbers.
+In a closed loop, a client sends no requests while it waits for a slow response. The requests that
+would also have been slow are never sent, so a stall of one second counts once instead of a hundred
+times. This is called coordinated omission. It makes percentiles look best exactly when the system
+is slow.
+
+Give the workload a `rate`, so that latency is measured from each operation's scheduled start. The
+mean latency and the throughput of a closed loop are still meaningful.
 """
 
 from __future__ import annotations
@@ -20,7 +21,7 @@ from planc.lint.subject import Subject
 
 @rule(
     "coordinated-omission",
-    "Percentiles of latency over a closed loop",
+    "A latency percentile of a closed-loop workload",
     bad="""
     workload closed on store {
       client  kv_client
@@ -58,18 +59,18 @@ def check(plan: Subject) -> Iterator[Finding]:
                 name = closed[0].workload.name
                 yield Finding(
                     measure.span,
-                    f"`{measure.stat} latency` of `{name}`, which is a closed loop: requests that "
-                    "would have been slow are never sent",
+                    f"`{measure.stat} latency` is measured on the closed-loop workload `{name}`, "
+                    "which omits requests that would have been slow",
                     help="give the workload a `rate`",
                     related=(Related(closed[0].workload.span, "no `rate` here"),),
                 )
 
 
 def _is_of_the_tail(stat: str | None) -> bool:
-    """Say whether a stall would show in it; the median and the mean hardly see one."""
+    """Return whether a statistic reflects stalls. The median and the mean barely do."""
     return stat is not None and stat not in ("mean", "p50")
 
 
 def _asks_more(form: str) -> bool:
-    """Say whether latency is to be high, which a closed loop does not flatter."""
+    """Return whether the expectation is a lower bound, which a closed loop does not favour."""
     return form in (">", ">=")

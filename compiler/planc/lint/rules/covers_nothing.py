@@ -1,11 +1,11 @@
-"""
-A scenario that names no row of a catalogue and no planted bug is a test of which nobody can say
-what it is for: coverage does not count it, and `planc mutate` cannot show that it is able to
-fail.
+"""Lint rule for scenarios that state no purpose.
 
-Say what it `covers`, or better, which planted bug it `catches`. A table of calls or a tour has
-its reason: `allow covers-nothing "..."`. Where the project has no catalogue and the plan's services
-no planted bugs, there is nothing to name, and nothing is found.
+If a scenario names no catalogue row and no planted bug, coverage does not count it, and `planc
+mutate` cannot show that it is able to fail.
+
+List the rows that it `covers` or, better, the planted bugs that it `catches`. For a table of calls
+or a demonstration, write `allow covers-nothing "..."`. The rule reports nothing if the project has
+no catalogue and the plan's services have no planted bugs.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ def check(plan: Subject) -> Iterator[Finding]:
     bugs = [plant.name for each in plan.plan.declarations if isinstance(each, m.Service)
             for plant in each.plants]  # fmt: skip
     ways = [f"rows of the catalogue (`covers {row}`)" for row in sorted(plan.catalogue or ())[:1]]
-    ways += [f"the planted bugs that it must find (`catches {bug}`)" for bug in bugs[:1]]
+    ways += [f"the planted bugs that it must detect (`catches {bug}`)" for bug in bugs[:1]]
     for scenario in plan.plan.scenarios if ways else ():
         if not scenario.covers and not scenario.catches:
             yield Finding(

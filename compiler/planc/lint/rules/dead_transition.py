@@ -1,7 +1,8 @@
-"""
-A machine walks from its initial state along its transitions. One whose state nothing leads to is
-never taken, by `explore` as little as by the system: mostly the name is misspelt, or the transition
-that leads there was forgotten.
+"""Lint rule for transitions from unreachable states of a state machine.
+
+A state machine starts in its initial state and follows its transitions. Neither `explore` nor the
+system ever takes a transition from an unreachable state. Usually the state's name is misspelt, or
+the transition that leads to it is missing.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from planc.syntax import nodes as n
 
 @rule(
     "dead-transition",
-    "A transition from a state that a machine never reaches",
+    "A transition from a state that the state machine never reaches",
     scope="file",
     bad="""
     client operator over http on port http {
@@ -75,14 +76,14 @@ def _dead(machine: n.Machine) -> Iterator[Finding]:
         if name.id not in reached:
             yield Finding(
                 name.span,
-                f"nothing leads to the state `{name.id}`: `{machine.name.id}` is never in it",
+                f"the state `{name.id}` of `{machine.name.id}` is unreachable",
                 help=did_you_mean(name.id, sorted(reached))
                 or f"add the transition that leads to it: {start} -> {name.id} by EVENT",
             )
 
 
 def _reached(start: str, lines: list[n.Transition]) -> set[str]:
-    """Return every state that can be reached from the first one."""
+    """Return every state that is reachable from `start`."""
     found = {start}
     while True:
         more = {line.target.id for line in lines if found & {each.id for each in line.sources}}

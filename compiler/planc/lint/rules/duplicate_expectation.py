@@ -1,7 +1,8 @@
-"""
-An expectation that stands twice costs a reader's attention twice and proves nothing more. One
-that another one implies (`p99 latency < 200ms` beside `p99 latency < 100ms`) can never be the one
-that fails. Mostly something else was meant: another operation, another window.
+"""Lint rule for redundant expectations.
+
+A repeated expectation checks nothing new. An expectation that another one implies, such as `p99
+latency < 200ms` next to `p99 latency < 100ms`, can never be the only one that fails. Usually a
+different operation or window was intended.
 """
 
 from __future__ import annotations
@@ -20,7 +21,7 @@ _DOWN, _UP = ("<", "<="), (">", ">=")
 
 @rule(
     "duplicate-expectation",
-    "An expectation that stands twice, or that another one implies",
+    "An expectation that is repeated, or that another one implies",
     bad="""
     scenario "it is quick" {
       run registers for 10s
@@ -47,7 +48,7 @@ def check(plan: Subject) -> Iterator[Finding]:
                 continue
             means = shape(each.expectation)
             if means in seen:
-                yield _finding(each, seen[means], "stands here a second time")
+                yield _finding(each, seen[means], "is a duplicate")
             seen.setdefault(means, each)
         yield from _implied(list(seen.values()))
 
@@ -72,6 +73,6 @@ def _finding(each: m.Expect, other: m.Expect, how: str) -> Finding:
     return Finding(
         each.span,
         f"the expectation {how}",
-        help="remove it, or say what was to be different",
-        related=(Related(other.span, "the other one"),),
+        help="remove it, or change it to check something else",
+        related=(Related(other.span, "the other expectation"),),
     )

@@ -1,6 +1,6 @@
-"""
-Two rows of a table that are the same are one test, run twice. Mostly one cell was to be
-different.
+"""Lint rule for duplicate rows in tables and duplicate values in loops.
+
+Two identical rows run the same test twice. Usually one cell was meant to differ.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from planc.lint.values import shape
 
 @rule(
     "duplicate-row",
-    "A row that stands twice in a table, or a value twice in a `for`",
+    "A duplicate row in a table, or a duplicate value in a `for`",
     bad="""
     scenario "{method} is answered" {
       cases
@@ -59,9 +59,9 @@ def _repeated(rows: list[tuple[m.Expression, ...]], what: str) -> Iterator[Findi
         if means in seen and row:
             yield Finding(
                 row[0].span.to(row[-1].span),
-                f"{what} stands here a second time: the same test is run twice",
-                help="remove it, or change the cell that was to be different",
-                related=(Related(seen[means].span, "the first time"),),
+                f"{what} is a duplicate, so the same test runs twice",
+                help="remove it, or change the cell that should differ",
+                related=(Related(seen[means].span, "the first occurrence"),),
             )
         if row:
             seen.setdefault(means, row[0])

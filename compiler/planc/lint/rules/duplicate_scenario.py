@@ -1,7 +1,7 @@
-"""
-Two scenarios that do the same and expect the same are one scenario with two titles, run twice.
-Mostly the second was copied and the line that was to make the difference forgotten. Other seeds
-are no reason: `planc run --repeat` draws them.
+"""Lint rule for scenarios that differ only in their titles.
+
+Two scenarios with the same steps and expectations run the same test twice. Usually the second is a
+copy that was not edited. To run a scenario with more seeds, use `planc run --repeat`.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from planc.lint.values import shape
 
 @rule(
     "duplicate-scenario",
-    "Two scenarios that do and expect the same",
+    "Two scenarios with the same steps and expectations",
     bad="""
     scenario "a crash is survived" {
       run registers for 10s {
@@ -57,9 +57,9 @@ def check(plan: Subject) -> Iterator[Finding]:
         if means in seen:
             yield Finding(
                 scenario.title.span,
-                f'the scenario does and expects what "{seen[means].name}" does and expects',
-                help="change what was to be different, or remove one of them",
-                related=(Related(seen[means].title.span, "the other one"),),
+                f'the scenario has the same steps and expectations as "{seen[means].name}"',
+                help="change one of them, or remove it",
+                related=(Related(seen[means].title.span, "the other scenario"),),
             )
         seen.setdefault(means, scenario)
 

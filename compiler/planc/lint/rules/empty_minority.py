@@ -1,6 +1,7 @@
-"""
-A minority is less than half, so that the rest can go on: of two nodes, or of one, it is nobody. A
-fault of it hits nothing, and the scenario ends inconclusive or proves nothing.
+"""Lint rule for faults on an empty minority.
+
+A minority is less than half of the nodes, so it is empty in a cluster of one or two nodes. A fault
+on it affects no node, and the scenario is inconclusive or tests nothing.
 """
 
 from __future__ import annotations
@@ -49,6 +50,6 @@ def check(plan: Subject) -> Iterator[Finding]:
             if least_hit(part, plan.declarations) == 0:
                 yield Finding(
                     part.span,
-                    "the minority of so few nodes is nobody",
+                    "the minority of so few nodes is empty",
                     help="name a node, or give the cluster three nodes",
                 )

@@ -1,7 +1,8 @@
-"""
-An expectation that none of the scenario's operations can break proves nothing. `no
-acknowledged write is lost` needs writes, `counter-total` something that counts, `latency of cas`
-a mix with `cas` in it, `on W` a run of W.
+"""Lint rule for expectations that the scenario's operations cannot violate.
+
+Such an expectation tests nothing. `no acknowledged write is lost` needs writes, and `counter-total`
+needs increments. `latency of cas` needs a mix that contains `cas`, and `on W` needs a run of the
+workload W.
 """
 
 from __future__ import annotations
@@ -18,7 +19,9 @@ _WRITES = ("write", "cas", "append", "add", "increment", "enqueue", "push", "txn
            "remove")  # fmt: skip
 _READS = ("read", "contains", "dequeue", "pop", "txn", "cas", "watch")
 _KEPT = ("write", "add", "append", "cas", "delete", "txn", "increment", "decrement")
-"""What a final read of its key shows. A message is gone once it is taken: `at-least-once`."""
+"""The verbs whose effect a final read shows. Dequeued messages are gone, so they need
+`at-least-once`.
+"""
 _NEEDS: dict[str, tuple[tuple[str, ...], ...]] = {
     "no-lost-writes": (_KEPT,),
     "counter-total": (("increment", "add", "decrement"),),
@@ -29,12 +32,12 @@ _NEEDS: dict[str, tuple[tuple[str, ...], ...]] = {
     "writes-follow-reads": (_READS, _WRITES),
     "monotonic-writes": (_WRITES,),
 }
-"""For each property the sets of verbs of which it needs one each."""
+"""For each property, the sets of verbs. The scenario needs one verb from each set."""
 
 
 @rule(
     "expectation-unfed",
-    "An expectation that none of the scenario's operations can break",
+    "An expectation that none of the scenario's operations can violate",
     bad="""
     workload lookups on store {
       client kv_client
@@ -65,7 +68,7 @@ def check(plan: Subject) -> Iterator[Finding]:
 
 
 def _operations(scene: Scene) -> dict[str, set[str]]:
-    """Return what each workload that runs does; calls of the scenario stand under ""."""
+    """Return the operation names of each workload that runs. Direct calls are under ""."""
     found: dict[str, set[str]] = {
         "": {call.operation for _, call in scene.calls if isinstance(call, m.ClientCall)}
     }
@@ -76,7 +79,7 @@ def _operations(scene: Scene) -> dict[str, set[str]]:
 
 
 def _verbs(scene: Scene) -> dict[str, set[str]]:
-    """Return the same by what the operations mean."""
+    """Return the canonical verbs of each workload that runs."""
     meant = {
         (load.workload.key, each.name): read_meaning(each.means).verb
         for load in scene.loads
@@ -102,7 +105,7 @@ def _history(
     called: dict[str, set[str]],
 ) -> Iterator[Finding]:
     if (not_run := _not_run(scene, expectation.workload)) is not None:
-        yield Finding(statement.span, not_run, help="run it, or judge what runs")
+        yield Finding(statement.span, not_run, help="run it, or refer to a workload that runs")
         return
     names = _among(verbs, expectation.workload)
     own = ", ".join(sorted(_among(called, expectation.workload)))
@@ -110,9 +113,9 @@ def _history(
         if names and not expectation.negated and not names & set(needed) and _plain(names):
             yield Finding(
                 statement.span,
-                f"no operation of this scenario can break it: there is none of "
+                "no operation of this scenario can violate this expectation, which needs one of "
                 f"{', '.join(needed[:4])}",
-                label=f"the load does {own} only",
+                label=f"the only operations are {own}",
                 help=_way_out(expectation, names),
             )
             return
@@ -120,23 +123,23 @@ def _history(
 
 def _way_out(expectation: m.ExpectHistory, names: set[str]) -> str:
     if expectation.property == "no-lost-writes" and names & {"enqueue", "push"}:
-        return "of messages, write `expect history is at-least-once`"
+        return "for messages, write `expect history is at-least-once`"
     return "add such an operation to the mix, or remove the expectation"
 
 
 def _plain(names: set[str]) -> bool:
-    """Say whether it is known of all operations what they do."""
+    """Return whether all verbs are known to the checkers."""
     return names <= VERBS.keys()
 
 
 def _measure(scene: Scene, part: m.Measure, done: dict[str, set[str]]) -> Iterator[Finding]:
     if (not_run := _not_run(scene, part.workload)) is not None:
-        yield Finding(part.span, not_run, help="run it, or judge what runs")
+        yield Finding(part.span, not_run, help="run it, or refer to a workload that runs")
     elif part.of is not None and part.of not in _among(done, part.workload) and _all_known(scene):
         yield Finding(
             part.span,
-            f"`{part.of}` is in no mix that this scenario runs",
-            help="add it to the mix, or measure what is asked",
+            f"`{part.of}` is not in the mix of any workload that this scenario runs",
+            help="add it to the mix, or measure an operation that runs",
         )
 
 

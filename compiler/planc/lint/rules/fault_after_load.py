@@ -1,11 +1,11 @@
-"""
-A fault shows something only while somebody asks. What strikes when the last operation is done
-meets a silent system: nothing is recorded while it lasts, and availability, recovery and the
-history say what they would have said without it. A scenario that only checks what is read back at
-the end, such as `no acknowledged write is lost`, is exempt.
+"""Lint rule for faults that start after the last operation.
 
-`operations N` ends a workload early, whatever `for` says: at 100/s, 500 operations are over after
-5 s. Let the fault come earlier, or the load last longer.
+A fault is visible only while clients send requests. If it starts after the last operation, nothing
+is recorded while it is active, and availability, recovery and the history are the same as without
+it. A scenario that checks only the final state, as `no acknowledged write is lost` does, is exempt.
+
+`operations N` ends a workload early, regardless of `for`: at 100/s, 500 operations take 5 s. Inject
+the fault earlier, or make the workload longer.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from planc.lint.subject import Subject
 
 @rule(
     "fault-after-load",
-    "A fault that starts when its workload has ended",
+    "A fault that starts after its workload has ended",
     bad="""
     workload few on store {
       client     kv_client
@@ -61,8 +61,8 @@ def check(plan: Subject) -> Iterator[Finding]:
             if strike.start >= last:
                 yield Finding(
                     strike.place.span,
-                    f"the fault starts at {strike.start:g}s, and the last operation is due "
-                    f"at {last:g}s",
-                    label="nobody asks while it lasts",
-                    help="let it start earlier, or raise `operations`",
+                    f"the fault starts at {strike.start:g}s, but the last operation is due at "
+                    f"{last:g}s",
+                    label="no requests are sent while it is active",
+                    help="start it earlier, or raise `operations`",
                 )

@@ -1,7 +1,8 @@
-"""
-When a `run` ends, all that its faults broke is mended. A fault that was to last longer is over
-with the block: the plan says `for 10s`, the run has two seconds of it. Let it start earlier or
-the run last longer; a fault that is to last until the end says so without `for`.
+"""Lint rule for faults that are healed before their stated duration.
+
+When a `run` ends, its faults are healed. A fault with `for 10s` that starts 2 s before the end
+therefore lasts 2 s. Start it earlier or make the run longer. To keep a fault active until the end
+of the block, omit `for`.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from planc.lint.subject import Subject
 
 @rule(
     "fault-cut-short",
-    "A fault that its block ends before it has lasted as long as it says",
+    "A fault whose block ends before the fault's duration has passed",
     bad="""
     scenario "the leader is gone for a while" {
       run registers for 20s {
@@ -41,7 +42,7 @@ def check(plan: Subject) -> Iterator[Finding]:
             if strike.start < end < strike.start + strike.length:
                 yield Finding(
                     strike.place.span,
-                    f"the fault is to last {strike.length:g}s, and the block ends "
-                    f"{end - strike.start:g}s after its start",
-                    help="let it start earlier, let the run last longer, or leave out `for`",
+                    f"the fault should last {strike.length:g}s, but the block ends "
+                    f"{end - strike.start:g}s after it starts",
+                    help="start it earlier, make the run longer, or remove `for`",
                 )

@@ -1,8 +1,9 @@
-"""
-A fault that is over before the next operation is due was not noticed by anybody. At 10/s an
-operation comes every 100 ms: a partition of 50 ms passes between two of them every other time.
-`always` looks at a node 20 times a second on the simulator and 10 times a second elsewhere; what
-was true for less than that may pass unseen.
+"""Lint rule for faults that are too short for any operation to observe.
+
+A fault that ends before the next operation is due has no visible effect. At 10/s, an operation
+starts every 100 ms, so half of all 50 ms partitions fall between two operations. Similarly,
+`always` samples nodes 20 times per second on the simulator and 10 times per second elsewhere, and
+it can miss shorter states.
 """
 
 from __future__ import annotations
@@ -48,12 +49,12 @@ def check(plan: Subject) -> Iterator[Finding]:
                 yield Finding(
                     strike.place.span,
                     f"the fault lasts {strike.length:g}s, in which {due:.2g} operations are due",
-                    help="let it last longer, or ask more often",
+                    help="make it longer, or raise the rate",
                 )
 
 
 def _operations(strike: Strike) -> float | None:
-    """Return how many operations are due while a fault lasts."""
+    """Return the number of operations that are due while a fault is active."""
     rates = [load.rate for load in strike.block.loads]
     if strike.length is None or not rates or None in rates:
         return None

@@ -1,11 +1,12 @@
-"""
-A fault costs time in every run and says nothing unless something is looked at while it lasts or
-afterwards. Here nothing is: the scenario's expectations are about the time before, or there are
-none, or the load that they judge had ended. An expectation judges what has happened until the line
-that it stands on: a run behind the last one is judged by nobody.
+"""Lint rule for faults whose effect no expectation checks.
 
-Say what must hold: a property of the history, availability, `eventually` a leader again, or
-`always` within the block.
+A fault tests nothing unless something is checked during or after it. This rule reports a fault if
+the scenario has no expectations, if they cover only the time before it, or if the workload that
+they check has already ended. An expectation covers only what happened before its line, so a run
+after the last expectation is not checked.
+
+Add a history property, an availability bound, an `eventually` after the fault, or an `always` in
+the block.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ _OF_NODES = ("memory growth", "open files", "open files growth", "metric")
 
 @rule(
     "fault-unobserved",
-    "A fault that no expectation looks at",
+    "A fault whose effect no expectation checks",
     bad="""
     scenario "the store survives" {
       run registers for 10s
@@ -51,13 +52,14 @@ def check(plan: Subject) -> Iterator[Finding]:
                 seen.add(id(strike.place))
                 yield Finding(
                     strike.place.span,
-                    "no expectation looks at what this fault does",
-                    help="say what must hold while it lasts or afterwards, or remove it",
+                    "no expectation checks the effect of this fault",
+                    help="add an expectation for the time during or after the fault, or "
+                    "remove the fault",
                 )
 
 
 def _looks(scene: Scene, judged: Judged, strike: Strike) -> bool:
-    """Say whether a statement can see what a fault does."""
+    """Return whether a statement can observe the effect of a fault."""
     part = judged.part
     if isinstance(part, m.Always | m.Never):
         return judged.block is strike.block or judged.block.part is None
@@ -76,9 +78,9 @@ def _looks(scene: Scene, judged: Judged, strike: Strike) -> bool:
 
 
 def _loaded(scene: Scene, strike: Strike, workload: m.Reference | None) -> bool:
-    """Say whether load (of one workload) runs during a fault or after it.
+    """Return whether a workload (any, or the given one) runs during or after a fault.
 
-    What is broken outside of a run may last, or have done its harm, until a later one.
+    A fault that is injected outside a run, or its damage, may last until a later run.
     """
     loads = [load for load in scene.loads if workload is None or load.workload.key == workload.key]
     explored = any(isinstance(each, m.Explore) for _, _, each in scene.steps)

@@ -1,7 +1,8 @@
-"""
-Two faults at once are meant to be worse than one. Some pairs are less: two skews that add up to
-nothing, a `start` that ends a `crash ... for 5s` after one second, links slowed of a node that is
-not running. The plan reads harder than the run is.
+"""Lint rule for overlapping faults that weaken each other.
+
+Two concurrent faults should be more severe than one, but some pairs are less severe. Examples are
+two clock skews that add up to zero, a `start` that ends a `crash ... for 5s` after one second, and
+slow links on a node that is not running. Such a plan looks stricter than it is.
 """
 
 from __future__ import annotations
@@ -21,12 +22,14 @@ _OF_RUNNING = (
     "pause", "slow", "drop", "duplicate", "reorder", "corrupt", "limit", "flap", "isolate",
     "slow_disk", "fail_fsync", "throttle_cpu", "limit_memory", "exhaust_files", "fail_names",
 )  # fmt: skip
-"""What a node that does not run cannot feel. A full disk or another clock waits for it."""
+"""The faults that affect only a running node. A full disk or a clock skew persists until it
+restarts.
+"""
 
 
 @rule(
     "faults-cancel",
-    "Two faults of which one undoes the other, or cannot be felt because of it",
+    "Two faults of which one undoes or masks the other",
     bad="""
     scenario "clocks apart" {
       run registers for 30s {
@@ -54,8 +57,8 @@ def check(plan: Subject) -> Iterator[Finding]:
                 yield Finding(
                     other.place.span,
                     why,
-                    related=(Related(one.place.span, "the other one"),),
-                    help="move one of them, or give it another target",
+                    related=(Related(one.place.span, "the other fault"),),
+                    help="move one of them, or give it a different target",
                 )
 
 
@@ -70,7 +73,7 @@ def _overlapping(faults: list[Strike]) -> Iterator[tuple[Strike, Strike]]:
 
 
 def _cancel(scene: Scene, one: Strike, other: Strike) -> str:
-    """Say how two faults, in the order of their starts, are less than one."""
+    """Return how two faults, ordered by start time, weaken each other, or "" if they do not."""
     targets = [_nodes(scene, each) for each in (one, other)]
     if one.end is None or other.start is None or other.start >= one.end:
         return ""
@@ -78,19 +81,21 @@ def _cancel(scene: Scene, one: Strike, other: Strike) -> str:
         return ""
     first, second = one.trouble.name, other.trouble.name
     if first in _MENDED_BY.get(second, ()) and one.length is not None:
-        return f"`{second}` ends a fault that is to last {one.end - (one.start or 0.0):g}s"
+        return f"`{second}` ends a fault that should last {one.end - (one.start or 0.0):g}s"
     if first == second and first in _OFFSETS and targets[0] == targets[1]:
         amounts = number(one.trouble.amount), number(other.trouble.amount)
         if None not in amounts and sum(each or 0.0 for each in amounts) == 0 and amounts[0]:
-            return f"the two `{first}` of the same nodes add up to nothing"
+            return f"the two `{first}` faults on the same nodes add up to zero"
     down = first in _DOWN and second in _OF_RUNNING and targets[1] <= targets[0]
     if down and other.end is not None and other.end <= one.end:
-        return "the fault cannot be felt: its node does not run while it lasts"
+        return "the fault has no effect, because its node is down while it is active"
     return ""
 
 
 def _nodes(scene: Scene, strike: Strike) -> frozenset[tuple[str, str]] | None:
-    """Return the nodes a fault certainly hits; who the leader is may change in between."""
+    """Return the nodes that a fault definitely affects. The leader may change, so it is not
+    included.
+    """
     part = strike.trouble
     targets = [part.links.a] if part.links and part.links.form == "of" else list(part.targets)
     return nodes_of(targets[0], scene.known) if len(targets) == 1 else None

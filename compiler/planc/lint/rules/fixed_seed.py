@@ -1,8 +1,8 @@
-"""
-A seed that stands in the plan makes every run the same one: the schedules that CI has not yet
-seen stay unseen. Without it each run draws its own and prints it, and a failure is replayed with
-`planc run --seed N`. A seed that keeps a found bug found has its reason: `allow fixed-seed
-"..."`.
+"""Lint rule for seeds that are fixed in the plan.
+
+A fixed seed makes every run the same, so CI never explores new schedules. Without one, each run
+chooses a random seed and prints it, and `planc run --seed N` replays a failure. If the seed makes
+the scenario a regression test for a known bug, write `allow fixed-seed "..."`.
 """
 
 from __future__ import annotations
@@ -46,6 +46,6 @@ def check(file: File) -> Iterator[Finding]:
         if isinstance(line, n.Setting) and line.word == "seed":
             yield Finding(
                 line.span,
-                f"the seed of the {owner} is fixed: every run of it is the same one",
-                help="leave it out and use `planc run --seed N` to replay",
+                f"the seed of the {owner} is fixed, so every run is the same",
+                help="remove it, and replay a run with `planc run --seed N`",
             )

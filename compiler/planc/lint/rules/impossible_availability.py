@@ -1,7 +1,8 @@
-"""
-While all nodes of a cluster are down nobody is served. If that is a third of the run, no system
-reaches `availability >= 95%`: the expectation is about the plan. Judge the time `outside faults`,
-ask for less, or leave a majority alive.
+"""Lint rule for availability targets that no system can meet.
+
+No request is served while all nodes of a cluster are down. If that lasts for a third of the run, no
+system can satisfy `availability >= 95%`. Measure the time `outside faults`, lower the target, or
+keep a majority running.
 """
 
 from __future__ import annotations
@@ -21,7 +22,7 @@ _DEAD = ("crash", "stop", "pause")
 
 @rule(
     "impossible-availability",
-    "An availability that no system reaches, because nobody is left to answer",
+    "An availability target that is impossible because all nodes are down",
     bad="""
     scenario "it stays available" {
       run registers for 30s {
@@ -54,16 +55,17 @@ def check(plan: Subject) -> Iterator[Finding]:
                 if wanted is not None and most < wanted:
                     yield Finding(
                         statement.span,
-                        f"nobody can answer for {dark:g}s of {load.length:g}s: at most {most:.0%} "
-                        "can be served",
-                        help="judge it `outside faults`, ask for less, or leave some nodes alive",
-                        related=(Related(fatal[0].place.span, "no node is left"),),
+                        f"all nodes are down for {dark:g}s of {load.length:g}s, so at most "
+                        f"{most:.0%} can be served",
+                        help="measure it `outside faults`, lower the target, or keep some "
+                        "nodes running",
+                        related=(Related(fatal[0].place.span, "this takes down every node"),),
                     )
                     break
 
 
 def _wanted(expectation: m.ExpectMeasure) -> float | None:
-    """Return the share of operations that is to be served in the whole run."""
+    """Return the share of operations that the expectation requires to be served."""
     limit, window = number(expectation.value), expectation.measure.window
     if limit is None or (window is not None and window.form != "during faults"):
         return None

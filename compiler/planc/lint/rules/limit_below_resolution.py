@@ -1,11 +1,13 @@
-"""
-A measure has an error of its own, and a limit below it judges the tool. On `local` and `docker` a
-latency is taken in Python beside the load: a limit under a millisecond measures the interpreter
-and its neighbours on the machine. `downtime` counts pauses of more than half a second, `recovery`
-can be no shorter than the time between two operations, and nodes are looked at 20 times a second
-on `sim` and 10 times elsewhere, so that `within 20ms` is one look.
+"""Lint rule for limits below the resolution of a measure.
 
-Ask for what can be seen, compare with a `baseline`, or say `only on sim`, where time is exact.
+Every measure has a measurement error, and a limit below that error tests planc instead of the
+system. On `local` and `docker`, latency is measured in the Python process that generates the load,
+so a limit below one millisecond measures the interpreter and other processes on the host.
+`downtime` counts only outages longer than half a second. `recovery` cannot be shorter than the
+interval between two operations. Nodes are sampled 20 times per second on `sim` and 10 times per
+second elsewhere, so `within 20ms` allows only one sample.
+
+Use a measurable limit, compare with a `baseline`, or add `only on sim`, where time is exact.
 """
 
 from __future__ import annotations
@@ -23,13 +25,13 @@ SMALLEST_LATENCY = 0.001
 SMALLEST_DOWNTIME = 0.5
 PERIODS = {"sim": 0.05}
 PERIOD_ELSEWHERE = 0.1
-"""Seconds between two looks at a node."""
+"""Seconds between two samples of a node."""
 _LESS = ("<", "<=")
 
 
 @rule(
     "limit-below-resolution",
-    "A limit below what the tool itself can measure on that backend",
+    "A limit below what planc can measure on that backend",
     bad="""
     scenario "it is quick" {
       only on local
@@ -52,7 +54,7 @@ def check(plan: Subject) -> Iterator[Finding]:
             if limit is None or limit <= 0 or expectation.form not in _LESS:
                 continue
             if why := _measure(scene, expectation.measure, limit):
-                yield Finding(statement.span, why, help="ask for what can be seen")
+                yield Finding(statement.span, why, help="use a limit that can be measured")
         for judged in scene.judged:
             part = judged.part
             within = part.within if isinstance(part, m.Eventually | m.WaitUntil) else None
@@ -61,27 +63,32 @@ def check(plan: Subject) -> Iterator[Finding]:
             if length is not None and length < period and within is not None:
                 yield Finding(
                     within.span,
-                    f"nodes are looked at every {period * 1000:g} ms: within {length * 1000:g} ms "
-                    "there is no second look",
-                    help="be more patient",
+                    f"nodes are sampled every {period * 1000:g} ms, so {length * 1000:g} ms "
+                    "allows only one sample",
+                    help="use a longer deadline",
                 )
 
 
 def _measure(scene: Scene, measure: m.Measure, limit: float) -> str:
-    """Say why a limit is below what can be measured."""
+    """Return why a limit is too small to measure, or "" if it is not."""
     real = [name for name in _backends(scene) if name != "sim"]
     if measure.name in ("latency", "send lag") and limit < SMALLEST_LATENCY and real:
         return (
-            f"{limit * 1e6:g} us is below what is measured on {', '.join(real)} with an error "
-            "of about a millisecond"
+            f"{limit * 1e6:g} us is below the measurement error on {', '.join(real)}, which is "
+            "about a millisecond"
         )
     if measure.name == "downtime" and limit < SMALLEST_DOWNTIME:
-        return f"downtime counts pauses longer than {SMALLEST_DOWNTIME:g} s: this asks for none"
+        return (
+            f"downtime counts only outages longer than {SMALLEST_DOWNTIME:g} s, so this limit "
+            "allows none"
+        )
     rates = [load.rate for load in scene.loads]
     if measure.name == "recovery" and rates and None not in rates:
         between = 1 / max(sum(rate or 0.0 for rate in rates), 1e-9)
         if limit < between:
-            return f"an operation is due every {between:g} s: no recovery is seen sooner"
+            return (
+                f"an operation is due every {between:g} s, so a faster recovery cannot be observed"
+            )
     return ""
 
 

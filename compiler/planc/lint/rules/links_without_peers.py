@@ -1,6 +1,7 @@
-"""
+"""Lint rule for `links` in a cluster of one node.
+
 `links` describes the network between the nodes of one cluster. It does not slow clients down, so it
-has no effect in a cluster of one node. The fault `slow links of` reaches clients as well.
+has no effect in a cluster of one node. The fault `slow links of` affects clients as well.
 """
 
 from __future__ import annotations

@@ -1,9 +1,10 @@
-"""
-The 99th percentile of 60 operations is the slowest of them, whatever the system is like: a
-percentile needs as many operations as make one of them rarer than it: 100 for p99, 1,000 for
-p99.9. With fewer the run says *inconclusive*, or would say chance.
+"""Lint rule for percentiles over too few operations.
 
-Ask for longer, ask for more, or judge a percentile that so few operations have.
+The 99th percentile of 60 operations is simply the slowest one. A percentile needs enough operations
+for at least one to exceed it: 100 for p99 and 1,000 for p99.9. With fewer, the result is
+*inconclusive* or mostly noise.
+
+Run for longer, raise the rate, or check a lower percentile.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ from planc.lint.subject import Subject
 
 @rule(
     "percentile-of-few",
-    "A percentile over fewer operations than it takes: p99 needs 100",
+    "A percentile over too few operations: p99 needs 100",
     bad="""
     scenario "it is quick" {
       run registers for 500ms
@@ -41,14 +42,14 @@ def check(plan: Subject) -> Iterator[Finding]:
             if needed and found is not None and found < needed:
                 yield Finding(
                     measure.span,
-                    f"`{measure.stat}` needs {needed:,} operations, and about {found:,.0f} "
+                    f"`{measure.stat}` needs {needed:,} operations, but only about {found:,.0f} "
                     f"{'are' if found >= 2 else 'is'} measured here",
-                    help="run longer or faster, or judge a lower percentile",
+                    help="run longer or faster, or check a lower percentile",
                 )
 
 
 def _needed(stat: str | None) -> int | None:
-    """Return how many operations a percentile takes."""
+    """Return the number of operations that a percentile needs."""
     if stat is None or not stat.startswith("p"):
         return None
     try:
@@ -59,7 +60,7 @@ def _needed(stat: str | None) -> int | None:
 
 
 def _operations(scene: Scene, measure: m.Measure) -> float | None:
-    """Return how many operations a measure looks at, at most; None when that is not known."""
+    """Return an upper bound on the number of operations in a measure, or None if it is unknown."""
     total = 0.0
     for load in scene.loads:
         if measure.workload is not None and load.workload.key != measure.workload.key:
@@ -78,9 +79,10 @@ def _operations(scene: Scene, measure: m.Measure) -> float | None:
 
 
 def _troubled(scene: Scene, block: object) -> float | None:
-    """Return for how many seconds of a block there is a fault, at most.
+    """Return an upper bound on the seconds of a block during which a fault is active.
 
-    An operation that is due shortly before a fault may touch it, too: a second is added for each.
+    One second is added for each fault, because an operation that starts shortly before it may
+    overlap it.
     """
     total = 0.0
     for strike in scene.troubles:

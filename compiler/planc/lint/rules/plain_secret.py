@@ -1,11 +1,13 @@
-"""
-What stands in a plan stands in git, in the generated module and in every report. A token or a
-private key there is everybody's. Read it when the test runs, in a step or a client of Python's,
-or from the environment of the service.
+"""Lint rule for secrets that are written in a plan.
 
-Found are the forms of well-known tokens wherever they stand, and values that look drawn (long,
-letters and digits mixed) where a secret belongs: `auth`, an Authorization header, an environment
-variable called like one. `password` and `hunter2` are nobody's secret.
+The text of a plan ends up in git, in the generated module and in every report, which exposes any
+token or private key in it. Load secrets at run time, in a Python step or client, or from the
+service's environment.
+
+The rule reports well-known token formats anywhere in a plan. It also reports random-looking values
+(long, with both letters and digits) in `auth`, in an Authorization header, and in environment
+variables whose names suggest a secret. It does not report placeholders such as `password` and
+`hunter2`.
 """
 
 from __future__ import annotations
@@ -33,12 +35,12 @@ _FORMS = {
 _PATTERNS = {name: re.compile(form) for name, form in _FORMS.items()}
 _NAMES = re.compile(r"passw(or)?d|secret|token|api_?key|private_?key|credential", re.IGNORECASE)
 SHORTEST, LEAST_BITS = 12, 3.0
-"""Of what looks drawn: characters, and bits of entropy in each."""
+"""The minimum length and entropy per character of a random-looking value."""
 
 
 @rule(
     "plain-secret",
-    "A secret that stands in the plan",
+    "A secret that is written in the plan",
     scope="file",
     bad="""
     scenario "it is closed to strangers" {
@@ -65,13 +67,13 @@ def check(file: File) -> Iterator[Finding]:
             yield Finding(
                 text.span,
                 f"this looks like {what}",
-                help='read it when the test runs, `python "module:name"()`, or in a Python client; '
-                "and take this one for known from now on",
+                help='load it at run time with `python "module:name"()` or in a Python '
+                "client, and treat this one as leaked",
             )
 
 
 def _places(file: File) -> Iterator[tuple[n.Text, str]]:
-    """Yield every text; first those that stand where a secret belongs, with the place's name."""
+    """Yield every string. Those in positions for secrets come first, with a description."""
     for part in parts(file.tree):
         if isinstance(part, n.Setting) and part.word == "auth":
             yield from ((each, "a password") for each in part.arguments[1:2] if _is_text(each))  # type: ignore[misc]
@@ -92,12 +94,12 @@ def _is_text(node: n.Node) -> bool:
 
 
 def _named(pair: tuple[n.Expr, ...]) -> Iterator[tuple[n.Text, str]]:
-    """Yield the value of NAME = VALUE when the name is one of a secret."""
+    """Yield the value of NAME = VALUE if the name suggests a secret."""
     if len(pair) != 2 or not isinstance(pair[1], n.Text):
         return
     name = pair[0].id if isinstance(pair[0], n.Name) else _value(pair[0]) or ""
     if name.lower() in ("authorization", "proxy-authorization", "x-api-key") or _NAMES.search(name):
-        yield pair[1], f"the secret that `{name}` is called after"
+        yield pair[1], f"a secret, given the name `{name}`"
 
 
 def _value(text: n.Node) -> str | None:

@@ -1,6 +1,7 @@
-"""
-`rate 100/s to 1000/s over 60s` in a run of 20 s ends at 400/s. What the plan seems to show, the
-system under 1000/s, never happens.
+"""Lint rule for rate ramps that are longer than their run.
+
+In a run of 20 s, `rate 100/s to 1000/s over 60s` ends at 400/s. The plan appears to test the system
+at 1000/s, but never does.
 """
 
 from __future__ import annotations
@@ -52,6 +53,6 @@ def check(plan: Subject) -> Iterator[Finding]:
             if ramp and over is not None and length is not None and over > length and not given:
                 yield Finding(
                     ramp.span,
-                    f"the rate rises for {over:g}s, and the run ends after {length:g}s",
-                    help="run longer, or rise faster",
+                    f"the rate rises for {over:g}s, but the run ends after {length:g}s",
+                    help="make the run longer or the ramp shorter",
                 )

@@ -1,9 +1,9 @@
-"""
-`links` delays the messages between nodes, not those of clients. But an operation that is replicated
-waits for a round trip between nodes, and a client has one operation under way at a time. With a
-round trip of 40 ms it does at most 25 in a second: four clients never offer 200/s.
-What waits for a free client is late before it is sent,
-and its latency is the load's own.
+"""Lint rule for rates that the workload's clients cannot sustain.
+
+`links` delays messages between nodes, but not those of clients. However, a replicated operation
+waits for a round trip between nodes, and each client has one operation in flight at a time. With a
+round trip of 40 ms, a client completes at most 25 operations per second, so four clients cannot
+offer 200/s. Operations then queue for a free client, and their latency measures the load generator.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from planc.lint.values import number
 
 @rule(
     "rate-beyond-clients",
-    "A rate that so few clients cannot offer over links so slow",
+    "A rate that too few clients cannot sustain over slow links",
     bad="""
     cluster far {
       nodes 3 of kv
@@ -67,8 +67,8 @@ def check(plan: Subject) -> Iterator[Finding]:
                 part = where or load.workload.rate or load.workload
                 yield Finding(
                     part.span,
-                    f"{load.rate:g}/s is more than {_clients(load):g} clients can ask if each "
-                    f"operation waits for another node: over these links at most {most:g}/s",
+                    f"{_clients(load):g} clients cannot sustain {load.rate:g}/s if each operation "
+                    f"waits for another node: these links allow at most {most:g}/s",
                     help="give the workload more clients",
                 )
 
@@ -79,7 +79,7 @@ def _clients(load: Load) -> float | None:
 
 
 def _most(load: Load, cluster: m.Cluster) -> float | None:
-    """Return what the clients can offer in a second: one operation each per round trip."""
+    """Return the highest rate that the clients can offer, at one operation per round trip."""
     clients = _clients(load)
     if clients is None or cluster.links is None or len(cluster.node_names) == 1:
         return None

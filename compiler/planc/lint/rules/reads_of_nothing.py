@@ -1,10 +1,11 @@
-"""
-Without `as`, the keys of a workload are named after the workload: what one writes no other reads.
-A workload that only reads then sees keys that nobody has ever written, and every system agrees
-about those, however broken. Such reads are no evidence of consistency.
+"""Lint rule for consistency checks whose reads see only unwritten keys.
 
-Put reads and writes into the mix of one workload, or let two share their keys: `keys 20 uniform as
-accounts` in both.
+Without `as`, a workload's keys are named after the workload, so other workloads never read what it
+writes. A read-only workload then reads keys that were never written, and even a broken system
+returns the right result for those. Such reads are not evidence of consistency.
+
+Put reads and writes into the mix of one workload, or share keys by writing `keys 20 uniform as
+accounts` in both workloads.
 """
 
 from __future__ import annotations
@@ -28,7 +29,7 @@ _JUDGED = frozenset({
 
 @rule(
     "reads-of-nothing",
-    "A verdict about consistency whose reads can only see keys that nobody writes",
+    "A consistency check whose reads can see only keys that are never written",
     bad="""
     workload writers on store {
       client kv_client
@@ -74,7 +75,7 @@ def check(plan: Subject) -> Iterator[Finding]:
 
 
 def _judged(scene: Scene, expectation: m.ExpectHistory) -> list[list[Load]]:
-    """Return the loads whose history is meant, those together that share their keys."""
+    """Return the workloads that the expectation covers, grouped by shared keys."""
     sharing: dict[str, list[Load]] = {}
     for load in scene.loads:
         keys = load.workload.keys
@@ -88,7 +89,7 @@ def _judged(scene: Scene, expectation: m.ExpectHistory) -> list[list[Load]]:
 
 
 def _see_nothing(loads: list[Load]) -> bool:
-    """Say whether workloads do not both read and write the keys that they share."""
+    """Return whether a group of workloads only reads, or only writes, its shared keys."""
     verbs = set()
     for load in loads:
         done = {name for name, share in load.mix.items() if share > 0}
@@ -102,7 +103,7 @@ def _see_nothing(loads: list[Load]) -> bool:
 
 
 def _meanings(load: Load) -> list[Meaning]:
-    """Return what the operations of a load's mix mean."""
+    """Return the semantics of the operations in a workload's mix."""
     named = [load.client.operation(n) for n, share in load.mix.items() if share > 0 and load.client]
     return [read_meaning(each.means) for each in named if each]
 
@@ -115,7 +116,7 @@ def _finding(statement: m.Expect, loads: list[Load]) -> Finding:
     readers = [load for load in loads if _reads([load])]
     return Finding(
         statement.span,
-        "every read of this history is of a key that nobody writes",
+        "every read in this history is of a key that is never written",
         help="put reads and writes into the mix of one workload, or share `keys ... as NAME`",
-        related=tuple(Related(each.workload.span, "only reads") for each in readers),
+        related=tuple(Related(each.workload.span, "this workload only reads") for each in readers),
     )

@@ -1,7 +1,8 @@
-"""
-Recovery is seen by those who ask. If the load ends two seconds after the last fault began, no
-recovery of it can be measured as longer than two seconds, and `recovery after each fault < 3s`
-is inconclusive for a system that never comes back, instead of failing.
+"""Lint rule for recovery limits that outlast the workload.
+
+Recovery is observed only through requests. If the workload ends two seconds after the last fault
+began, the measured recovery cannot exceed two seconds. For a system that never recovers, `recovery
+after each fault < 3s` is then inconclusive instead of failing.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ from planc.lint.values import number
 
 @rule(
     "recovery-unseen",
-    "A limit for recovery that is longer than the load goes on after a fault",
+    "A recovery limit that is longer than the workload continues after a fault",
     bad="""
     scenario "it comes back" {
       run registers for 12s {
@@ -50,16 +51,16 @@ def check(plan: Subject) -> Iterator[Finding]:
                 if limit is not None and left is not None and left < limit:
                     yield Finding(
                         statement.span,
-                        f"the load ends {left:g}s after the last fault: a recovery of "
-                        f"{limit:g}s could not be seen",
-                        help="let the load go on, or let the fault come earlier",
-                        related=(Related(strike.place.span, "after this one"),),
+                        f"the workload ends {left:g}s after the last fault, so a recovery of "
+                        f"{limit:g}s cannot be observed",
+                        help="make the run longer, or inject the fault earlier",
+                        related=(Related(strike.place.span, "this fault"),),
                     )
                     break
 
 
 def _left(scene: Scene, strike: Strike) -> float | None:
-    """Return how long somebody asks after a fault has begun; None when that is not known."""
+    """Return how long the workload continues after a fault begins, or None if that is unknown."""
     if strike.start is None or not strike.certain or not strike.block.loads:
         return None
     if any(load.block.order > strike.block.order for load in scene.loads):

@@ -1,6 +1,7 @@
-"""
-`repeat every 20s` in a run of 10 s comes to nothing: the first time is over, or never comes,
-before the second could. Who reads the plan believes in a trouble that returns.
+"""Lint rule for a `repeat every` whose period is at least as long as its block.
+
+In a run of 10 s, `repeat every 20s` executes its body at most once. The plan appears to inject a
+recurring fault, but does not.
 """
 
 from __future__ import annotations
@@ -46,7 +47,6 @@ def check(plan: Subject) -> Iterator[Finding]:
             if every is not None and every >= block.length:
                 yield Finding(
                     part.every.span,
-                    f"the block ends after {block.length:g}s, before anything is repeated "
-                    f"every {every:g}s",
-                    help="repeat more often, or say once what is to happen once",
+                    f"the block ends after {block.length:g}s, so nothing repeats every {every:g}s",
+                    help="repeat more often, or write the statement without `repeat`",
                 )

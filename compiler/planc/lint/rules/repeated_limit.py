@@ -1,7 +1,8 @@
-"""
-A limit that several scenarios ask for is one decision: how quick is quick, how available is
-available. Written out each time, the next change of it forgets one. A `let` gives the decision a
-name and one place; the meaning stays the same.
+"""Lint rule for a limit that is repeated in several scenarios.
+
+A limit that several scenarios share is a single decision, such as a latency target. If it is
+written out each time, a later change can miss a copy. A `let` defines it once without changing the
+plan's meaning.
 """
 
 from __future__ import annotations
@@ -18,12 +19,12 @@ from planc.lint.values import shape
 from planc.syntax import nodes as n
 
 FROM = 4
-"""Scenarios with the same limit from which on it deserves a name."""
+"""The number of scenarios with the same limit at which the rule reports it."""
 
 
 @rule(
     "repeated-limit",
-    "The same limit written out in four scenarios: make it a `let`",
+    "The same limit written out in four or more scenarios",
     fixable=True,
     bad="""
     scenario "one" {
@@ -118,7 +119,7 @@ def _new_name(file: File, measure: m.Measure) -> str:
 
 
 def _let(file: File, name: str, text: str) -> Edit:
-    """Put the `let` behind the last of those that stand at the head, else behind the uses."""
+    """Insert the `let` after the leading `use`, `let` and `allow` lines of the file."""
     head: list[n.Node] = [file.tree.header] if file.tree.header else []
     for node in file.tree.declarations:
         if not isinstance(node, n.Use | n.Let | n.Allow):

@@ -1,7 +1,7 @@
-"""
-A `let` in a scenario that is called like a cluster, or a fault's parameter that is called `n1`,
-hides what everybody else means by the name. The plan runs, and its reader has to know the scopes
-to say what it does.
+"""Lint rule for local names that shadow other names.
+
+A scenario's `let` with the name of a cluster, or a fault parameter named `n1`, hides the usual
+meaning of that name. The plan runs, but its reader must know the scoping rules to understand it.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ _DECLARES = (
 
 @rule(
     "shadowed-name",
-    "A name that hides another one: a declaration, a node, an outer variable",
+    "A name that shadows a declaration, a node or an outer variable",
     bad="""
     fault crash_one(store) {
       crash any 1 of store for 2s
@@ -53,7 +53,7 @@ _DECLARES = (
 )
 def check(plan: Subject) -> Iterator[Finding]:
     declared = _declared(plan)
-    # A cluster of a scenario takes the place of the plan's: loads run on it, so nothing is hidden.
+    # A scenario's cluster replaces the plan's cluster, also for workloads, so it shadows nothing.
     beside = _declared(plan, clusters=False)
     for node in plan.file.tree.declarations:
         if isinstance(node, n.Scenario | n.FaultDeclaration):
@@ -61,7 +61,7 @@ def check(plan: Subject) -> Iterator[Finding]:
 
 
 def _declared(plan: Subject, *, clusters: bool = True) -> dict[str, Span]:
-    """Return what can be said in the plan without an alias, and where it is declared."""
+    """Return the names that are visible without an alias, with their locations."""
     unnamed = {plan.plan.path}
     waiting = [plan.file]
     while waiting:
@@ -94,7 +94,7 @@ def _within(
 
 
 def _heads(node: n.Scenario | n.FaultDeclaration) -> list[n.Name]:
-    """Return the names that hold for all of a scenario or fault."""
+    """Return the names that are in scope throughout a scenario or fault."""
     if isinstance(node, n.FaultDeclaration):
         return list(node.parameters)
     columns = [name for each in node.body if isinstance(each, n.Cases) for name in each.columns]
@@ -112,7 +112,7 @@ def _bound(name: n.Name, declared: dict[str, Span], outer: dict[str, Span]) -> I
     if what:
         yield Finding(
             name.span,
-            f"`{name.id}` hides {what}",
-            help="give it a name of its own",
-            related=(Related(where, "this one"),) if where != name.span else (),
+            f"`{name.id}` shadows {what}",
+            help="choose a different name",
+            related=(Related(where, "the shadowed name"),) if where != name.span else (),
         )

@@ -1,9 +1,10 @@
-"""
-Of 500 operations one is 0.2 %. `availability >= 99.99%` of them asks that none fails, and says
-four nines: nobody can conclude them from 500 operations. Ask more, or say what is meant:
-`availability == 100%` of this run.
+"""Lint rule for percentage limits that are finer than the sample can resolve.
 
-`availability over time` counts pauses longer than half a second: of 30 seconds that is 1.7 %.
+One of 500 operations is 0.2%. For such a run, `availability >= 99.99%` only means that no operation
+fails, and 500 operations are not evidence of four nines. Send more operations, or state the actual
+requirement: `availability == 100%`.
+
+`availability over time` counts outages longer than half a second, which is 1.7% of a 30-second run.
 """
 
 from __future__ import annotations
@@ -17,12 +18,12 @@ from planc.lint.subject import Subject
 from planc.lint.values import number
 
 _PAUSE = 0.5
-"""Seconds without service that count."""
+"""The shortest outage that counts, in seconds."""
 
 
 @rule(
     "share-finer-than-sample",
-    "A share that so few operations cannot tell from all, or from none",
+    "A percentage that so few operations cannot distinguish from 100% or 0%",
     bad="""
     scenario "it stays available" {
       run registers for 5s
@@ -40,20 +41,21 @@ def check(plan: Subject) -> Iterator[Finding]:
     for scene in plan.scenes:
         for statement, expectation, _ in scene.expectations(m.ExpectMeasure):
             if why := _time(scene, expectation):
-                help = "run longer, or say 100%"
+                help = "run longer, or require 100%"
                 yield Finding(statement.span, why, help=help)
             allowed = _allowed(expectation)
             count = _operations(scene, expectation.measure) if allowed else None
             if allowed and count and allowed * count < 1:
                 yield Finding(
                     statement.span,
-                    f"one of {count:,.0f} operations is {1 / count:.2%}: this asks that none fails",
-                    help="run longer or faster, or say 100% and 0%",
+                    f"one of {count:,.0f} operations is {1 / count:.2%}, so this limit allows no "
+                    "failure",
+                    help="run longer or faster, or require exactly 100% or 0%",
                 )
 
 
 def _time(scene: Scene, expectation: m.ExpectMeasure) -> str:
-    """Say why a share of time leaves no room for any pause that counts."""
+    """Return why a share of time allows no outage at all, or "" if it allows one."""
     limit, name = number(expectation.value), expectation.measure.name
     if name != "availability over time" or expectation.form not in (">", ">=") or limit is None:
         return ""
@@ -63,7 +65,7 @@ def _time(scene: Scene, expectation: m.ExpectMeasure) -> str:
     total = sum(length or 0.0 for length in lengths)
     if (1 - limit) * total >= _PAUSE * (1 - 1e-9):
         return ""
-    return f"a pause counts from {_PAUSE:g} s on: in {total:g} s this asks for none at all"
+    return f"only outages of {_PAUSE:g} s or more count, so in {total:g} s this limit allows none"
 
 
 def _allowed(expectation: m.ExpectMeasure) -> float | None:
@@ -79,7 +81,7 @@ def _allowed(expectation: m.ExpectMeasure) -> float | None:
 
 
 def _operations(scene: Scene, measure: m.Measure) -> float | None:
-    """Return how many operations are judged, at most."""
+    """Return an upper bound on the number of operations in a measure."""
     total = 0.0
     for load in scene.loads:
         if measure.workload is not None and load.workload.key != measure.workload.key:

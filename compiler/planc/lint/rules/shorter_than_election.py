@@ -1,10 +1,10 @@
-"""
-Followers wait for their election timeout before they believe that the leader is gone. A run that
-is over earlier, a fault of the leader that heals earlier, or a patience that ends earlier shows
-nothing about elections: none has happened.
+"""Lint rule for faults and deadlines that are shorter than the election timeout.
 
-The timeout is read from the service: a parameter whose name speaks of an election, or
-`--election-timeout` in its command (milliseconds, as etcd has it).
+Followers start an election only after their election timeout. If the run, the fault on the leader
+or the deadline ends sooner, no election happens and the scenario does not test one.
+
+The timeout is taken from the service: from a parameter whose name contains "election", or from
+`--election-timeout` in its command (in milliseconds, as in etcd).
 """
 
 from __future__ import annotations
@@ -21,12 +21,12 @@ from planc.lint.values import number
 _OPTION = re.compile(r"--election-timeout[= ](\d+)")
 _OF_LEADER = ("leader", "leaders")
 _SILENCING = ("partition", "partition_one_way", "isolate")
-"""Not `crash`: who comes back is a follower, however soon."""
+"""`crash` is excluded, because a restarted leader is a follower however soon it returns."""
 
 
 @rule(
     "shorter-than-election",
-    "A run, a fault of the leader or a patience shorter than the election timeout",
+    "A run, a leader fault or a deadline that is shorter than the election timeout",
     bad="""
     scenario "a new leader is elected" {
       run registers for 10s {
@@ -57,13 +57,13 @@ def check(plan: Subject) -> Iterator[Finding]:
             if isinstance(part, m.Eventually | m.WaitUntil):
                 within = number(part.within)
                 if within is not None and within < election and _speaks_of_leader(part.condition):
-                    yield _finding(part, f"{within:g}s are waited for a leader", election)
+                    yield _finding(part, f"the scenario waits {within:g}s for a leader", election)
 
 
 def _fault(strike: Strike, election: float) -> Iterator[Finding]:
     length = strike.block.length
     if strike.length is not None and strike.length < election:
-        yield _finding(strike.place, f"the leader is gone for {strike.length:g}s", election)
+        yield _finding(strike.place, f"the leader is unreachable for {strike.length:g}s", election)
     elif length is not None and strike.start is not None and length - strike.start < election:
         left = length - strike.start
         yield _finding(strike.place, f"the run ends {left:g}s after the fault", election)
@@ -72,8 +72,8 @@ def _fault(strike: Strike, election: float) -> Iterator[Finding]:
 def _finding(part: m.Item, what: str, election: float) -> Finding:
     return Finding(
         part.span,
-        f"{what}, and followers wait {election:g}s before they elect another",
-        help="let it last several election timeouts, or set the timeout lower in the cluster",
+        f"{what}, but followers wait {election:g}s before they start an election",
+        help="make it last several election timeouts, or lower the timeout in the cluster",
     )
 
 
@@ -88,7 +88,7 @@ def _speaks_of_leader(part: m.Condition) -> bool:
 
 
 def _election(scene: Scene) -> float | None:
-    """Return the election timeout of the one cluster of a scenario, in seconds."""
+    """Return the election timeout of a scenario's only cluster, in seconds."""
     clusters = scene.clusters()
     services = scene.services()
     if len(clusters) != 1 or not services:

@@ -1,7 +1,8 @@
-"""
-One client waits for each answer before it asks again, so that no two operations overlap. What a
-checker of concurrency looks for cannot happen: a history without overlaps is linearizable as soon
-as every read returns the last write that its own client had made.
+"""Lint rule for concurrency properties that are checked with one client.
+
+A single client waits for each response before it sends the next request, so no operations overlap
+and no concurrency anomaly can occur. Such a history is linearizable whenever every read returns the
+client's own last write.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ _CONCURRENT = frozenset({
 
 @rule(
     "single-client",
-    "A property of concurrent clients, and only one client",
+    "A concurrency property that is checked with only one client",
     bad="""
     workload lonely on store {
       client kv_client
@@ -52,9 +53,9 @@ def check(plan: Subject) -> Iterator[Finding]:
                 where = load.workload.clients or load.workload
                 yield Finding(
                     statement.span,
-                    f"`{expectation.property}` of one client: nothing overlaps that could be "
-                    "out of order",
-                    help="let several clients ask: clients 8",
+                    f"`{expectation.property}` is checked with one client, so no operations "
+                    "overlap",
+                    help="use several clients: clients 8",
                     related=(Related(where.span, "one client"),),
                 )
 

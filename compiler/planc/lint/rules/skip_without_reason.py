@@ -1,6 +1,7 @@
-"""
-A scenario that is skipped proves nothing on that backend, and the report can only repeat what the
-plan says about it. Say why, so that the next reader knows when the line can go.
+"""Lint rule for a `skip on` that gives no reason.
+
+A skipped scenario tests nothing on that backend, and the report can show only the reason that the
+plan gives. State the reason, so that the next reader knows when the line can be removed.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from planc.syntax import nodes as n
 
 @rule(
     "skip-without-reason",
-    "A `skip on` that does not say why",
+    "A `skip on` without a reason",
     scope="file",
     bad="""
     scenario "disks fill up" {
@@ -41,6 +42,6 @@ def check(file: File) -> Iterator[Finding]:
             if isinstance(line, n.Ids) and line.word == "skip on" and line.reason is None:
                 yield Finding(
                     line.span,
-                    "the scenario is skipped, and nobody knows why",
+                    "the scenario is skipped without a reason",
                     help=f'write `{file.text(line.span).strip()} "reason"`',
                 )

@@ -1,7 +1,8 @@
-"""
-A scenario's timeout ends it wherever it is. If its runs and a single one of its waits (`eventually
-within`, `wait until ... within`) are longer than that, a slow system that would have passed is cut
-off, and the verdict speaks of the timeout instead of what was waited for.
+"""Lint rule for scenario timeouts that expire before a wait's own deadline.
+
+A scenario's timeout ends it at any point. Suppose that its runs and one of its waits (`eventually
+within` or `wait until ... within`) together exceed the timeout. A slow system that would have
+passed is then cut off, and the verdict reports the timeout instead of the awaited condition.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ from planc.syntax import nodes as n
 
 @rule(
     "timeout-before-patience",
-    "A timeout that ends the scenario before its own waiting does",
+    "A scenario timeout that expires before the deadline of one of its waits",
     bad="""
     scenario "the leader comes back" {
       timeout 40s
@@ -45,15 +46,14 @@ def check(plan: Subject) -> Iterator[Finding]:
         if scenario.timeout is not None and patience and length + patience > scenario.timeout:
             yield Finding(
                 _line(plan, scenario),
-                f"the steps take {length:g}s, up to {patience:g}s more are waited at once, and "
-                f"the timeout is {scenario.timeout:g}s",
-                help="allow for the start of the nodes, too: "
-                f"timeout {_rounded(length + patience)}s",
+                f"the steps take {length:g}s and one wait may take {patience:g}s more, but the "
+                f"timeout is {scenario.timeout:g}s",
+                help=f"allow for node startup as well: timeout {_rounded(length + patience)}s",
             )
 
 
 def _length(part: m.Statement) -> float:
-    """Return how long a statement takes in any case; what is unknown counts nothing."""
+    """Return the minimum duration of a statement. An unknown duration counts as zero."""
     match part:
         case m.Run(until=until) if until is not None:
             return 0.0
@@ -65,7 +65,7 @@ def _length(part: m.Statement) -> float:
 
 
 def _patience(part: m.Statement) -> float:
-    """Return how long is waited for a condition at most."""
+    """Return the longest time that a statement waits for a condition."""
     match part:
         case m.Eventually(within=within) | m.WaitUntil(within=within):
             return number(within) or 0.0
@@ -75,12 +75,12 @@ def _patience(part: m.Statement) -> float:
 
 
 def _rounded(seconds: float) -> int:
-    """Return a timeout with room for the start of the nodes, in tens of seconds."""
+    """Return a timeout with a margin for node startup, rounded up to tens of seconds."""
     return int(seconds * 1.1 // 10 + 1) * 10
 
 
 def _line(plan: Subject, scenario: m.Scenario) -> Span:
-    """Return where the scenario says `timeout`."""
+    """Return the location of the scenario's `timeout` setting."""
     for node in plan.file.tree.declarations:
         if isinstance(node, n.Scenario) and node.span == scenario.span:
             for line in node.body:

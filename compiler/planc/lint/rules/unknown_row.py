@@ -1,7 +1,8 @@
-"""
-`covers con-lineer` counts for nothing: coverage is kept by rows, and there is no such row. The rows
-are those of the catalogue that planc.yaml names (`catalogue: FILE`); without one nobody knows them,
-and nothing is found.
+"""Lint rule for a `covers` of a row that is not in the catalogue.
+
+Coverage is counted by catalogue row, so a misspelling such as `covers con-lineer` counts for
+nothing. The rows come from the catalogue that planc.yaml names (`catalogue: FILE`). Without a
+catalogue, the rule reports nothing.
 """
 
 from __future__ import annotations
@@ -45,5 +46,5 @@ def check(plan: Subject) -> Iterator[Finding]:
                         name.span,
                         f"the catalogue has no row `{name.id}`",
                         help=did_you_mean(name.id, plan.catalogue)
-                        or "add the row to the catalogue, or name one that is there",
+                        or "add the row to the catalogue, or name an existing row",
                     )

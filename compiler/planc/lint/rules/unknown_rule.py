@@ -1,6 +1,7 @@
-"""
-A name that is mistyped allows nothing, and looks as if it did. `planc lint --list` shows the
-rules; those of other packages are known where planc.yaml asks for them.
+"""Lint rule for an `allow` that names an unknown rule.
+
+A misspelt rule name suppresses nothing, although it appears to. `planc lint --list` shows the
+rules. A plug-in's rules are known only if planc.yaml enables the plug-in.
 """
 
 from __future__ import annotations
@@ -12,12 +13,12 @@ from planc.lint.rule import Finding, rule
 
 @rule(
     "unknown-rule",
-    "An `allow` of a rule that there is not",
+    "An `allow` of a rule that does not exist",
     scope="allow",
     fixable=True,
     bad="""
     scenario "chaos" {
-      allow fixd-seed "a found bug is kept found"
+      allow fixd-seed "regression test for a known bug"
       seed 7
       run registers for 10s {
         at 2s  crash any 2 of store for 2s
@@ -27,7 +28,7 @@ from planc.lint.rule import Finding, rule
     """,
     good="""
     scenario "chaos" {
-      allow fixed-seed "a found bug is kept found"
+      allow fixed-seed "regression test for a known bug"
       seed 7
       run registers for 10s {
         at 2s  crash any 2 of store for 2s
@@ -37,5 +38,5 @@ from planc.lint.rule import Finding, rule
     """,
 )
 def check(subject: object) -> Iterator[Finding]:
-    """Find nothing here: the linter knows, when every rule has run."""
+    """Yield nothing. The linter implements this rule after all other rules have run."""
     yield from ()

@@ -1,11 +1,12 @@
-"""
-Everything that planc draws comes from the scenario's seed, so that a failure can be replayed. A
-check, a step, a client or a model in Python that draws from `random`, `uuid4`, `secrets` or
-`os.urandom` by itself draws anew each time: the replay is another run.
+"""Lint rule for user code that uses unseeded randomness.
 
-Use `random.Random(seed)` with a seed that the plan hands over, or hand over what is to be drawn.
-The file is read as text; nothing of it is imported. The nodes' own code is not looked at: their
-chance is theirs, and simulated on `sim`.
+All of planc's random choices derive from the scenario's seed, so that a failure can be replayed. A
+Python check, step, client or model that uses `random`, `uuid4`, `secrets` or `os.urandom` directly
+gets different values each time, so a replay differs from the original run.
+
+Use `random.Random(seed)` with a seed that the plan passes in, or pass in the random values
+themselves. The rule parses the file and never imports it. It does not examine the nodes' own code,
+whose randomness is simulated on `sim`.
 """
 
 from __future__ import annotations
@@ -21,7 +22,7 @@ from planc.lint.subject import Subject
 from planc.source import Span
 
 LARGEST = 1024 * 1024
-"""Bytes of a module that is still read."""
+"""The size in bytes of the largest module that is parsed."""
 _DRAWN = frozenset({
     "random", "randint", "randrange", "choice", "choices", "shuffle", "sample", "uniform", "gauss",
     "expovariate", "betavariate", "normalvariate", "getrandbits", "randbytes", "triangular",
@@ -38,7 +39,7 @@ _SEEDED_BY_ARGUMENT = frozenset({
 
 @rule(
     "unseeded-randomness",
-    "Python of the plan that draws without a seed",
+    "User code that uses randomness without a seed",
     bad="""
     scenario "some key is there" {
       run registers for 10s
@@ -59,8 +60,8 @@ def check(plan: Subject) -> Iterator[Finding]:
             shown = path.relative_to(plan.root).as_posix() if path is not None else ""
             yield Finding(
                 span,
-                f"`{what}` in {shown}:{line} draws without a seed: a replay is another run",
-                help="draw with `random.Random(seed)`, and hand the seed over from the plan",
+                f"`{what}` in {shown}:{line} is not seeded, so a replay will differ",
+                help="use `random.Random(seed)`, and pass the seed in from the plan",
             )
             break
 
@@ -78,7 +79,7 @@ def _references(plan: Subject) -> Iterator[tuple[str, Span]]:
 
 
 def _found(plan: Subject, reference: str, span: Span) -> Path | None:
-    """Return the module's file where the runtime would look first; None when it is elsewhere."""
+    """Return the module's file in the directories that the runtime searches first, or None."""
     parts = reference.partition(":")[0].split(".")
     folders = [PurePosixPath(span.path).parent, PurePosixPath(plan.plan.path).parent]
     folders += [folder / "systems" for folder in folders]
@@ -93,7 +94,7 @@ def _found(plan: Subject, reference: str, span: Span) -> Path | None:
 
 @lru_cache(maxsize=256)
 def _draws(path: Path) -> tuple[tuple[int, str], ...]:
-    """Return the lines of a module in which something is drawn without a seed."""
+    """Return the line and name of each unseeded random call in a module."""
     try:
         if path.stat().st_size > LARGEST:
             return ()
@@ -112,7 +113,7 @@ def _draws(path: Path) -> tuple[tuple[int, str], ...]:
 
 
 def _imported(tree: ast.Module) -> dict[str, str]:
-    """Return what the names of a module mean that it imports."""
+    """Return the qualified name of each name that a module imports."""
     found: dict[str, str] = {}
     for node in ast.walk(tree):
         if isinstance(node, ast.Import):
@@ -126,7 +127,7 @@ def _imported(tree: ast.Module) -> dict[str, str]:
 
 
 def _dotted(node: ast.expr, names: dict[str, str]) -> str:
-    """Return what a call calls, in full, if it is imported."""
+    """Return the qualified name of a called function if it is imported, or ""."""
     parts: list[str] = []
     while isinstance(node, ast.Attribute):
         parts.append(node.attr)

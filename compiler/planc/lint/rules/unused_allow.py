@@ -1,6 +1,7 @@
-"""
-The finding is gone: the plan was mended, or the rule has learned. An `allow` that stays would
-hide the next one.
+"""Lint rule for an `allow` that suppresses nothing.
+
+The finding has disappeared, because the plan was fixed or the rule was improved. A leftover `allow`
+would hide the next finding.
 """
 
 from __future__ import annotations
@@ -12,12 +13,12 @@ from planc.lint.rule import Finding, rule
 
 @rule(
     "unused-allow",
-    "An `allow` that allows nothing",
+    "An `allow` that suppresses nothing",
     scope="allow",
     fixable=True,
     bad="""
     scenario "chaos" {
-      allow fixed-seed "a found bug is kept found"
+      allow fixed-seed "regression test for a known bug"
       run registers for 10s {
         at 2s  crash any 2 of store for 2s
       }
@@ -34,5 +35,5 @@ from planc.lint.rule import Finding, rule
     """,
 )
 def check(subject: object) -> Iterator[Finding]:
-    """Find nothing here: the linter knows, when every rule has run."""
+    """Yield nothing. The linter implements this rule after all other rules have run."""
     yield from ()

@@ -1,7 +1,8 @@
-"""
-A scenario with a table or a `for` is one test for each row or value. If its steps read none of
-that, all these tests are the same one under different titles. A column may name its row in the
-title, as long as the steps read another one.
+"""Lint rule for table columns and loop variables that no step reads.
+
+A scenario with a table or a `for` produces one test for each row or value. If its steps read none
+of the values, these are the same test under different titles. A column may be used only in the
+title, provided that the steps read another column.
 """
 
 from __future__ import annotations
@@ -40,7 +41,7 @@ def check(file: File) -> Iterator[Finding]:
         later = said([loop.values for loop in node.loops])
         tables = [each for each in node.body if isinstance(each, n.Cases)]
         titles = said([node.title])
-        names = [(loop.name, "the `for` over") for loop in node.loops]
+        names = [(loop.name, "the loop variable") for loop in node.loops]
         for table in tables:
             told = titles if read.intersection(column.id for column in table.columns) else set()
             names += [(column, "the column") for column in table.columns if column.id not in told]
@@ -50,5 +51,5 @@ def check(file: File) -> Iterator[Finding]:
                 yield Finding(
                     name.span,
                     f"{'only the title reads' if titled else 'nothing reads'} {what} `{name.id}`",
-                    help="use it in the steps: all these tests are the same",
+                    help="use it in the steps; otherwise all of these tests are the same",
                 )

@@ -1,7 +1,7 @@
-"""
-A cluster that no scenario runs, a workload nobody drives, a `let` that nothing reads: a reader
-looks for what it is for. Remove it; git remembers. Libraries declare for others, so only what a
-plan declares for itself is looked at.
+"""Lint rule for declarations that a plan never uses.
+
+An unused cluster, workload or `let` makes readers search for its purpose. Remove it. Libraries
+declare things for other files, so the rule checks only a plan's own declarations.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ _Named = (
 
 @rule(
     "unused-declaration",
-    "A declaration of a plan that nothing in it uses",
+    "A declaration that its plan never uses",
     fixable=True,
     bad="""
     let patience = 5s

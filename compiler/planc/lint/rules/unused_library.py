@@ -1,6 +1,7 @@
-"""
-A `use` of which nothing is used makes a plan depend on a file it does not need: its changes count
-as changes of the plan, and the reader looks there for names that come from elsewhere.
+"""Lint rule for libraries that a plan imports but never uses.
+
+An unnecessary `use` makes the plan depend on a file that it does not need. Changes to that file
+count as changes to the plan, and readers search it for names that are declared elsewhere.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ from planc.syntax import nodes as n
 
 @rule(
     "unused-library",
-    "A `use` of a library of which nothing is used",
+    "A `use` of a library from which nothing is used",
     fixable=True,
     bad="""
     plan "An example"
@@ -55,7 +56,7 @@ def check(plan: Subject) -> Iterator[Finding]:
         if not said_here & names:
             yield Finding(
                 node.span,
-                f"nothing of `{library.path}` is used",
+                f"nothing from `{library.path}` is used",
                 help="remove the line",
                 fix=(Edit(without(plan.file, node.span), ""),),
             )
@@ -69,7 +70,7 @@ def _keys(plan: m.Plan) -> Iterator[str]:
 
 
 def _library(plan: Subject, node: n.Use) -> File | None:
-    """Return the file that a `use` leads to, as far as its name tells."""
+    """Return the file that a `use` refers to, if its name identifies exactly one."""
     name = "".join(each for each in node.path.parts if isinstance(each, str))
     while name.startswith(("./", "../")):
         name = name.partition("/")[2]

@@ -1,6 +1,7 @@
-"""
-A `let` in a scenario that nothing reads. Of a value it can go; of a call the call stays, without
-a name for its answer. Mostly an expectation was forgotten.
+"""Lint rule for variables and fault parameters that are never read.
+
+An unread `let` usually means that an expectation is missing. Otherwise, remove it. If it binds the
+result of a call, keep the call and remove the name.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from planc.syntax import nodes as n
 
 @rule(
     "unused-variable",
-    "A `let`, a loop's name or a parameter that nothing reads",
+    "A `let` or a fault parameter that nothing reads",
     scope="file",
     bad="""
     scenario "the answer is right" {

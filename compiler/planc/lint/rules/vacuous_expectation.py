@@ -1,7 +1,8 @@
-"""
-Some limits hold of everything: an availability of at least 0 %, an error rate of at most 100 %, a
-count that is not negative. A tolerance of 100 % is none. Such a line looks like a check
-and is none.
+"""Lint rule for expectations that cannot fail.
+
+Some limits hold for every system: an availability of at least 0%, an error rate of at most 100%, a
+count that is not negative, or a tolerance of 100%. Such a line looks like a check but checks
+nothing.
 """
 
 from __future__ import annotations
@@ -17,12 +18,12 @@ _SHARES = ("availability", "availability over time", "error rate", "share")
 _NEVER_NEGATIVE = ("latency", "throughput", "throughput in bytes", "goodput", *_SHARES,
                    "downtime", "recovery", "send lag", "open files")  # fmt: skip
 _NEVER_FALL = ("increase", "rate")
-"""What is asked of a counter."""
+"""The statistics of a counter, which are never negative."""
 
 
 @rule(
     "vacuous-expectation",
-    "An expectation that holds whatever happens",
+    "An expectation that cannot fail",
     bad="""
     scenario "it stays available" {
       run registers for 10s
@@ -51,7 +52,7 @@ def _measure(expectation: m.ExpectMeasure) -> str:
     name, form = expectation.measure.name, expectation.form
     limit, tolerance = number(expectation.value), number(expectation.amount)
     if form == "within" and tolerance is not None and tolerance >= 1:
-        return f"a tolerance of {tolerance:.0%} holds for nothing at all, too"
+        return f"a tolerance of {tolerance:.0%} also accepts zero"
     if limit is None:
         return ""
     stat = expectation.measure.stat if name == "metric" else None
@@ -72,7 +73,7 @@ def _condition(part: m.Statement) -> m.Expression | None:
 
 
 def _count(condition: m.Expression) -> str:
-    """Say why a comparison of a count holds always."""
+    """Return why a comparison of a count is always true, or "" if it is not."""
     match condition:
         case m.Operator(op=op, operands=(m.Apply(function="count" | "len" as word), right)):
             limit = number(right)
@@ -83,5 +84,7 @@ def _count(condition: m.Expression) -> str:
 
 def _finding(part: m.Item, why: str) -> Finding:
     return Finding(
-        part.span, f"this holds whatever happens: {why}", help="ask for something that can fail"
+        part.span,
+        f"this expectation cannot fail: {why}",
+        help="use a limit that the system can violate",
     )
