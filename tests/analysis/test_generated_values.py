@@ -59,12 +59,15 @@ def test_a_schema_is_read_with_what_it_refers_to_and_nothing_else(
     [
         (load('like schema_file("api.yaml")'), "api.yaml#/components/schemas/NAME"),
         (load('like schema_file("api.yaml#/components/schemas/Persn")'), "Land, Person, Unused"),
-        (load('like schema_file("api.yaml#/components/schemas/Unused")'), "fetches nothing"),
+        (
+            load('like schema_file("api.yaml#/components/schemas/Unused")'),
+            "does not fetch remote files",
+        ),
         (load('like schema_file("api.yaml#/components/schemas/Escapes")'), "outside.json"),
         (load('like schema_file("api.yaml#/components/schemas/Vendor")'), "epoch-seconds"),
         (load('like schema_file("api.yaml#/components/schemas/Land", "up")'), "direction"),
         (load('like schema_file("store.plan")'), "cannot be read"),
-        (load('like schema_file("api.json")'), "no file of this project"),
+        (load('like schema_file("api.json")'), "not a file in this project"),
         (load('like "string"', mix="read"), "takes a generated value"),
     ],
     ids=range(9),

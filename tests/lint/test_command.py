@@ -208,10 +208,10 @@ def test_rows_of_the_catalogue(project: Path, call: Call) -> None:
 MODULE = """
 from planc.lint import Finding, rule
 
-@rule("unowned-plan", "A plan that nobody owns", why="Somebody must care.", bad="", good="")
+@rule("unowned-plan", "A plan without an owner", why="Somebody must care.", bad="", good="")
 def check(plan):
     if not plan.plan.owner:
-        yield Finding(plan.file.tree.header.span, "nobody owns this plan", help="add `owner`")
+        yield Finding(plan.file.tree.header.span, "this plan has no owner", help="add `owner`")
 
 
 @rule("wrong-itself", "A rule with a mistake", why="It happens.", bad="", good="")
@@ -244,7 +244,7 @@ def test_a_rule_of_a_package_is_opt_in(project: Path, package: None, call: Call)
     assert "our_rules_of_a_test" not in sys.modules
 
     (project / "planc.yaml").write_text("lint:\n  plugins: [ours]\n")
-    assert "warning[unowned-plan]: nobody owns this plan" in call()[1]
+    assert "warning[unowned-plan]: this plan has no owner" in call()[1]
     assert codes(call("--select", "unowned-plan", "--output-format", "json")[1]) == ["unowned-plan"]
 
 
@@ -284,7 +284,8 @@ def test_nothing_is_said_of_what_a_project_does_not_have(project: Path, call: Ca
         )
     )
     assert (
-        "name the planted bugs that it must find (`catches stale_read`)" in call("plans/a.plan")[1]
+        "name the planted bugs that it must detect (`catches stale_read`)"
+        in call("plans/a.plan")[1]
     )
     library = "".join(line for line in LIBRARY.splitlines(True) if "plant " not in line)
     (project / "plans/kv.plan").write_text(library)

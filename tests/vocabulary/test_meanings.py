@@ -43,7 +43,7 @@ def test_judges_get_the_key_first(text: str, order: tuple[int, ...]) -> None:
 
 @pytest.mark.parametrize("text", ["", "write", "write(seat)", "write(key", "write(key,,value)"])
 def test_what_is_no_meaning_is_refused(text: str) -> None:
-    with pytest.raises(ValueError, match="no meaning"):
+    with pytest.raises(ValueError, match="not an operation signature"):
         read_meaning(text)
 
 
