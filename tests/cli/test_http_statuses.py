@@ -143,7 +143,7 @@ def test_a_remark_names_the_setting_that_would_help(project: Path) -> None:
         ("http", "fail on 404\nabsent on 404", "cannot be in both `fail on` and `absent on`"),
         ("http", "absent when reply == none", "`reply`"),
         ("redis", "absent on 404", "write a condition instead"),
-        ('python "app:Client"', "absent when true", "let its method return None"),
+        ('python "app:Client"', "absent when true", "return None from its method"),
     ],
 )
 def test_a_setting_that_cannot_apply_is_an_error(

@@ -237,6 +237,6 @@ def test_elsewhere_one_sentence_says_what_needs_linux(
     monkeypatch.setattr("sys.platform", "darwin")
     done = planc(*words.split())
     assert done.status == 2
-    assert "` needs Linux: its namespaces" in done.err
-    assert "run it `--on sim`" in done.err
+    assert "` needs Linux for its namespaces" in done.err
+    assert "run it with `--on sim`" in done.err
     assert not (project / "reports").exists()

@@ -259,7 +259,7 @@ def test_a_hostile_plan_is_only_read(
 
     out = diff(capfd, "--against", "main", "--format", "markdown")[1]
     assert not (tmp_path / "trapped").exists()
-    assert "leads out of the project" in out
+    assert "outside the project" in out
     row = next(line for line in out.splitlines() if line.startswith("| 🟢"))
     assert "<script>" not in out.replace("`` <", "`` ‹").replace('``"', "")[:200]
     assert row.count(" | ") == 2, "a bar of a title must not end a cell"

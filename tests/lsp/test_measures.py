@@ -27,13 +27,13 @@ scenario "a" {
 @pytest.mark.parametrize(
     ("words", "told"),
     [
-        ("availability >=", "the share served of operations"),
-        ("availability over", "the share of time that is no downtime"),
-        ("increase of", "of a Prometheus metric"),
-        ("max of", "of a Prometheus metric"),
+        ("availability >=", "the share of operations served"),
+        ("availability over", "the share of time that is not downtime"),
+        ("increase of", "of a scraped Prometheus metric"),
+        ("max of", "of a scraped Prometheus metric"),
         ("max latency", "**measures**"),
-        ("latency <", "from when an operation was due"),
-        ("files growth", "the open files of a node rose"),
+        ("latency <", "from an operation's scheduled start"),
+        ("files growth", "growth of a node's open files"),
         ("line matches", "What must hold"),
     ],
 )

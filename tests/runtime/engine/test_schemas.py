@@ -146,13 +146,13 @@ def test_other_spellings(schema: Any, accepts: Any, refuses: Any) -> None:
 @pytest.mark.parametrize(
     ("schema", "said"),
     [
-        ({"type": "string", "minLenght": 1}, "uses minLenght"),
+        ({"type": "string", "minLenght": 1}, "unknown keywords: minLenght"),
         ({"name": "strng"}, "not 'strng'"),
-        ({"type": "string", "pattern": "("}, "cannot be read"),
-        ({"type": "integer", "minimum": "1"}, "is a number"),
-        ({"$ref": "other.json#/a"}, "no place in the same document"),
+        ({"type": "string", "pattern": "("}, "is invalid"),
+        ({"type": "integer", "minimum": "1"}, "must be a number"),
+        ({"$ref": "other.json#/a"}, "not in the same document"),
         ({"$ref": "#/$defs/a"}, "nothing at"),
-        ({"anyOf": [{"$ref": "#"}]}, "described by itself"),
+        ({"anyOf": [{"$ref": "#"}]}, "defined in terms of itself"),
     ],
     ids=str,
 )
