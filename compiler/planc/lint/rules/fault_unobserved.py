@@ -58,12 +58,12 @@ def check(plan: Subject) -> Iterator[Finding]:
                 )
 
 
-def _looks(scene: Scene, judged: Judged, strike: Strike) -> bool:
+def _looks(scene: Scene, timed_check: Judged, strike: Strike) -> bool:
     """Return whether a statement can observe the effect of a fault."""
-    part = judged.part
+    part = timed_check.part
     if isinstance(part, m.Always | m.Never):
-        return judged.block is strike.block or judged.block.part is None
-    if judged.order < strike.order:
+        return timed_check.block is strike.block or timed_check.block.part is None
+    if timed_check.order < strike.order:
         return False
     if not isinstance(part, m.Expect):
         return True

@@ -55,8 +55,8 @@ def check(plan: Subject) -> Iterator[Finding]:
                 continue
             if why := _measure(scene, expectation.measure, limit):
                 yield Finding(statement.span, why, help="use a limit that can be measured")
-        for judged in scene.judged:
-            part = judged.part
+        for timed_check in scene.judged:
+            part = timed_check.part
             within = part.within if isinstance(part, m.Eventually | m.WaitUntil) else None
             period = max(PERIODS.get(name, PERIOD_ELSEWHERE) for name in _backends(scene))
             length = number(within)

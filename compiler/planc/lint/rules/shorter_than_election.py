@@ -52,8 +52,8 @@ def check(plan: Subject) -> Iterator[Finding]:
         for strike in scene.troubles:
             if _silences_leader(strike):
                 yield from _fault(strike, election)
-        for judged in scene.judged:
-            part = judged.part
+        for timed_check in scene.judged:
+            part = timed_check.part
             if isinstance(part, m.Eventually | m.WaitUntil):
                 within = number(part.within)
                 if within is not None and within < election and _speaks_of_leader(part.condition):

@@ -42,10 +42,10 @@ def check(plan: Subject) -> Iterator[Finding]:
         for statement, expectation, _ in scene.expectations(m.ExpectMeasure):
             if why := _measure(expectation):
                 yield _finding(statement, why)
-        for judged in scene.judged:
-            condition = _condition(judged.part)
+        for timed_check in scene.judged:
+            condition = _condition(timed_check.part)
             if condition is not None and (why := _count(condition)):
-                yield _finding(judged.part, why)
+                yield _finding(timed_check.part, why)
 
 
 def _measure(expectation: m.ExpectMeasure) -> str:
