@@ -5,10 +5,10 @@ records the result in the generated module, where workloads and checkers read it
 imports no other planc package, so both sides can import it.
 """
 
-from planc_vocabulary.meanings import VALUES, Meaning, by_names, read_meaning
-from planc_vocabulary.operations import STEPS, VERBS, Verb, verb_called
-from planc_vocabulary.parameters import CERTAIN_KEYS, ROLES, Role, role_called
-from planc_vocabulary.protocols import PROTOCOLS, Protocol, protocol_called
+from planc_vocabulary.operation_semantics import VALUES, Meaning, infer_from_names, parse_meaning
+from planc_vocabulary.operation_verbs import STEPS, VERBS, Verb, canonical_verb
+from planc_vocabulary.parameter_roles import CERTAIN_KEYS, ROLES, Role, implied_role
+from planc_vocabulary.protocols import PROTOCOLS, Protocol, get_protocol
 
 __all__ = [
     "CERTAIN_KEYS",
@@ -21,9 +21,9 @@ __all__ = [
     "Protocol",
     "Role",
     "Verb",
-    "by_names",
-    "protocol_called",
-    "read_meaning",
-    "role_called",
-    "verb_called",
+    "canonical_verb",
+    "get_protocol",
+    "implied_role",
+    "infer_from_names",
+    "parse_meaning",
 ]

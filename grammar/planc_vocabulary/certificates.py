@@ -20,7 +20,7 @@ are invalid certificates for the first key: expired, issued for another name, an
 authority.
 """
 
-SHOWN = {"mutual": "cert", "expired": "expired", "foreign": "foreign"}
+CLIENT_CERTIFICATES = {"mutual": "cert", "expired": "expired", "foreign": "foreign"}
 """The entry of `FILES` that a client presents for each keyword after `tls`."""
 
 VERSIONS = ("1.0", "1.1", "1.2", "1.3")

@@ -15,7 +15,7 @@ from typing import Literal
 Amount = Literal["duration", "percent", "bandwidth", "number", "size", "signal"]
 Family = Literal["node", "link", "clock", "disk", "resources", "names", "byzantine"]
 
-SENT = ("HUP", "USR1", "USR2", "WINCH")
+SENDABLE_SIGNALS = ("HUP", "USR1", "USR2", "WINCH")
 """The signals that `send` accepts. Programs usually handle them and keep running."""
 HOOKS = "hooks"
 """The pseudo-capability of faults that the service implements itself through a hook."""
@@ -28,7 +28,7 @@ _LETTERS = {
 
 
 @dataclass(frozen=True, slots=True)
-class FaultWord:
+class FaultDefinition:
     kind: str
     """The fault's name in the syntax tree, the runtime and reports."""
     sentence: str
@@ -36,7 +36,7 @@ class FaultWord:
     amount.
     """
     category: Family
-    ability: str
+    capability: str
     """The capability that a backend needs. "hooks" means that the service implements the fault."""
     amount: Amount | None = None
     spread: bool = False
@@ -47,7 +47,7 @@ class FaultWord:
     """Whether the fault stays active until it is healed, so that `for D` applies."""
     larger: Literal["harder", "milder", ""] = ""
     """The effect of a larger amount on the fault's severity."""
-    deadly: bool = False
+    may_kill: bool = False
     """Whether the fault removes a resource without which a correct program may exit."""
     function: bool = False
     """Whether `planc_runtime.api` has a function of this name. Other faults use `inject`."""
@@ -63,7 +63,7 @@ class FaultWord:
         """The names of the template's slots, in order."""
         return tuple(_SLOT.findall(self.sentence))
 
-    def told(self, value: Callable[[str], str]) -> str:
+    def render(self, value: Callable[[str], str]) -> str:
         """Fill the template with values. An optional part whose value is empty is omitted."""
 
         def part(found: re.Match[str]) -> str:
@@ -76,29 +76,31 @@ class FaultWord:
         return _PART.sub(part, self.sentence).rstrip()
 
 
-def _node(kind: str, ability: str, *, lasts: bool = True) -> FaultWord:
-    return FaultWord(kind, f"{kind} {{nodes}}", "node", ability, lasts=lasts, function=True)
+def _node(kind: str, capability: str, *, lasts: bool = True) -> FaultDefinition:
+    return FaultDefinition(
+        kind, f"{kind} {{nodes}}", "node", capability, lasts=lasts, function=True
+    )
 
 
-def _link(kind: str, sentence: str, ability: str = "", **more: object) -> FaultWord:
-    return FaultWord(kind, sentence, "link", ability or kind, function=True, **more)  # type: ignore[arg-type]
+def _link(kind: str, sentence: str, capability: str = "", **more: object) -> FaultDefinition:
+    return FaultDefinition(kind, sentence, "link", capability or kind, function=True, **more)  # type: ignore[arg-type]
 
 
-def _packets(kind: str) -> FaultWord:
+def _packets(kind: str) -> FaultDefinition:
     """Define a fault that affects a share of the packets."""
     return _link(kind, f"{kind} {{share}} on {{links}}", amount="percent", larger="harder")
 
 
-def _clock(kind: str, amount: Amount) -> FaultWord:
+def _clock(kind: str, amount: Amount) -> FaultDefinition:
     sentence = f"{kind} {{nodes}} by {{by}}"
-    return FaultWord(kind, sentence, "clock", kind, amount, negative=True, function=True)
+    return FaultDefinition(kind, sentence, "clock", kind, amount, negative=True, function=True)
 
 
-def _byzantine(kind: str, sentence: str) -> FaultWord:
-    return FaultWord(kind, sentence, "byzantine", HOOKS, function=True)
+def _byzantine(kind: str, sentence: str) -> FaultDefinition:
+    return FaultDefinition(kind, sentence, "byzantine", HOOKS, function=True)
 
 
-FAULTS: dict[str, FaultWord] = {
+FAULTS: dict[str, FaultDefinition] = {
     word.kind: word
     for word in [
         _node("crash", "crash"),
@@ -107,7 +109,7 @@ FAULTS: dict[str, FaultWord] = {
         _node("pause", "pause"),
         _node("resume", "pause", lasts=False),
         _node("start", "restart", lasts=False),
-        FaultWord("signal", "send {signal} to {nodes}", "node", "signal", "signal", lasts=False),
+        FaultDefinition("signal", "send {signal} to {nodes}", "node", "signal", "signal", lasts=False),
         _link("partition", "partition {nodes} | {nodes}"),
         _link("partition_one_way", "partition {nodes} -> {nodes}", "partition"),
         _link("bridge", "bridge through {nodes}", "partition"),
@@ -126,45 +128,45 @@ FAULTS: dict[str, FaultWord] = {
         _clock("skew", "duration"),
         _clock("jump", "duration"),
         _clock("drift", "percent"),
-        FaultWord(
-            "fill_disk", "fill disk of {nodes}", "disk", "fill_disk", deadly=True, function=True
+        FaultDefinition(
+            "fill_disk", "fill disk of {nodes}", "disk", "fill_disk", may_kill=True, function=True
         ),
-        FaultWord(
+        FaultDefinition(
             "slow_disk", "slow disk of {nodes} by {by}", "disk", "slow_disk", "duration",
             spread=True, larger="harder", function=True,
         ),
-        FaultWord(
-            "fail_fsync", "fail fsync of {nodes}", "disk", "fail_fsync", deadly=True, function=True
+        FaultDefinition(
+            "fail_fsync", "fail fsync of {nodes}", "disk", "fail_fsync", may_kill=True, function=True
         ),
-        FaultWord(
+        FaultDefinition(
             "lose_unsynced", "lose unsynced writes of {nodes}", "disk", "lose_unsynced",
             function=True,
         ),
-        FaultWord(
+        FaultDefinition(
             "flip_bits", "flip [{count}] bits in {pattern} of {nodes}", "disk", "flip_bits",
-            "number", optional_amount=True, lasts=False, larger="harder", deadly=True,
+            "number", optional_amount=True, lasts=False, larger="harder", may_kill=True,
             function=True,
         ),
-        FaultWord(
+        FaultDefinition(
             "truncate", "truncate {pattern} of {nodes}", "disk", "flip_bits", lasts=False,
-            deadly=True,
+            may_kill=True,
         ),
-        FaultWord(
-            "delete", "delete {pattern} of {nodes}", "disk", "flip_bits", lasts=False, deadly=True
+        FaultDefinition(
+            "delete", "delete {pattern} of {nodes}", "disk", "flip_bits", lasts=False, may_kill=True
         ),
-        FaultWord(
+        FaultDefinition(
             "limit_memory", "limit memory of {nodes} to {size}", "resources", "limit_memory",
-            "size", larger="milder", deadly=True, function=True,
+            "size", larger="milder", may_kill=True, function=True,
         ),
-        FaultWord(
+        FaultDefinition(
             "throttle_cpu", "throttle cpu of {nodes} to {share}", "resources", "throttle_cpu",
             "percent", larger="milder", function=True,
         ),
-        FaultWord(
+        FaultDefinition(
             "exhaust_files", "exhaust files of {nodes}", "resources", "exhaust_files",
-            deadly=True, function=True,
+            may_kill=True, function=True,
         ),
-        FaultWord("fail_names", "fail names of {nodes}", "names", "fail_names", function=True),
+        FaultDefinition("fail_names", "fail names of {nodes}", "names", "fail_names", function=True),
         _byzantine("lie", "make {nodes} lie"),
         _byzantine("equivocate", "make {nodes} equivocate"),
         _byzantine("replay", "make {nodes} replay"),

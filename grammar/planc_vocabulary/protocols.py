@@ -51,12 +51,12 @@ PROTOCOLS: dict[str, Protocol] = {
 }  # fmt: skip
 
 
-def brought(name: str) -> Protocol:
+def plugin_protocol(name: str) -> Protocol:
     """Return the generic definition of a protocol that a plug-in provides."""
     return Protocol(
         name, "a command or a line", 'read(k) command ["GET", k]', ("redis", "line", ""), ("reply",)
     )
 
 
-def protocol_called(name: str) -> Protocol:
-    return PROTOCOLS.get(name) or brought(name)
+def get_protocol(name: str) -> Protocol:
+    return PROTOCOLS.get(name) or plugin_protocol(name)

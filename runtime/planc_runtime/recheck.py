@@ -36,8 +36,8 @@ from planc_runtime.history.normalize import normalize_history
 from planc_runtime.interfaces.text_conversion import head_lines
 from planc_runtime.power import with_power
 from planc_runtime.results.summary import ScenarioSummary
-from planc_vocabulary.formats import TooNew
-from planc_vocabulary.quoting import quoted
+from planc_vocabulary.format_versions import UnsupportedVersion
+from planc_vocabulary.text_sanitizer import sanitize
 
 STATES = 10_000_000
 """More than a run allows itself: whoever asks again has time."""
@@ -104,7 +104,7 @@ def main(arguments: list[str] | None = None) -> int:
         return 2
     if options.format == "text":
         for note in importing.notes:
-            print(f"note: {quoted(note)}")
+            print(f"note: {sanitize(note)}")
     if EVERY in (options.property or ()):
         return 0 if Result.PASSED in results and Result.FAILED not in results else 1
     return 0 if all(result is Result.PASSED for result in results) else 1
@@ -141,7 +141,7 @@ def _require_understood(
         return  # A model of the user's own, and unique-ids, take operations of any name.
     if (what := unsupported(history.operations)) is not None:
         raise CannotRun(
-            f"{path}: planc does not understand {quoted(what)}",
+            f"{path}: planc does not understand {sanitize(what)}",
             help="judge it by a model of your own with --model MODULE:FUNCTION, or leave out "
             "operations that change nothing with --ignore NAME",
         )
@@ -250,7 +250,7 @@ def read(
         raise CannotRun(f"{path}: {error}", help="say --keyed yes, or --keyed no") from error
     except OSError as error:
         raise CannotRun(f"{path}: {error.strerror}", help="name a history.jsonl") from error
-    except TooNew as error:
+    except UnsupportedVersion as error:
         raise CannotRun(f"{path}: {error}") from error
     except RecursionError as error:
         raise CannotRun(f"{path} is not a history: it is nested too deep") from error
@@ -321,9 +321,9 @@ def _record(name: str, wanted: str, verdict: Verdict) -> dict[str, Any]:
 
 def _lines(name: str, wanted: str, verdict: Verdict) -> Iterable[str]:
     title = f"{wanted}: " if wanted else ""
-    yield f"{title}{verdict.result}: {quoted(verdict.measured)}" + (f"  [{name}]" if name else "")
+    yield f"{title}{verdict.result}: {sanitize(verdict.measured)}" + (f"  [{name}]" if name else "")
     shown = head_lines(verdict.evidence, SHOWN, "are in --format json")
-    yield from (f"  {line}" for line in quoted("\n".join(shown)).splitlines())
+    yield from (f"  {line}" for line in sanitize("\n".join(shown)).splitlines())
 
 
 def _run() -> int:

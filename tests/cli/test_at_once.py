@@ -8,7 +8,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from planc_vocabulary.places import Place
+from planc_vocabulary.report_dir import ReportDir
 
 from .conftest import Planc
 
@@ -25,7 +25,7 @@ def others(reports: Path) -> list[Path]:
 def test_a_run_leaves_the_reports_of_another_alone(project: Path, planc: Planc) -> None:
     reports = project / "reports"
     assert planc("run", "--seed", "1").status == 0
-    with Place.take(reports):
+    with ReportDir.take(reports):
         done = planc("run", "--seed", "2")
         assert done.status == 0, done.out + done.err
         (aside,) = others(reports)
@@ -33,7 +33,7 @@ def test_a_run_leaves_the_reports_of_another_alone(project: Path, planc: Planc) 
         assert seeds(reports) == {1}
         assert seeds(aside) == {2}
     # A mistake in a plan says nothing of a run that goes on, either.
-    with Place.take(reports):
+    with ReportDir.take(reports):
         (project / "plans/small.plan").write_text("scenario {")
         assert planc("run").status == 1
         assert seeds(reports) == {1}
@@ -42,7 +42,7 @@ def test_a_run_leaves_the_reports_of_another_alone(project: Path, planc: Planc) 
 
 def test_the_reports_of_the_run_that_ends_last_stay(project: Path, planc: Planc) -> None:
     reports = project / "reports"
-    first = Place.take(reports)
+    first = ReportDir.take(reports)
     # Who holds the folder ends when the other run is at its end.
     holder = subprocess.Popen([sys.executable, "-c", "input()"], stdin=subprocess.PIPE,
                               pass_fds=[first.lock or 0])  # fmt: skip
@@ -69,7 +69,7 @@ def test_the_reports_of_the_run_that_ends_last_stay(project: Path, planc: Planc)
 def test_what_ended_meanwhile_is_added(project: Path, planc: Planc) -> None:
     reports = project / "reports"
     (project / "plans/other.plan").write_text((project / "plans/small.plan").read_text())
-    with Place.take(reports):
+    with ReportDir.take(reports):
         assert planc("run", "plans/other.plan", "--seed", "2").status == 0
     # As the run would do that had the folder.
     (aside,) = others(reports)
@@ -81,7 +81,7 @@ def test_what_ended_meanwhile_is_added(project: Path, planc: Planc) -> None:
 
 
 def test_bugs_are_not_looked_for_twice_at_once(project: Path, planc: Planc) -> None:
-    with Place.take(project / "reports/mutate"):
+    with ReportDir.take(project / "reports/mutate"):
         done = planc("mutate")
     assert done.status == 2
     assert "another run is writing to reports/mutate" in done.err
@@ -91,7 +91,7 @@ def test_plain_pytest_keeps_to_itself_as_well(project: Path, planc: Planc) -> No
     reports = project / "reports"
     assert planc("run", "--seed", "1").status == 0
     command = [sys.executable, "-m", "pytest", "generated", "--planc-seed", "2"]
-    with Place.take(reports):
+    with ReportDir.take(reports):
         subprocess.run(command, check=True, capture_output=True)
         assert seeds(reports) == {1}
     subprocess.run(command, check=True, capture_output=True)

@@ -9,7 +9,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from planc.emit.code import (
+from planc.emit.layout import Statement, fits, lay_out
+from planc.emit.python_tree import (
     Argument,
     Code,
     Constant,
@@ -26,7 +27,6 @@ from planc.emit.code import (
     planc,
     positional,
 )
-from planc.emit.layout import Statement, fits, lay_out
 
 names = st.sampled_from(["store", "x", "n" * 12, "a_rather_long_name_of_a_cluster"])
 leaves: st.SearchStrategy[Code] = st.one_of(

@@ -13,7 +13,7 @@ from coverage import CoverageData
 
 from planc.impact.gaps.function_ranges import find_functions
 from planc.impact.gaps.go_coverage import parse_profile
-from planc_vocabulary.blobs import blob_of
+from planc_vocabulary.git_blobs import file_blob_hash
 
 Planc = Callable[..., Any]
 
@@ -107,7 +107,7 @@ def measure(root: Path, path: str, hits: dict[int, int], plan: str = "small") ->
     files = {
         "coverage.xml": f"<coverage><sources><source>/</source><source>{root}</source></sources>"
         f'<class filename="{path}"><lines>{lines}</lines></class></coverage>',
-        "coverage/sources.json": json.dumps({str(root / path): blob_of(root / path)}),
+        "coverage/sources.json": json.dumps({str(root / path): file_blob_hash(root / path)}),
     }
     write(root / "reports" / plan, files)
 

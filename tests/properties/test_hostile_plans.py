@@ -13,7 +13,7 @@ from hypothesis import HealthCheck, assume, example, given, settings
 from hypothesis import strategies as st
 from tests.properties.hostile import file_names, nasty_names, nasty_texts, plan_with, quoted
 
-from planc.emit.allowed import Forbidden, require_allowed
+from planc.emit.allowlist import ForbiddenSyntax, require_allowed
 from planc.pipeline import Result, compile
 
 NAMES = ["node_service", "store", "kv", "load", "chaos", "reply"]
@@ -159,7 +159,7 @@ def test_anything_at_all_is_answered_by_diagnostics(text: str) -> None:
     ],
 )
 def test_the_list_forbids(source: str) -> None:
-    with pytest.raises(Forbidden):
+    with pytest.raises(ForbiddenSyntax):
         require_allowed(source)
 
 

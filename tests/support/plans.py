@@ -13,7 +13,7 @@ from hypothesis.strategies import DrawFn, SearchStrategy
 
 from planc.vocabulary import CLIENT_PROTOCOLS, DISTRIBUTIONS, HISTORY_PROPERTIES, MODELS
 from planc_grammar.build import build_parser
-from planc_vocabulary.certificates import SHOWN, VERSIONS
+from planc_vocabulary.certificates import CLIENT_CERTIFICATES, VERSIONS
 
 NASTY = [*"'\"\\{}#\n\r\0é\u202e", "{%", "%}", "{#", '"""', "'''", "\\N{DASH}"]
 
@@ -65,7 +65,7 @@ _FIXED: dict[tuple[str, str, str], list[str]] = {
     ("model", "id", ""): list(MODELS),
     ("client", "name", "OVER"): list(CLIENT_PROTOCOLS),
     ("keys", "name", ""): list(DISTRIBUTIONS),
-    ("client_tls", "name", ""): list(SHOWN),
+    ("client_tls", "name", ""): list(CLIENT_CERTIFICATES),
     ("client_tls", "NUMBER", ""): list(VERSIONS),
     ("client_token", "plain", "CALL"): ["session.enter"],
     ("http_request", "text", "NAME"): ['"/"', '"/foo/{bar}"'],

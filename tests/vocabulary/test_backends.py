@@ -26,13 +26,13 @@ def test_every_rung_has_an_entry_for_every_ability(rung: Mode) -> None:
 
 
 def test_every_ability_that_a_fault_needs_is_in_the_table() -> None:
-    needed = {word.ability for word in FAULTS.values()} - {"hooks"}
+    needed = {word.capability for word in FAULTS.values()} - {"hooks"}
 
     assert needed | set(BESIDE_FAULTS) == set(CAPABILITIES)
 
 
 def test_of_every_fault_it_is_said_how_a_system_is_seen_to_meet_it() -> None:
-    troubles = {word.ability for word in FAULTS.values()} - {"hooks"}
+    troubles = {word.capability for word in FAULTS.values()} - {"hooks"}
 
     assert set(EFFECT_COUNTERS) == troubles
     assert all(sign.counted or sign.but for sign in EFFECT_COUNTERS.values())

@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 from planc import model as m
-from planc.analysis.bodies import Body
-from planc.analysis.places import Place
 from planc.analysis.scope import Local, Scope
-from planc.analysis.statements import Statements
+from planc.analysis.settings_block import SettingsBlock
+from planc.analysis.statement_context import StatementContext
+from planc.analysis.statements import StatementResolver
 from planc.syntax import nodes as n
 
 _STEPS = (n.CallStatement, n.Wait, n.WaitUntil, n.Broken)
 
 
-def after_ready(body: Body, scope: Scope) -> m.AfterReady | None:
+def after_ready(body: SettingsBlock, scope: Scope) -> m.AfterReady | None:
     """Resolve the steps of a service or cluster. Faults and expectations are not allowed."""
     line = body.only(n.AfterReady, "after ready")
     if line is None:
@@ -28,5 +28,7 @@ def after_ready(body: Body, scope: Scope) -> m.AfterReady | None:
             )
     steps = tuple(each for each in line.body if isinstance(each, _STEPS))
     inner = scope.inner({"node": Local("loop", "nodes", line.span)})
-    made = Statements(body.of).block(steps, inner, Place("action", block="after ready"))
+    made = StatementResolver(body.of).block(
+        steps, inner, StatementContext("action", block="after ready")
+    )
     return m.AfterReady(span=line.span, body=made)

@@ -9,29 +9,37 @@ valid only if there are none.
 from __future__ import annotations
 
 from planc import model as m
-from planc.analysis.bodies import Body
 from planc.analysis.clients import client
 from planc.analysis.clusters import cluster
-from planc.analysis.expressions import Expressions
-from planc.analysis.modules import Modules
-from planc.analysis.places import Place
+from planc.analysis.dependencies import bare_nodes, dependencies_of, mentioned_clusters
+from planc.analysis.expressions import ExpressionResolver
+from planc.analysis.mocks import machine, mock
 from planc.analysis.preflight import check_declarations, check_plan
 from planc.analysis.project import Project, SourceTree
-from planc.analysis.scenarios import allowed, scenario, seed, severity, simulator, stands, written
-from planc.analysis.schedules import schedule
+from planc.analysis.python_modules import PythonModules
+from planc.analysis.scenarios import (
+    is_in_source,
+    resolve_suppressions,
+    scenario,
+    seed,
+    severity,
+    simulator,
+    title_text,
+)
 from planc.analysis.scope import Local, Scope
 from planc.analysis.services import service
-from planc.analysis.stand_ins import machine, mock
-from planc.analysis.statements import Statements
+from planc.analysis.settings_block import SettingsBlock
+from planc.analysis.sql_interleavings import schedule
+from planc.analysis.statement_context import StatementContext
+from planc.analysis.statements import StatementResolver
 from planc.analysis.symbols import Declared, FileSymbols, Symbol
-from planc.analysis.usage import bare_nodes, mentioned, needed
 from planc.analysis.workloads import workload
 from planc.diagnostics import Severity
 from planc.source.span import Span
 from planc.syntax import nodes as n
 
 _WRITTEN = (
-    m.Let, m.Service, m.Cluster, m.Client, m.Workload, m.Fault, m.Mock, m.Machine,
+    m.Let, m.Service, m.Cluster, m.Client, m.Workload, m.FaultDeclaration, m.Mock, m.StateMachine,
     m.Schedule,
 )  # fmt: skip
 
@@ -43,7 +51,7 @@ class Analyzer:
         self.project = project
         self.problems = project.problems
         self.registry: dict[str, Symbol] = {}
-        self.of = Expressions(self.problems, self.registry, Modules(project))
+        self.resolver = ExpressionResolver(self.problems, self.registry, PythonModules(project))
         self.files: dict[str, FileSymbols] = {}
         self.checked: set[str] = set()
         """The files whose declarations have been checked against the limits."""
@@ -59,7 +67,7 @@ class Analyzer:
         if header is not None and header.kind == "plan":
             plan = self.assemble(file, header, symbols)
             if self.is_sound(file):
-                check_plan(self.problems, plan, self.of.names.model)
+                check_plan(self.problems, plan, self.resolver.names.model)
             return plan
         if header is None:
             # The file may be incomplete. Errors in its scenarios are still reported.
@@ -133,33 +141,33 @@ class Analyzer:
         if file.path not in self.checked and self.is_sound(file):
             self.checked.add(file.path)
             own = [symbol.key for symbol in symbols.symbols.values()]
-            check_declarations(self.problems, file.path, own, self.of.names.model)
+            check_declarations(self.problems, file.path, own, self.resolver.names.model)
 
     def is_sound(self, file: SourceTree) -> bool:
         """Return whether a file and its libraries are free of errors so far."""
         return not self.problems.has_errors(each.path for each in file.reach())
 
     def declaration(self, symbol: Symbol) -> m.Declaration | None:
-        of, node = self.of, symbol.node
+        resolver, node = self.resolver, symbol.node
         match node:
             case n.Let():
                 return self.let(symbol, node)
             case n.Service():
-                return service(of, symbol)
+                return service(resolver, symbol)
             case n.Cluster():
-                return cluster(of, node, symbol.key, Scope(symbol.file), own=False)
+                return cluster(resolver, node, symbol.key, Scope(symbol.file), own=False)
             case n.Client():
-                return client(of, symbol)
+                return client(resolver, symbol)
             case n.Workload():
-                return workload(of, symbol)
+                return workload(resolver, symbol)
             case n.FaultDeclaration():
                 return self.fault(symbol, node)
             case n.Mock():
-                return mock(of, symbol)
+                return mock(resolver, symbol)
             case n.Machine():
-                return machine(of, symbol)
+                return machine(resolver, symbol)
             case n.Schedule():
-                return schedule(of, symbol, node)
+                return schedule(resolver, symbol, node)
 
     def let(self, symbol: Symbol, node: n.Let) -> m.Let | None:
         if isinstance(node.value, n.ClientCall | n.HttpCall | n.ExecCall | n.PythonCall):
@@ -170,21 +178,21 @@ class Analyzer:
                 help="move the call into a scenario",
             )
             return None
-        value = self.of.analyse(node.value, Scope(symbol.file))
-        self.of.names.sizes[symbol.key] = self.of.names.size(value, Scope(symbol.file))
+        value = self.resolver.analyse(node.value, Scope(symbol.file))
+        self.resolver.names.sizes[symbol.key] = self.resolver.names.size(value, Scope(symbol.file))
         return m.Let(span=node.span, key=symbol.key, name=symbol.name, value=value)
 
-    def fault(self, symbol: Symbol, node: n.FaultDeclaration) -> m.Fault:
-        body = Body(self.of, f"the fault `{symbol.name}`", ())
+    def fault(self, symbol: Symbol, node: n.FaultDeclaration) -> m.FaultDeclaration:
+        body = SettingsBlock(self.resolver, f"the fault `{symbol.name}`", ())
         body.unique(node.parameters, f"{body.what} declares the parameter")
         names = {each.id: Local("parameter", "any", each.span) for each in node.parameters}
         scope = Scope(symbol.file, dict(names))
-        scope.nodes = bare_nodes(mentioned(node, symbol.file), symbol.file, self.registry)
-        place = Place("action", timed=True, block=body.what)
-        made = Statements(self.of).block(node.body, scope, place)
+        scope.nodes = bare_nodes(mentioned_clusters(node, symbol.file), symbol.file, self.registry)
+        place = StatementContext("action", timed=True, block=body.what)
+        made = StatementResolver(self.resolver).block(node.body, scope, place)
         if not node.body:
             self.problems.report("empty-fault", node.name.span, f"{body.what} has no statements")
-        return m.Fault(
+        return m.FaultDeclaration(
             span=node.span,
             key=symbol.key,
             name=symbol.name,
@@ -216,10 +224,10 @@ class Analyzer:
             )
 
     def assemble(self, file: SourceTree, header: n.Header, symbols: FileSymbols) -> m.Plan:
-        body = Body(self.of, "the plan", header.body)
+        body = SettingsBlock(self.resolver, "the plan", header.body)
         owner, about = body.setting("owner"), body.setting("about")
-        title = self.of.plain(header.title, "the title of a plan")
-        if not title.strip() and stands(header.title):
+        title = self.resolver.plain(header.title, "the title of a plan")
+        if not title.strip() and is_in_source(header.title):
             self.problems.report("empty-title", header.title.span, "the title is empty")
         scenarios = self.scenarios(file, symbols)
         allows = [node for node in file.tree.declarations if isinstance(node, n.Allow)]
@@ -227,15 +235,15 @@ class Analyzer:
             path=file.path,
             line=header.span.line,
             title=title,
-            owner=self.of.plain(owner, "the owner") if owner else "",
+            owner=self.resolver.plain(owner, "the owner") if owner else "",
             tags=tuple(name.id for name in body.ids("tags")),
-            severity=severity(self.of, body) or "medium",
-            about=self.of.plain(about, "`about`") if about else "",
-            seed=seed(self.of, body),
-            simulator=simulator(self.of, body),
-            allows=allowed(self.of, allows),
+            severity=severity(self.resolver, body) or "medium",
+            about=self.resolver.plain(about, "`about`") if about else "",
+            seed=seed(self.resolver, body),
+            simulator=simulator(self.resolver, body),
+            allows=resolve_suppressions(self.resolver, allows),
             uses=tuple(sorted(each.path for each in file.reach() if each is not file)),
-            declarations=self.written_out(symbols, scenarios),
+            declarations=self.used_declarations(symbols, scenarios),
             scenarios=scenarios,
         )
 
@@ -243,15 +251,15 @@ class Analyzer:
         nodes = [node for node in file.tree.declarations if isinstance(node, n.Scenario)]
         self.check_titles(nodes)
         return tuple(
-            scenario(self.of, node, symbols, position) for position, node in enumerate(nodes)
+            scenario(self.resolver, node, symbols, position) for position, node in enumerate(nodes)
         )
 
     def check_titles(self, nodes: list[n.Scenario]) -> None:
         seen: dict[str, Span] = {}
         for node in nodes:
-            title = written(node.title)
+            title = title_text(node.title)
             if not title.strip():
-                if stands(node.title):
+                if is_in_source(node.title):
                     self.problems.report("empty-title", node.title.span, "the title is empty")
             elif title in seen:
                 self.problems.report(
@@ -263,7 +271,7 @@ class Analyzer:
                 )
             seen.setdefault(title, node.title.span)
 
-    def written_out(
+    def used_declarations(
         self, symbols: FileSymbols, scenarios: tuple[m.Scenario, ...]
     ) -> tuple[m.AnyDeclaration, ...]:
         """Return the plan's declarations and the library declarations it uses, in dependency
@@ -273,5 +281,5 @@ class Analyzer:
         for each in scenarios:
             keys += [*m.references(each), *each.clusters, *each.mocks]
         own = {each.key for scene in scenarios for each in scene.own_clusters}
-        order = needed(keys, self.registry)
+        order = dependencies_of(keys, self.registry)
         return tuple(each for each in order if isinstance(each, _WRITTEN) and each.key not in own)

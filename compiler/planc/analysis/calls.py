@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from planc import model as m
-from planc.analysis.bodies import Body
-from planc.analysis.expressions import Expressions
+from planc.analysis.expressions import ExpressionResolver
 from planc.analysis.operators import check_pattern
 from planc.analysis.scope import Local, Scope
+from planc.analysis.settings_block import SettingsBlock
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.vocabulary import HTTP_METHODS
-from planc_vocabulary import protocol_called
-from planc_vocabulary.hosts import HOST_HELP, HOST_NAME
+from planc_vocabulary import get_protocol
+from planc_vocabulary.host_names import HOST_HELP, HOST_NAME
 
 HTTP_RESULT = ("status", "headers", "json", "text", "latency")
 EXEC_RESULT = ("exit", "output", "errors")
@@ -30,8 +30,8 @@ def _type_of(word: str) -> str:
     return _TYPES.get(word, "any")
 
 
-class Calls:
-    def __init__(self, of: Expressions, *, unsure: bool = False) -> None:
+class CallResolver:
+    def __init__(self, of: ExpressionResolver, *, unsure: bool = False) -> None:
         self.of = of
         self.unsure = unsure
         """Whether the target service may have ports that were lost to a syntax error."""
@@ -65,7 +65,7 @@ class Calls:
     def returns_nothing(self, call: m.ClientCall) -> bool:
         """Return whether an operation has no return value. Python clients may always return one."""
         client = self.of.names.model(call.client.key)
-        if not isinstance(client, m.Client) or not protocol_called(client.over).answers:
+        if not isinstance(client, m.Client) or not get_protocol(client.over).answers:
             return False
         operation = client.operation(call.operation)
         return (
@@ -225,7 +225,7 @@ class Calls:
         )
 
     def python(self, node: n.PythonCall, scope: Scope) -> m.PythonCall:
-        body = Body(self.of, "the call", ())
+        body = SettingsBlock(self.of, "the call", ())
         return m.PythonCall(
             span=node.span,
             reference=body.python(node.reference, "the Python reference"),

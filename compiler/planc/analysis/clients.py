@@ -6,23 +6,23 @@ import re
 from typing import Any
 
 from planc import model as m
-from planc.analysis import queries
-from planc.analysis.bodies import Body
-from planc.analysis.calls import Calls, with_words
-from planc.analysis.certificates import client_tls, tls_words
-from planc.analysis.expressions import Expressions
-from planc.analysis.meaning_checks import check_words
-from planc.analysis.meanings import decide, shape
+from planc.analysis import sql_clients
+from planc.analysis.auth_tokens import client_token, headers_with, with_token
+from planc.analysis.calls import CallResolver, with_words
+from planc.analysis.expressions import ExpressionResolver
+from planc.analysis.http_statuses import declared_statuses
+from planc.analysis.operation_checks import check_verbs_and_roles
+from planc.analysis.operation_semantics import infer_semantics, shape
 from planc.analysis.operators import condition
-from planc.analysis.overrides import check_overrides
+from planc.analysis.outcome_overrides import check_overrides
 from planc.analysis.scope import Local, Scope
-from planc.analysis.statuses import declared_statuses
+from planc.analysis.settings_block import SettingsBlock
 from planc.analysis.symbols import Symbol
-from planc.analysis.tokens import client_token, headers_with, with_token
+from planc.analysis.tls import client_tls, tls_words
 from planc.syntax import nodes as n
 from planc.vocabulary import OUTCOME_WORDS, ROUTES
-from planc.vocabulary.brought import brought
-from planc_vocabulary import PROTOCOLS, protocol_called
+from planc.vocabulary.plugins import plugin_names
+from planc_vocabulary import PROTOCOLS, get_protocol
 from planc_vocabulary.protocols import GROUP
 
 _KINDS: dict[type[n.Node], str] = {
@@ -46,22 +46,22 @@ WRONGTYPE.
 """
 
 
-def client(of: Expressions, symbol: Symbol) -> m.Client:
+def client(of: ExpressionResolver, symbol: Symbol) -> m.Client:
     assert isinstance(symbol.node, n.Client)
     return _Client(of, symbol, symbol.node).model()
 
 
 class _Client:
-    def __init__(self, of: Expressions, symbol: Symbol, node: n.Client) -> None:
+    def __init__(self, of: ExpressionResolver, symbol: Symbol, node: n.Client) -> None:
         self.of = of
         self.problems = of.problems
         self.symbol = symbol
         self.node = node
-        self.body = Body(of, f"the client `{symbol.name}`", node.body)
-        self.calls = Calls(of)
+        self.body = SettingsBlock(of, f"the client `{symbol.name}`", node.body)
+        self.calls = CallResolver(of)
         # An unknown protocol has been reported already, and its operations cannot be checked.
-        self.strange = node.protocol not in PROTOCOLS and node.protocol not in brought(GROUP)
-        self.protocol = protocol_called(node.protocol)
+        self.strange = node.protocol not in PROTOCOLS and node.protocol not in plugin_names(GROUP)
+        self.protocol = get_protocol(node.protocol)
         self.scope = Scope(symbol.file, {}, incomplete=self.body.broken or self.strange)
 
     def model(self) -> m.Client:
@@ -97,8 +97,8 @@ class _Client:
         """Return the SQL-specific fields. Report SQL settings in a client of another protocol."""
         if self.node.protocol == "sql":
             return {
-                "connect": queries.connect(self.body, self.node, self.scope),
-                "isolation": queries.isolation(self.body, self.scope),
+                "connect": sql_clients.connect(self.body, self.node, self.scope),
+                "isolation": sql_clients.isolation(self.body, self.scope),
             }
         for line in self.body.every(n.Setting):
             owner = next((p.name for p in PROTOCOLS.values() if line.word in p.settings), None)
@@ -134,7 +134,7 @@ class _Client:
 
     def python(self) -> str | None:
         if self.node.protocol == "sql":
-            return queries.driver(self.body, self.node)
+            return sql_clients.driver(self.body, self.node)
         reference = self.node.reference
         if self.node.protocol == "python" and reference is None:
             self.body.missing(
@@ -163,9 +163,9 @@ class _Client:
                 f"add an operation, which is {self.protocol.operation}: {self.protocol.example}",
             )
         made = [self.operation(line) for line in lines]
-        check_words(self.problems, lines)
+        check_verbs_and_roles(self.problems, lines)
         shapes = [shape(line, each.action) for line, each in zip(lines, made, strict=True)]
-        meant = decide(shapes)
+        meant = infer_semantics(shapes)
         return tuple(
             each.changed(means=str(means)) for each, means in zip(made, meant, strict=True)
         )
@@ -212,10 +212,10 @@ class _Client:
             case n.TcpLine(line=text):
                 return m.TcpLine(span=action.span, text=self.of.text(text, scope, "a line"))
             case n.SqlQuery():
-                queries.check_parameters(self.of, line)
-                return queries.query(self.of, action, scope)
+                sql_clients.check_parameters(self.of, line)
+                return sql_clients.query(self.of, action, scope)
             case n.SqlTransaction():
-                return queries.transaction(self.body, action, self.body.every(n.Operation))
+                return sql_clients.transaction(self.body, action, self.body.every(n.Operation))
         return None
 
     # --- classification of responses

@@ -7,15 +7,17 @@ from itertools import islice
 from planc import model as m
 from planc.analysis import numbers
 from planc.analysis.after_ready import after_ready
-from planc.analysis.bodies import Body
-from planc.analysis.expressions import Expressions
+from planc.analysis.expressions import ExpressionResolver
 from planc.analysis.scope import Scope
+from planc.analysis.settings_block import SettingsBlock
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc_vocabulary.limits import NODES
 
 
-def cluster(of: Expressions, node: n.Cluster, key: str, scope: Scope, *, own: bool) -> m.Cluster:
+def cluster(
+    of: ExpressionResolver, node: n.Cluster, key: str, scope: Scope, *, own: bool
+) -> m.Cluster:
     """Resolve a cluster. A scenario's `own` cluster may have a node count known only at run
     time.
     """
@@ -23,14 +25,16 @@ def cluster(of: Expressions, node: n.Cluster, key: str, scope: Scope, *, own: bo
 
 
 class _Cluster:
-    def __init__(self, of: Expressions, node: n.Cluster, key: str, scope: Scope, own: bool) -> None:
+    def __init__(
+        self, of: ExpressionResolver, node: n.Cluster, key: str, scope: Scope, own: bool
+    ) -> None:
         self.of = of
         self.problems = of.problems
         self.node = node
         self.key = key
         self.scope = scope
         self.own = own
-        self.body = Body(of, f"the cluster `{node.name.id}`", node.body)
+        self.body = SettingsBlock(of, f"the cluster `{node.name.id}`", node.body)
         self.names: dict[str, Span] = {}
         self.services: dict[str, str] = {}
         self.numbered = 0

@@ -3,21 +3,21 @@
 from __future__ import annotations
 
 from planc import model as m
-from planc.analysis.calls import Calls
-from planc.analysis.endings import observed
-from planc.analysis.expressions import Expressions
+from planc.analysis.call_outcomes import resolve_condition
+from planc.analysis.calls import CallResolver
+from planc.analysis.expressions import ExpressionResolver
 from planc.analysis.operators import check_pattern
 from planc.analysis.scope import Scope
-from planc.analysis.types import COMPUTABLE, fits, named, replace, with_unit
+from planc.analysis.types import COMPUTABLE, describe_type, fits, replace, with_unit
 from planc.syntax import nodes as n
 from planc.vocabulary import HISTORY_PROPERTIES, MEASURES
-from planc_vocabulary.windows import IN_A_WINDOW
+from planc_vocabulary.windowed_properties import WINDOWED_PROPERTIES
 
 _MILLISECONDS = ("latency", "send lag")
 
 
-class Expectations:
-    def __init__(self, of: Expressions) -> None:
+class ExpectationResolver:
+    def __init__(self, of: ExpressionResolver) -> None:
         self.of = of
         self.problems = of.problems
 
@@ -26,7 +26,9 @@ class Expectations:
             case n.ExpectCondition():
                 return m.ExpectCondition(
                     span=node.span,
-                    condition=observed(Calls(self.of), node.condition, scope, "an expectation"),
+                    condition=resolve_condition(
+                        CallResolver(self.of), node.condition, scope, "an expectation"
+                    ),
                     window=self.window(node.window) if node.window else None,
                 )
             case n.ExpectHistory():
@@ -46,15 +48,15 @@ class Expectations:
             case n.ExpectReached():
                 return self.reached(node, scope)
             case n.ExpectPython(call=call):
-                made = Calls(self.of).python(call, scope)
+                made = CallResolver(self.of).python(call, scope)
                 return m.ExpectPython(span=node.span, call=made)
 
     def history(self, node: n.ExpectHistory, scope: Scope) -> m.ExpectHistory:
         workload = (
             self.of.names.declared(node.workload, scope, "workload") if node.workload else None
         )
-        own = Calls(self.of).python(node.python, scope).reference if node.python else None
-        if node.window and node.property in HISTORY_PROPERTIES.keys() - IN_A_WINDOW:
+        own = CallResolver(self.of).python(node.python, scope).reference if node.python else None
+        if node.window and node.property in HISTORY_PROPERTIES.keys() - WINDOWED_PROPERTIES:
             self.problems.report(
                 "needs-whole-history",
                 node.window.span,
@@ -150,7 +152,7 @@ class Expectations:
         self.problems.report(
             "missing-unit" if proposed else "not-comparable",
             node.span,
-            f"{measure.name} is {named(measure.type)}, but this is {named(found.type)}",
+            f"{measure.name} is {describe_type(measure.type)}, but this is {describe_type(found.type)}",
             help=f"did you mean `{proposed}`?" if proposed else "",
             fix=replace(node.span, proposed),
         )
@@ -163,7 +165,7 @@ class Expectations:
         self.problems.report(
             "not-comparable",
             node.span,
-            f"a metric is a number, but this is {named(found.type)}",
+            f"a metric is a number, but this is {describe_type(found.type)}",
             help="write a number, or a quantity with its unit: 64MiB, 50ms, 10/s",
         )
         return self.of.anything(node.span)

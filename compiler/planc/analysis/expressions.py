@@ -5,15 +5,15 @@ from __future__ import annotations
 import re
 
 from planc import model as m
-from planc.analysis import members, numbers, operators
-from planc.analysis.functions import Functions
-from planc.analysis.modules import Modules
-from planc.analysis.naming import Names
-from planc.analysis.problems import Problems
-from planc.analysis.requirements import Requirements
+from planc.analysis import member_access, numbers, operators
+from planc.analysis.diagnostic_sink import DiagnosticSink
+from planc.analysis.expression_checks import ExpressionChecks
+from planc.analysis.functions import FunctionResolver
+from planc.analysis.name_resolution import NameResolver
+from planc.analysis.python_modules import PythonModules
 from planc.analysis.scope import Local, Scope
 from planc.analysis.symbols import Symbol
-from planc.analysis.types import fits, named
+from planc.analysis.types import describe_type, fits
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.vocabulary import LATENCY_STATS, MEASURES, UNITS
@@ -21,19 +21,22 @@ from planc.vocabulary import LATENCY_STATS, MEASURES, UNITS
 PERCENTILE = re.compile(r"p(\d{1,2}(\.\d+)?|100)")
 PEER_WORDS = ("name", "ip", "ip6", "index", "zone")
 """The fields of each node that `{peers "..."}` can use, in addition to its ports."""
-_WHOLE_THINGS = ("cluster", "client", "service", "workload", "machine", "schedule", "history")
+_NOT_INTERPOLATED = ("cluster", "client", "service", "workload", "machine", "schedule", "history")
 
 
-class Expressions(Requirements):
+class ExpressionResolver(ExpressionChecks):
     """Resolves the expressions of all files, and reports to one diagnostic sink."""
 
     def __init__(
-        self, problems: Problems, registry: dict[str, Symbol], modules: Modules | None = None
+        self,
+        problems: DiagnosticSink,
+        registry: dict[str, Symbol],
+        modules: PythonModules | None = None,
     ) -> None:
         super().__init__(problems)
         self.modules = modules
-        self.names = Names(self, problems, registry)
-        self.functions = Functions(self, problems)
+        self.names = NameResolver(self, problems, registry)
+        self.functions = FunctionResolver(self, problems)
 
     def analyse(self, node: n.Expr, scope: Scope) -> m.Expression:
         """Resolve an expression and infer its type."""
@@ -54,7 +57,7 @@ class Expressions(Requirements):
             case n.Name():
                 return self.names.name(node, scope)
             case n.Attribute():
-                return members.attribute(self, node, scope)
+                return member_access.attribute(self, node, scope)
             case n.Index(value=value, index=index):
                 return self.element(span, value, index, scope)
             case n.Call():
@@ -109,7 +112,7 @@ class Expressions(Requirements):
 
     def interpolated(self, node: n.Expr, scope: Scope) -> m.Expression:
         found = self.analyse(node, scope)
-        if found.type in _WHOLE_THINGS:
+        if found.type in _NOT_INTERPOLATED:
             self.problems.report(
                 "wrong-type",
                 node.span,
@@ -139,13 +142,13 @@ class Expressions(Requirements):
         owner, place = self.analyse(value, scope), self.analyse(index, scope)
         if owner.type not in ("any", "list", "record", "text", "nodes"):
             self.problems.report(
-                "not-indexable", value.span, f"{named(owner.type)} cannot be indexed"
+                "not-indexable", value.span, f"{describe_type(owner.type)} cannot be indexed"
             )
         elif place.type not in ("any", "number", "text"):
             self.problems.report(
                 "wrong-type",
                 index.span,
-                f"an index must be a number or a string, not {named(place.type)}",
+                f"an index must be a number or a string, not {describe_type(place.type)}",
             )
         return m.Element(span=span, type="any", value=owner, index=place)
 

@@ -6,28 +6,28 @@ from typing import TYPE_CHECKING
 
 from planc import model as m
 from planc.analysis import numbers
-from planc.analysis.likeness import report_nothing
-from planc.analysis.problems import Problems
+from planc.analysis.comparability import report_nothing
+from planc.analysis.dependencies import OTHERS
+from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.schema_files import schema_file
 from planc.analysis.scope import Scope
-from planc.analysis.types import fits, named
-from planc.analysis.usage import OTHERS
+from planc.analysis.types import describe_type, fits
 from planc.diagnostics import Severity
 from planc.source.span import Span
 from planc.syntax import nodes as n
-from planc.vocabulary import FUNCTIONS, FunctionWord
+from planc.vocabulary import FUNCTIONS, FunctionDefinition
 from planc.vocabulary.functions import SCHEMA_FILE
 
 if TYPE_CHECKING:
-    from planc.analysis.expressions import Expressions
+    from planc.analysis.expressions import ExpressionResolver
 
 _OF_ROLES = {"leader": ("leader",), "leaders": ("leader",), "followers": ("follower", "leader")}
 _COUNTED_BY = ("leaders", "followers", "leader")
 _WITH_PORT = ("endpoint", "url")
 
 
-class Functions:
-    def __init__(self, of: Expressions, problems: Problems) -> None:
+class FunctionResolver:
+    def __init__(self, of: ExpressionResolver, problems: DiagnosticSink) -> None:
         self.of = of
         self.problems = problems
 
@@ -79,7 +79,7 @@ class Functions:
             )
         return 'call your own functions with python "module:name"(...)'
 
-    def arity(self, node: n.Call, word: FunctionWord) -> bool:
+    def arity(self, node: n.Call, word: FunctionDefinition) -> bool:
         given, wanted = len(node.arguments), len(word.parameters)
         least = wanted - 1 if word.name in _WITH_PORT else wanted
         if least <= given <= wanted or (word.variadic and given > wanted):
@@ -91,7 +91,9 @@ class Functions:
         )
         return False
 
-    def arguments(self, node: n.Call, word: FunctionWord, scope: Scope) -> tuple[m.Expression, ...]:
+    def arguments(
+        self, node: n.Call, word: FunctionDefinition, scope: Scope
+    ) -> tuple[m.Expression, ...]:
         made: list[m.Expression] = []
         for position, argument in enumerate(node.arguments):
             want = word.parameters[min(position, len(word.parameters) - 1)]
@@ -152,7 +154,7 @@ class Functions:
             )
 
     def check_by(
-        self, node: n.Call, word: FunctionWord, arguments: tuple[m.Expression, ...]
+        self, node: n.Call, word: FunctionDefinition, arguments: tuple[m.Expression, ...]
     ) -> None:
         if node.by is None:
             return
@@ -167,7 +169,7 @@ class Functions:
         elif isinstance(counted, m.Apply) and (services := self.of.names.services(counted)):
             self.check_status(node.span, services)
 
-    def result(self, word: FunctionWord, arguments: tuple[m.Expression, ...]) -> str:
+    def result(self, word: FunctionDefinition, arguments: tuple[m.Expression, ...]) -> str:
         """Return the result type. For min, max, first and last it depends on the arguments."""
         if word.name in ("min", "max") and len(arguments) > 1:
             kinds = {argument.type for argument in arguments}
@@ -224,13 +226,15 @@ class Functions:
         if isinstance(found, m.ListOf):
             bad = [item for item in found.items if not fits(item.type, "nodes")]
             for item in bad:
-                self.problems.report("not-nodes", item.span, f"{named(item.type)} is not a node")
+                self.problems.report(
+                    "not-nodes", item.span, f"{describe_type(item.type)} is not a node"
+                )
             return self.applied(node.span, "group", *found.items)
         if not fits(found.type, "nodes"):
             self.problems.report(
                 "not-nodes",
                 node.span,
-                f"{named(found.type)} is not a node or a set of nodes",
+                f"{describe_type(found.type)} is not a node or a set of nodes",
                 help="to run a workload, write `run WORKLOAD for 30s`"
                 if found.type == "workload"
                 else "select nodes, for example n1, any 2 of store, or leader(store)",

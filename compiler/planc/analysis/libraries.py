@@ -14,7 +14,7 @@ def library(analyzer: Analyzer, path: str) -> m.Library | None:
         return None
     return m.Library(
         path=path,
-        title=analyzer.of.plain(header.title, "the name of a library"),
+        title=analyzer.resolver.plain(header.title, "the name of a library"),
         uses=tuple(sorted(each.path for each in file.reach() if each is not file)),
-        declarations=analyzer.written_out(analyzer.symbols(file), ()),
+        declarations=analyzer.used_declarations(analyzer.symbols(file), ()),
     )

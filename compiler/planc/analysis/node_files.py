@@ -7,10 +7,10 @@ from dataclasses import dataclass
 from pathlib import PurePosixPath
 
 from planc import model as m
-from planc.analysis.bodies import Body
-from planc.analysis.expressions import Expressions
-from planc.analysis.paths import Refused, resolve
+from planc.analysis.expressions import ExpressionResolver
+from planc.analysis.file_paths import PathError, resolve
 from planc.analysis.scope import Scope
+from planc.analysis.settings_block import SettingsBlock
 from planc.syntax import nodes as n
 
 _MODE = re.compile(r"[0-7]{3,4}")
@@ -23,7 +23,7 @@ class NodeFiles:
     modes: tuple[tuple[str, str], ...]
 
 
-def node_files(of: Expressions, body: Body, scope: Scope) -> NodeFiles:
+def node_files(of: ExpressionResolver, body: SettingsBlock, scope: Scope) -> NodeFiles:
     """Resolve every `file` line of a service."""
     lines = [(of.plain(line.path, "the name"), line) for line in body.every(n.FileLine)]
     body.unique([n.Name(line.path.span, name) for name, line in lines], f"{body.what} sets `file`")
@@ -40,7 +40,7 @@ def node_files(of: Expressions, body: Body, scope: Scope) -> NodeFiles:
     )
 
 
-def check_place(of: Expressions, name: str, line: n.FileLine) -> None:
+def check_place(of: ExpressionResolver, name: str, line: n.FileLine) -> None:
     pure = PurePosixPath(name)
     if pure.is_absolute() or ".." in pure.parts or not pure.parts:
         of.problems.report(
@@ -51,14 +51,14 @@ def check_place(of: Expressions, name: str, line: n.FileLine) -> None:
         )
 
 
-def source(of: Expressions, node: n.Text) -> str:
+def source(of: ExpressionResolver, node: n.Text) -> str:
     """Return the path of a project file, relative to the project root."""
     text = of.plain(node, "the path")
     if of.modules is None or node.span.path not in of.modules.project.files:
         return text  # The span is in an editor buffer that has no file.
     found = resolve(of.modules.project.root, node.span.path, text)
     of.modules.project.files[node.span.path].tried.update(found.tried)
-    if isinstance(found, Refused):
+    if isinstance(found, PathError):
         of.problems.report(
             "missing-file",
             node.span,
@@ -70,7 +70,7 @@ def source(of: Expressions, node: n.Text) -> str:
     return found.path
 
 
-def mode(of: Expressions, node: n.Number) -> str:
+def mode(of: ExpressionResolver, node: n.Number) -> str:
     """Return the octal digits of a file mode."""
     written = str(node.value)
     if not _MODE.fullmatch(written):

@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING
 
 from planc import model as m
 from planc.analysis import numbers
-from planc.analysis.likeness import comparable
+from planc.analysis.comparability import comparable
 from planc.analysis.scope import Scope
-from planc.analysis.types import COMPUTABLE, QUANTITIES, fits, named, replace, with_unit
+from planc.analysis.types import COMPUTABLE, QUANTITIES, describe_type, fits, replace, with_unit
 from planc.syntax import nodes as n
 
 if TYPE_CHECKING:
-    from planc.analysis.expressions import Expressions
+    from planc.analysis.expressions import ExpressionResolver
 
 COMPARISONS = ("==", "!=", "<", "<=", ">", ">=")
 _LONGEST_FOLDED = 4096
@@ -25,14 +25,16 @@ _PRODUCTS = {
 _QUOTIENTS = {("number", "duration"): "rate", ("number", "rate"): "duration"}
 
 
-def unary(of: Expressions, node: n.Unary, scope: Scope) -> m.Expression:
+def unary(of: ExpressionResolver, node: n.Unary, scope: Scope) -> m.Expression:
     """Resolve `not x` or `-x`."""
     if node.op == "not":
         inner = condition(of, node.operand, scope, "the operand of `not`")
         return m.Operator(span=node.span, type="bool", op="not", operands=(inner,))
     value = of.analyse(node.operand, scope)
     if value.type not in COMPUTABLE and value.type != "any":
-        of.problems.report("wrong-operand", node.span, f"{named(value.type)} cannot be negated")
+        of.problems.report(
+            "wrong-operand", node.span, f"{describe_type(value.type)} cannot be negated"
+        )
         return of.anything(node.span)
     if (number := numbers.number_of(value)) is not None:
         written = f"-{value.written}" if isinstance(value, m.Constant) and value.written else ""
@@ -40,21 +42,21 @@ def unary(of: Expressions, node: n.Unary, scope: Scope) -> m.Expression:
     return m.Operator(span=node.span, type=value.type, op="negate", operands=(value,))
 
 
-def condition(of: Expressions, node: n.Expr, scope: Scope, what: str) -> m.Expression:
+def condition(of: ExpressionResolver, node: n.Expr, scope: Scope, what: str) -> m.Expression:
     """Resolve an expression that must be true or false."""
     found = of.analyse(node, scope)
     if not fits(found.type, "bool"):
         of.problems.report(
             "not-a-condition",
             node.span,
-            f"{what} must be true or false, but this is {named(found.type)}",
+            f"{what} must be true or false, but this is {describe_type(found.type)}",
             help="compare it with a value" if found.type in COMPUTABLE else "",
         )
         return of.anything(node.span)
     return found
 
 
-def binary(of: Expressions, node: n.Binary, scope: Scope) -> m.Expression:
+def binary(of: ExpressionResolver, node: n.Binary, scope: Scope) -> m.Expression:
     """Resolve a binary operator."""
     op = node.op
     if op in ("and", "or"):
@@ -69,7 +71,7 @@ def binary(of: Expressions, node: n.Binary, scope: Scope) -> m.Expression:
     return _arithmetic(of, node, left, right)
 
 
-def _logic(of: Expressions, node: n.Binary, scope: Scope) -> m.Expression:
+def _logic(of: ExpressionResolver, node: n.Binary, scope: Scope) -> m.Expression:
     """Resolve `a and b`, `a or b`, or `x or none`, which is none if x is missing."""
     if node.op == "or" and isinstance(node.right, n.NoneLiteral):
         value = of.analyse(node.left, scope)
@@ -80,7 +82,7 @@ def _logic(of: Expressions, node: n.Binary, scope: Scope) -> m.Expression:
 
 
 def _comparison(
-    of: Expressions, node: n.Binary, left: m.Expression, right: m.Expression
+    of: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> m.Expression:
     if not _comparable(node.op, left.type, right.type):
         _not_comparable(of, node, left, right)
@@ -91,7 +93,7 @@ def _comparison(
                 of.problems.report(
                     "wrong-operand",
                     side.span,
-                    f"{named(value.type)} cannot be compared by size",
+                    f"{describe_type(value.type)} cannot be compared by size",
                     help="count(...) returns a number" if fits(value.type, "list") else "",
                 )
                 return of.anything(node.span)
@@ -99,7 +101,9 @@ def _comparison(
     return _folded(of, node, "bool", left, right)
 
 
-def _check_role(of: Expressions, node: n.Binary, left: m.Expression, right: m.Expression) -> None:
+def _check_role(
+    of: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
+) -> None:
     """Check that a role is compared only with a role that the service declares."""
     match left:
         case m.Apply(function="role", arguments=(target,)) | m.Member(field="role", value=target):
@@ -125,7 +129,7 @@ def _comparable(op: str, left: str, right: str) -> bool:
 
 
 def _not_comparable(
-    of: Expressions, node: n.Binary, left: m.Expression, right: m.Expression
+    of: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> None:
     small = isinstance(left, m.Measure) and left.name in ("latency", "send lag")
     for bare, other in ((node.right, left), (node.left, right)):
@@ -134,7 +138,7 @@ def _not_comparable(
             of.problems.report(
                 "missing-unit",
                 bare.span,
-                f"{named(other.type)} is compared with a number that has no unit",
+                f"{describe_type(other.type)} is compared with a number that has no unit",
                 help=f"did you mean `{proposed}`?",
                 fix=replace(bare.span, proposed),
             )
@@ -142,12 +146,12 @@ def _not_comparable(
     of.problems.report(
         "not-comparable",
         node.span,
-        f"{named(left.type)} cannot be compared with {named(right.type)}",
+        f"{describe_type(left.type)} cannot be compared with {describe_type(right.type)}",
     )
 
 
 def _search(
-    of: Expressions, node: n.Binary, left: m.Expression, right: m.Expression
+    of: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> m.Expression:
     whole, side = (right, node.right) if node.op == "in" else (left, node.left)
     allowed = ("text",) if node.op == "matches" else ("list", "text", "record", "nodes", "cluster")
@@ -155,8 +159,8 @@ def _search(
         of.problems.report(
             "wrong-operand",
             side.span,
-            f"`{node.op}` searches {' or '.join(map(named, allowed[:2]))}, but this is "
-            f"{named(whole.type)}",
+            f"`{node.op}` searches {' or '.join(map(describe_type, allowed[:2]))}, but this is "
+            f"{describe_type(whole.type)}",
         )
         return of.anything(node.span)
     if node.op == "matches":
@@ -164,7 +168,7 @@ def _search(
     return m.Operator(span=node.span, type="bool", op=node.op, operands=(left, right))
 
 
-def check_pattern(of: Expressions, pattern: m.Expression, node: n.Expr) -> None:
+def check_pattern(of: ExpressionResolver, pattern: m.Expression, node: n.Expr) -> None:
     """Report a pattern that is not a string, or a constant one that does not compile."""
     if not fits(pattern.type, "text"):
         of.problems.report("wrong-type", node.span, "a pattern must be a string")
@@ -178,7 +182,7 @@ def check_pattern(of: Expressions, pattern: m.Expression, node: n.Expr) -> None:
 
 
 def _arithmetic(
-    of: Expressions, node: n.Binary, left: m.Expression, right: m.Expression
+    of: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> m.Expression:
     result = _result(node.op, left.type, right.type)
     if result is None:
@@ -188,7 +192,7 @@ def _arithmetic(
 
 
 def _wrong_operands(
-    of: Expressions, node: n.Binary, left: m.Expression, right: m.Expression
+    of: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> None:
     for bare, other in ((node.right, left), (node.left, right)):
         proposed = with_unit(bare, other.type)
@@ -196,7 +200,7 @@ def _wrong_operands(
             of.problems.report(
                 "missing-unit",
                 bare.span,
-                f"`{node.op}` combines {named(other.type)} with a number that has no unit",
+                f"`{node.op}` combines {describe_type(other.type)} with a number that has no unit",
                 help=f"did you mean `{proposed}`?",
                 fix=replace(bare.span, proposed),
             )
@@ -204,7 +208,7 @@ def _wrong_operands(
     of.problems.report(
         "wrong-operand",
         node.span,
-        f"`{node.op}` cannot be applied to {named(left.type)} and {named(right.type)}",
+        f"`{node.op}` cannot be applied to {describe_type(left.type)} and {describe_type(right.type)}",
     )
 
 
@@ -237,7 +241,7 @@ def _product(left: str, right: str) -> str | None:
 
 
 def _folded(
-    of: Expressions, node: n.Binary, type_name: str, left: m.Expression, right: m.Expression
+    of: ExpressionResolver, node: n.Binary, type_name: str, left: m.Expression, right: m.Expression
 ) -> m.Expression:
     """Fold the operation if both operands are constant."""
     if numbers.known(left) and numbers.known(right):
@@ -256,7 +260,7 @@ def _folded(
     return m.Operator(span=node.span, type=type_name, op=node.op, operands=(left, right))
 
 
-def conditional(of: Expressions, node: n.Conditional, scope: Scope) -> m.Expression:
+def conditional(of: ExpressionResolver, node: n.Conditional, scope: Scope) -> m.Expression:
     """Resolve `if A then B else C`."""
     test = condition(of, node.condition, scope, "the condition after `if`")
     then, otherwise = of.analyse(node.then, scope), of.analyse(node.otherwise, scope)

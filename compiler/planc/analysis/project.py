@@ -6,8 +6,8 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from planc.analysis.paths import Found, Refused, resolve
-from planc.analysis.problems import Problems
+from planc.analysis.diagnostic_sink import DiagnosticSink
+from planc.analysis.file_paths import PathError, ResolvedPath, resolve
 from planc.diagnostics import Diagnostic
 from planc.source.span import Span
 from planc.syntax import nodes as n
@@ -17,7 +17,7 @@ Read = Callable[[str], tuple[n.File, list[Diagnostic]]]
 
 
 @dataclass(frozen=True, slots=True)
-class Used:
+class ResolvedUse:
     """A resolved `use` declaration."""
 
     node: n.Use
@@ -31,7 +31,7 @@ class SourceTree:
     path: str
     tree: n.File
     diagnostics: list[Diagnostic]
-    uses: list[Used] = field(default_factory=list)
+    uses: list[ResolvedUse] = field(default_factory=list)
     incomplete: bool = False
     """Whether a `use` could not be resolved, so that names may be missing."""
     tried: set[str] = field(default_factory=set)
@@ -57,7 +57,7 @@ class Project:
     def __init__(self, root: Path, read: Read) -> None:
         self.root = root
         self.read = read
-        self.problems = Problems(self.said_otherwise)
+        self.problems = DiagnosticSink(self.said_otherwise)
         self.files: dict[str, SourceTree] = {}
         self._open: list[str] = []
 
@@ -92,12 +92,12 @@ class Project:
             self._refuse(
                 file,
                 node,
-                Refused("interpolation-not-allowed", "a path cannot contain interpolations"),
+                PathError("interpolation-not-allowed", "a path cannot contain interpolations"),
             )
             return
         found = resolve(self.root, file.path, text)
         file.tried.update(found.tried)
-        if isinstance(found, Refused):
+        if isinstance(found, PathError):
             self._refuse(file, node, found)
         elif found.path in seen:
             self.problems.report(
@@ -112,11 +112,11 @@ class Project:
             seen[found.path] = node
             self._add(file, node, self.load(found.path))
 
-    def _refuse(self, file: SourceTree, node: n.Use, why: Refused) -> None:
+    def _refuse(self, file: SourceTree, node: n.Use, why: PathError) -> None:
         file.incomplete = True
         self.problems.report(why.problem, node.path.span, why.message, help=why.help)
 
-    def _cycle(self, file: SourceTree, node: n.Use, found: Found) -> None:
+    def _cycle(self, file: SourceTree, node: n.Use, found: ResolvedPath) -> None:
         file.incomplete = True
         chain = [*self._open[self._open.index(found.path) :], found.path]
         self.problems.report(
@@ -139,4 +139,4 @@ class Project:
             return
         if header is None:
             file.incomplete = True
-        file.uses.append(Used(node, library))
+        file.uses.append(ResolvedUse(node, library))

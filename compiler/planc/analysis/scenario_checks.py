@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.analysis import numbers
-from planc.analysis.bodies import Body
-from planc.analysis.expressions import Expressions
+from planc.analysis.dependencies import dependencies_of
+from planc.analysis.expressions import ExpressionResolver
+from planc.analysis.settings_block import SettingsBlock
 from planc.analysis.symbols import FileSymbols
-from planc.analysis.usage import needed
 from planc.diagnostics import Severity
 from planc.syntax import nodes as n
 from planc.vocabulary import BACKENDS, FAULTS
@@ -19,7 +19,11 @@ _UNRECORDED = ("memory growth", "open files", "open files growth", "metric")
 
 
 def check_scenario(
-    of: Expressions, node: n.Scenario, made: m.Scenario, file: FileSymbols, body: Body
+    of: ExpressionResolver,
+    node: n.Scenario,
+    made: m.Scenario,
+    file: FileSymbols,
+    body: SettingsBlock,
 ) -> m.Scenario:
     """Check a scenario, and record the clusters, mocks and capabilities that it needs."""
     return _Checks(of, node, made, file, body).checked()
@@ -28,11 +32,11 @@ def check_scenario(
 class _Checks:
     def __init__(
         self,
-        of: Expressions,
+        of: ExpressionResolver,
         node: n.Scenario,
         made: m.Scenario,
         file: FileSymbols,
-        body: Body,
+        body: SettingsBlock,
     ) -> None:
         self.of = of
         self.problems = of.problems
@@ -40,12 +44,12 @@ class _Checks:
         self.made = made
         self.file = file
         self.body = body
-        self.needed = needed(m.references(made), of.names.registry)
+        self.needed = dependencies_of(m.references(made), of.names.registry)
         self.items = [*m.walk(made), *(i for each in self.faults() for i in m.walk(each))]
         self.silent = body.broken or any(isinstance(part, n.Broken) for part in node.body)
 
     def faults(self) -> list[m.Declaration]:
-        return [each for each in self.needed if isinstance(each, m.Fault)]
+        return [each for each in self.needed if isinstance(each, m.FaultDeclaration)]
 
     def checked(self) -> m.Scenario:
         steps = [part for part in self.node.body if not isinstance(part, _SETTINGS)]
@@ -64,17 +68,17 @@ class _Checks:
         # A scenario's cluster replaces the file-level cluster of that name, for workloads as well.
         own = {each.name for each in self.made.own_clusters}
         mocks = [each.key for each in self.all_needed(clusters) if isinstance(each, m.Mock)]
-        troubles = [each for each in self.items if isinstance(each, m.Trouble)]
+        troubles = [each for each in self.items if isinstance(each, m.FaultInjection)]
         self.check_abilities(troubles)
         return self.made.changed(
             clusters=tuple(each.key for each in clusters if each.name not in own),
             mocks=tuple(mocks),
-            abilities=tuple(sorted({each.ability for each in troubles if each.ability})),
+            capabilities=tuple(sorted({each.capability for each in troubles if each.capability})),
         )
 
     def all_needed(self, clusters: list[m.Cluster]) -> list[m.Declaration]:
         keys = [*m.references(self.made), *(each.key for each in clusters)]
-        return needed(keys, self.of.names.registry)
+        return dependencies_of(keys, self.of.names.registry)
 
     # --- clusters -------------------------------------------------------------------------------
 
@@ -89,7 +93,7 @@ class _Checks:
             return found
         known = self.file.clusters
         if len(known) == 1 and isinstance(model := known[0].model, m.Cluster):
-            started = needed([model.key], self.of.names.registry)
+            started = dependencies_of([model.key], self.of.names.registry)
             return [each for each in started if isinstance(each, m.Cluster)]
         if not self.file.incomplete and not self.silent:
             names = ", ".join(f"`{symbol.name}`" for symbol in known)
@@ -107,7 +111,7 @@ class _Checks:
         """Return the calls that need a target node."""
         return [each for each in self.items if isinstance(each, m.ClientCall)]
 
-    def check_abilities(self, troubles: list[m.Trouble]) -> None:
+    def check_abilities(self, troubles: list[m.FaultInjection]) -> None:
         """Report the first fault after which none of the allowed backends can run the scenario.
 
         `check --on` reports what an individual backend lacks.
@@ -116,18 +120,20 @@ class _Checks:
         allowed = set(BACKENDS).intersection(self.made.only_on or BACKENDS) - skipped
         which = "in this release" if allowed == set(BACKENDS) else "that the scenario runs on"
         able = set(allowed)
-        for trouble in troubles:
-            if trouble.ability is None:
+        for injection in troubles:
+            if injection.capability is None:
                 continue
-            lacking = {name for name in able if trouble.ability not in BACKENDS[name].capabilities}
+            lacking = {
+                name for name in able if injection.capability not in BACKENDS[name].capabilities
+            }
             if lacking and lacking == able:
-                form = FAULTS[trouble.name].form
+                form = FAULTS[injection.name].form
                 others = "" if able == allowed else " and the faults before it"
                 self.problems.report(
                     "no-backend-can",
-                    trouble.span,
+                    injection.span,
                     f"no backend {which} supports `{form}`{others}: it needs the capability "
-                    f"`{trouble.ability}`",
+                    f"`{injection.capability}`",
                     help="the scenario will be skipped",
                     severity=Severity.NOTE,
                 )
@@ -228,7 +234,7 @@ class _Checks:
 
     def check_faults(self) -> None:
         """Check that a scenario has a fault if its measures or windows refer to faults."""
-        if any(isinstance(each, m.Trouble | m.PythonCall) for each in self.items):
+        if any(isinstance(each, m.FaultInjection | m.PythonCall) for each in self.items):
             return
         for each in self.items:
             if isinstance(each, m.Measure) and each.name in _FAULT_MEASURES:

@@ -7,36 +7,40 @@ from collections.abc import Iterable
 
 from planc import model as m
 from planc.analysis import numbers
-from planc.analysis.bodies import Body
 from planc.analysis.clusters import cluster
-from planc.analysis.expressions import Expressions
-from planc.analysis.places import SCENARIO
+from planc.analysis.dependencies import bare_nodes, mentioned_clusters
+from planc.analysis.expressions import ExpressionResolver
 from planc.analysis.scenario_checks import check_scenario
 from planc.analysis.scope import Local, Means, Scope
-from planc.analysis.statements import Statements, element_type
+from planc.analysis.settings_block import SettingsBlock
+from planc.analysis.statement_context import SCENARIO
+from planc.analysis.statements import StatementResolver, element_type
 from planc.analysis.symbols import FileSymbols, Symbol
-from planc.analysis.usage import bare_nodes, mentioned
 from planc.syntax import nodes as n
 from planc.vocabulary import BACKENDS, LATER_BACKENDS, SEVERITIES
 from planc.vocabulary.backends.plugins import plugin_backends
-from planc_vocabulary.simulator import CURRENT, FIRST, VERSIONS
+from planc_vocabulary.simulator_versions import CURRENT, FIRST, VERSIONS
 
 _COVERED = re.compile(r"[a-z][a-z0-9]*(-[a-z0-9]+)+")
 _SETTINGS = (n.Setting, n.Ids, n.Cases, n.Allow, n.Cluster)
 
 
-def scenario(of: Expressions, node: n.Scenario, file: FileSymbols, position: int) -> m.Scenario:
+def scenario(
+    of: ExpressionResolver, node: n.Scenario, file: FileSymbols, position: int
+) -> m.Scenario:
     """Resolve a scenario. `position` is its index in the file."""
     return _Scenario(of, node, file, position).model()
 
 
 class _Scenario:
-    def __init__(self, of: Expressions, node: n.Scenario, file: FileSymbols, position: int) -> None:
+    def __init__(
+        self, of: ExpressionResolver, node: n.Scenario, file: FileSymbols, position: int
+    ) -> None:
         self.of = of
         self.problems = of.problems
         self.node = node
         self.position = position
-        self.body = Body(of, "the scenario", node.body)
+        self.body = SettingsBlock(of, "the scenario", node.body)
         self.file = self.with_own_clusters(file)
         self.scope = Scope(self.file, incomplete=self.body.broken)
 
@@ -69,7 +73,7 @@ class _Scenario:
         made = m.Scenario(
             span=self.node.span,
             title=self.of.template(self.node.title, self.scope),
-            name=written(self.node.title),
+            name=title_text(self.node.title),
             loops=loops,
             cases=cases,
             covers=self.covers(),
@@ -82,9 +86,9 @@ class _Scenario:
             only_on=tuple(name.id for name, _ in self.backends("only on")),
             skip_on=tuple((name.id, reason) for name, reason in self.backends("skip on")),
             mortal=self.body.says("mortal"),
-            allows=allowed(self.of, self.body.every(n.Allow)),
+            allows=resolve_suppressions(self.of, self.body.every(n.Allow)),
             own_clusters=tuple(each for each in own if isinstance(each, m.Cluster)),
-            body=Statements(self.of).block(steps, self.scope, SCENARIO),
+            body=StatementResolver(self.of).block(steps, self.scope, SCENARIO),
         )
         return check_scenario(self.of, self.node, made, self.file, self.body)
 
@@ -95,7 +99,9 @@ class _Scenario:
         }
         names = self.of.names
         keys = [
-            key for key in mentioned(self.node, self.file) if own.get(names.short(key), key) == key
+            key
+            for key in mentioned_clusters(self.node, self.file)
+            if own.get(names.short(key), key) == key
         ]
         return bare_nodes(keys, self.file, names.registry)
 
@@ -191,7 +197,7 @@ class _Scenario:
         return found
 
 
-def written(title: n.Text) -> str:
+def title_text(title: n.Text) -> str:
     """Return a title as written, including the names that it interpolates."""
     return "".join(
         part
@@ -201,12 +207,12 @@ def written(title: n.Text) -> str:
     )
 
 
-def stands(title: n.Text) -> bool:
+def is_in_source(title: n.Text) -> bool:
     """Return whether a title is in the source, and is not a placeholder from error recovery."""
     return title.span.end > title.span.start
 
 
-def severity(of: Expressions, body: Body) -> str | None:
+def severity(of: ExpressionResolver, body: SettingsBlock) -> str | None:
     """Read `severity high`."""
     node = body.setting("severity")
     if not isinstance(node, n.Name):
@@ -217,7 +223,7 @@ def severity(of: Expressions, body: Body) -> str | None:
     return node.id
 
 
-def seed(of: Expressions, body: Body) -> int | None:
+def seed(of: ExpressionResolver, body: SettingsBlock) -> int | None:
     """Read `seed 7`."""
     node = body.setting("seed")
     if not isinstance(node, n.Number):
@@ -230,7 +236,7 @@ def seed(of: Expressions, body: Body) -> int | None:
     return node.value
 
 
-def simulator(of: Expressions, body: Body) -> int | None:
+def simulator(of: ExpressionResolver, body: SettingsBlock) -> int | None:
     """Read `simulator 2`."""
     node = body.setting("simulator")
     if node is None:
@@ -246,9 +252,11 @@ def simulator(of: Expressions, body: Body) -> int | None:
     return None
 
 
-def allowed(of: Expressions, lines: Iterable[n.Allow]) -> tuple[m.Allowed, ...]:
+def resolve_suppressions(
+    of: ExpressionResolver, lines: Iterable[n.Allow]
+) -> tuple[m.Suppression, ...]:
     """Read `allow RULE "reason"`."""
     return tuple(
-        m.Allowed(span=line.span, rule=line.rule.id, reason=of.plain(line.reason, "the reason"))
+        m.Suppression(span=line.span, rule=line.rule.id, reason=of.plain(line.reason, "the reason"))
         for line in lines
     )

@@ -15,15 +15,15 @@ from typing import TYPE_CHECKING, Any, cast, get_args
 from urllib.parse import quote, unquote
 
 from planc import model as m
-from planc.analysis.paths import Refused, resolve
+from planc.analysis.file_paths import PathError, resolve
 from planc.diagnostics import Severity
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc_vocabulary.schemas import BadSchema, Document
-from planc_vocabulary.schemas.directions import Direction, directed
+from planc_vocabulary.schemas.openapi_directions import Direction, for_direction
 
 if TYPE_CHECKING:
-    from planc.analysis.expressions import Expressions
+    from planc.analysis.expressions import ExpressionResolver
 
 _SCALARS = {
     "null": "~|null|Null|NULL|",
@@ -41,7 +41,7 @@ _documents: dict[tuple[str, bytes], Any] = {}
 _DIRECTIONS = get_args(Direction)
 
 
-def schema_file(of: Expressions, node: n.Call) -> m.Expression:
+def schema_file(of: ExpressionResolver, node: n.Call) -> m.Expression:
     span = node.arguments[0].span
     text = of.plain(node.arguments[0], "the path")
     if of.modules is None or span.path not in of.modules.project.files:
@@ -51,7 +51,7 @@ def schema_file(of: Expressions, node: n.Call) -> m.Expression:
     tried = project.files[span.path].tried
     found = resolve(project.root, span.path, name)
     tried.update(found.tried)
-    if isinstance(found, Refused):
+    if isinstance(found, PathError):
         help = (
             "a path is relative to this file or to the project root, and must stay inside "
             "the project"
@@ -63,11 +63,11 @@ def schema_file(of: Expressions, node: n.Call) -> m.Expression:
     try:
         contents = _document(project.root / found.path)
         if not pointer and isinstance(contents, dict) and {"openapi", "swagger"} & set(contents):
-            raise BadSchema("the file describes a whole API", _way_into(name, contents))
-        retrieve = partial(_referred, project.root, tried)
+            raise BadSchema("the file describes a whole API", _schema_hint(name, contents))
+        retrieve = partial(_load_referenced, project.root, tried)
         shape, ignored = Document(contents, _PROJECT + quote(found.path), retrieve).part(pointer)
         if direction := _direction(of, node):
-            shape = directed(shape, direction)
+            shape = for_direction(shape, direction)
         literal = _literal(shape, node.span)
     except BadSchema as bad:
         of.problems.report("bad-schema", span, f"`{name}`: {bad}", help=bad.help)
@@ -79,7 +79,7 @@ def schema_file(of: Expressions, node: n.Call) -> m.Expression:
     return literal
 
 
-def _direction(of: Expressions, node: n.Call) -> Direction | None:
+def _direction(of: ExpressionResolver, node: n.Call) -> Direction | None:
     said = [of.plain(each, "the direction") for each in node.arguments[1:]]
     if len(said) > 1 or not set(said) <= set(_DIRECTIONS):
         raise BadSchema(
@@ -88,7 +88,7 @@ def _direction(of: Expressions, node: n.Call) -> Direction | None:
     return cast(Direction, said[0]) if said else None
 
 
-def _referred(root: Path, tried: set[str], uri: str) -> Any:
+def _load_referenced(root: Path, tried: set[str], uri: str) -> Any:
     """Return the file of the project that a `$ref` names."""
     if not uri.startswith(_PROJECT):
         raise BadSchema(
@@ -98,12 +98,12 @@ def _referred(root: Path, tried: set[str], uri: str) -> Any:
     name = unquote(uri.removeprefix(_PROJECT))
     found = resolve(root, "", name)
     tried.update(found.tried)
-    if isinstance(found, Refused):
+    if isinstance(found, PathError):
         raise BadSchema(f"the schema refers to `{name}`, which is not a file in this project")
     return _document(root / found.path)
 
 
-def _way_into(name: str, document: Mapping[str, Any]) -> str:
+def _schema_hint(name: str, document: Mapping[str, Any]) -> str:
     place = "definitions" if "swagger" in document else "components/schemas"
     return f'name one of its schemas: "{name}#/{place}/NAME"'
 

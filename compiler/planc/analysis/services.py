@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.analysis.after_ready import after_ready
-from planc.analysis.bodies import Body, key_of
-from planc.analysis.calls import Calls, with_words
-from planc.analysis.certificates import tls_words
-from planc.analysis.expressions import Expressions
+from planc.analysis.calls import CallResolver, with_words
+from planc.analysis.expressions import ExpressionResolver
 from planc.analysis.node_files import node_files
 from planc.analysis.operators import condition
 from planc.analysis.scope import Local, Scope
+from planc.analysis.settings_block import SettingsBlock, key_of
 from planc.analysis.symbols import Symbol
+from planc.analysis.tls import tls_words
 from planc.syntax import nodes as n
 from planc.vocabulary import HOOKS, SIGNALS
 from planc_vocabulary import PROTOCOLS
@@ -20,20 +20,20 @@ NODE_WORDS = ("name", "ip", "ip6", "data", "index", "zone", "cluster", "log")
 Pairs = tuple[tuple[str, m.Expression], ...]
 
 
-def service(of: Expressions, symbol: Symbol) -> m.Service | None:
+def service(of: ExpressionResolver, symbol: Symbol) -> m.Service | None:
     """Resolve a service. Invalid parts are reported and omitted."""
     assert isinstance(symbol.node, n.Service)
     return _Service(of, symbol, symbol.node).model()
 
 
 class _Service:
-    def __init__(self, of: Expressions, symbol: Symbol, node: n.Service) -> None:
+    def __init__(self, of: ExpressionResolver, symbol: Symbol, node: n.Service) -> None:
         self.of = of
         self.problems = of.problems
         self.symbol = symbol
         self.node = node
-        self.body = Body(of, f"the service `{symbol.name}`", node.body)
-        self.calls = Calls(of, unsure=self.body.broken)
+        self.body = SettingsBlock(of, f"the service `{symbol.name}`", node.body)
+        self.calls = CallResolver(of, unsure=self.body.broken)
         self.declared = [port for line in self.body.every(n.Ports) for port in line.ports]
         self.ports = self.read_ports()
         self.port_names = tuple(name for name, _ in self.ports)
@@ -242,22 +242,22 @@ class _Service:
     # --- planted bugs and hooks
     # ---------------------------------------------------------------------
 
-    def plants(self) -> tuple[m.Plant, ...]:
+    def plants(self) -> tuple[m.PlantedBug, ...]:
         lines = self.body.every(n.Plant)
         self.body.unique(
             [line.name for line in lines], f"{self.body.what} declares the planted bug"
         )
         return tuple(self.plant(line) for line in lines)
 
-    def plant(self, node: n.Plant) -> m.Plant:
-        body = Body(self.of, f"the planted bug `{node.name.id}`", node.settings)
+    def plant(self, node: n.Plant) -> m.PlantedBug:
+        body = SettingsBlock(self.of, f"the planted bug `{node.name.id}`", node.settings)
         args = body.setting("args")
         changed = [
             (name.id, self.changed(name, line.arguments[1]))
             for line in body.settings("param")
             if isinstance(name := line.arguments[0], n.Name)
         ]
-        return m.Plant(
+        return m.PlantedBug(
             span=node.span,
             name=node.name.id,
             sentence=self.of.plain(node.sentence, "the description of a planted bug"),

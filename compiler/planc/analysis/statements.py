@@ -4,46 +4,46 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.analysis import numbers
-from planc.analysis.calls import Calls
-from planc.analysis.described import described
-from planc.analysis.endings import observed
-from planc.analysis.expectations import Expectations
-from planc.analysis.expressions import Expressions
+from planc.analysis.call_outcomes import resolve_condition
+from planc.analysis.calls import CallResolver
+from planc.analysis.expectations import ExpectationResolver
+from planc.analysis.expressions import ExpressionResolver
+from planc.analysis.faults import FaultResolver
+from planc.analysis.generated_values import resolve_value_source
 from planc.analysis.operators import condition
-from planc.analysis.places import ENDLESS, Place, misplaced
-from planc.analysis.schedules import play
 from planc.analysis.scope import Local, Scope
-from planc.analysis.troubles import Troubles
-from planc.analysis.types import COMPUTABLE, fits, named
+from planc.analysis.sql_interleavings import play
+from planc.analysis.statement_context import ENDLESS, StatementContext, misplaced
+from planc.analysis.types import COMPUTABLE, describe_type, fits
 from planc.syntax import nodes as n
 
 Body = tuple[m.Statement, ...]
 _SIMPLE_TYPES = ("number", "duration", "size", "rate", "bandwidth", "percent", "text", "bool")
 
 
-class Statements:
-    def __init__(self, of: Expressions) -> None:
+class StatementResolver:
+    def __init__(self, of: ExpressionResolver) -> None:
         self.of = of
         self.problems = of.problems
-        self.calls = Calls(of)
-        self.troubles = Troubles(of)
-        self.expectations = Expectations(of)
+        self.calls = CallResolver(of)
+        self.faults = FaultResolver(of)
+        self.expectations = ExpectationResolver(of)
 
-    def block(self, body: tuple[n.Node, ...], scope: Scope, place: Place) -> Body:
+    def block(self, body: tuple[n.Node, ...], scope: Scope, place: StatementContext) -> Body:
         """Resolve the statements of a block in a new scope."""
         inner = scope.inner()
         inner.incomplete = any(isinstance(node, n.Broken) for node in body)
         found = (self.statement(node, inner, place) for node in body)
         return tuple(each for each in found if each is not None)
 
-    def statement(self, node: n.Node, scope: Scope, place: Place) -> m.Statement | None:
+    def statement(self, node: n.Node, scope: Scope, place: StatementContext) -> m.Statement | None:
         """Resolve one statement. Return None if it is too invalid to model."""
         if wrong := misplaced(node, place):
             name, message, help = wrong
             self.problems.report(name, node.span, message, help=help)
         match node:
             case n.Fault():
-                return self.troubles.trouble(node, scope)
+                return self.faults.injection(node, scope)
             case n.FaultCall():
                 return self.fault_use(node, scope, place)
             case n.Let():
@@ -60,9 +60,11 @@ class Statements:
                 return self.observed(node, scope)
         return self.composed(node, scope, place)
 
-    def fault_use(self, node: n.FaultCall, scope: Scope, place: Place) -> m.FaultUse | None:
-        made = self.troubles.use(node, scope, place)
-        if made is not None and not place.ends and self.troubles.repeats(made):
+    def fault_use(
+        self, node: n.FaultCall, scope: Scope, place: StatementContext
+    ) -> m.FaultUse | None:
+        made = self.faults.use(node, scope, place)
+        if made is not None and not place.ends and self.faults.repeats(made):
             name, message, help = ENDLESS
             self.problems.report(name, node.span, message, help=help)
         return made
@@ -100,11 +102,11 @@ class Statements:
                 )
             case n.WaitUntil(condition=test, within=within):
                 limit = self.lasting(within, scope, "`within`")
-                seen = observed(self.calls, test, scope, "the condition")
+                seen = resolve_condition(self.calls, test, scope, "the condition")
                 return m.WaitUntil(span=span, condition=seen, within=limit)
             case n.Eventually(within=within, condition=test):
                 limit = self.lasting(within, scope, "`within`")
-                seen = observed(self.calls, test, scope, "the condition")
+                seen = resolve_condition(self.calls, test, scope, "the condition")
                 return m.Eventually(span=span, within=limit, condition=seen)
             case n.Always(condition=test):
                 return m.Always(span=span, condition=self.holds(test, scope))
@@ -123,13 +125,15 @@ class Statements:
 
     # --- timelines ------------------------------------------------------------------------------
 
-    def timed(self, node: n.Run | n.Over | n.At, scope: Scope, place: Place) -> m.Statement:
+    def timed(
+        self, node: n.Run | n.Over | n.At, scope: Scope, place: StatementContext
+    ) -> m.Statement:
         match node:
             case n.Run():
                 return self.run(node, scope)
             case n.Over(duration=duration, body=body):
                 length = self.lasting(duration, scope, "the duration of `over`")
-                timeline = Place("timeline", True, numbers.number_of(length), "over")
+                timeline = StatementContext("timeline", True, numbers.number_of(length), "over")
                 return m.Over(
                     span=node.span, duration=length, body=self.block(body, scope, timeline)
                 )
@@ -148,14 +152,14 @@ class Statements:
         if length is None:
             self.check_end(node, found)
         rate, until = node.rate, node.until
-        timeline = Place("timeline", True, numbers.number_of(length), "run")
+        timeline = StatementContext("timeline", True, numbers.number_of(length), "run")
         return m.Run(
             span=node.span,
             workloads=found,
             duration=length,
             rate=self.of.amount(rate, scope, "rate", "the rate", positive=True) if rate else None,
             body=self.block(node.body, scope, timeline),
-            until=observed(self.calls, until, scope, "the condition after `until`")
+            until=resolve_condition(self.calls, until, scope, "the condition after `until`")
             if until
             else None,
         )
@@ -173,7 +177,7 @@ class Statements:
                     help=f"write `run {reference.name} for 30s`, or `operations N` in the workload",
                 )
 
-    def check_time(self, node: n.At, start: m.Expression, place: Place) -> None:
+    def check_time(self, node: n.At, start: m.Expression, place: StatementContext) -> None:
         when = numbers.number_of(start)
         if when is not None and place.length is not None and when >= place.length:
             self.problems.report(
@@ -186,7 +190,7 @@ class Statements:
 
     # --- blocks ---------------------------------------------------------------------------------
 
-    def composed(self, node: n.Node, scope: Scope, place: Place) -> m.Statement | None:
+    def composed(self, node: n.Node, scope: Scope, place: StatementContext) -> m.Statement | None:
         span = node.span
         match node:
             case n.RepeatTimes(times=times, body=body):
@@ -222,7 +226,7 @@ class Statements:
                 return m.Heal(span=span, target=who)
         return None
 
-    def pick(self, node: n.Pick, scope: Scope, place: Place) -> m.Pick:
+    def pick(self, node: n.Pick, scope: Scope, place: StatementContext) -> m.Pick:
         count = (
             self.of.amount(node.count, scope, "number", "the number of choices to pick", least=1)
             if node.count
@@ -236,7 +240,7 @@ class Statements:
                 f"cannot pick {wanted:g} of {len(node.choices)} choices",
             )
         choices = tuple(
-            m.Weighted(
+            m.WeightedChoice(
                 span=choice.span,
                 weight=self.of.amount(choice.weight, scope, "number", "a weight", positive=True),
                 body=self.block(choice.body, scope, place.action("pick")),
@@ -252,11 +256,11 @@ class Statements:
         values: n.Expr,
         body: tuple[n.Statement, ...],
         scope: Scope,
-        place: Place,
+        place: StatementContext,
     ) -> m.For:
         made = self.generated(node.generated, scope) if node.generated else None
         if made is not None:
-            found = described(self.of, values, made.form, scope)
+            found = resolve_value_source(self.of, values, made.form, scope)
         elif node.largest:
             found = self.searched(values, scope)
         else:
@@ -273,9 +277,9 @@ class Statements:
             generated=made,
         )
 
-    def generated(self, node: n.Generated, scope: Scope) -> m.Generated:
+    def generated(self, node: n.Generated, scope: Scope) -> m.GeneratedValues:
         count = self.of.amount(node.count, scope, "number", "the number of values", least=1)
-        return m.Generated(span=node.span, count=count, form=node.form)
+        return m.GeneratedValues(span=node.span, count=count, form=node.form)
 
     def searched(self, values: n.Expr, scope: Scope) -> m.Expression:
         """Resolve the values of `find largest`, which must be ordered."""
@@ -284,16 +288,14 @@ class Statements:
             if found.type not in ("number", "any"):
                 message = (
                     "the ends of a search range must be whole numbers, but each is "
-                    f"{named(found.type)}"
+                    f"{describe_type(found.type)}"
                 )
                 help = "list the amounts to try: [100/s, 200/s, 400/s]"
                 self.problems.report("wrong-type", values.span, message, help=help)
         elif not fits(found.type, "list"):
             self.of.mismatch(values, found.type, "list", "the values to search")
         elif (kind := element_type(found)) not in (*COMPUTABLE, "any"):
-            message = (
-                f"`find largest` compares numbers or amounts, but each of these is {named(kind)}"
-            )
+            message = f"`find largest` compares numbers or amounts, but each of these is {describe_type(kind)}"
             help = "for example, `[100/s, 200/s, 400/s]`"
             self.problems.report("wrong-type", values.span, message, help=help)
         return found

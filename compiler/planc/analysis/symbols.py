@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 
 from planc import model as m
-from planc.analysis.problems import Problems
+from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.source.span import Span
 from planc.syntax import nodes as n
 
@@ -39,7 +39,7 @@ KINDS: dict[type[n.Node], str] = {
     n.Schedule: "schedule",
 }
 
-DEEPEST = 50
+MAX_DEPTH = 50
 
 
 @dataclass(eq=False)
@@ -49,7 +49,7 @@ class Symbol:
     name: str
     node: Declared
     file: FileSymbols
-    problems: Problems
+    problems: DiagnosticSink
     analyse: Callable[[Symbol], m.Declaration | None]
     label: str = ""
     """The suffix of the key, if the name is not unique in its file."""
@@ -104,12 +104,12 @@ class Symbol:
         """Return whether the chain of declarations is within the depth limit, and report it if
         not.
         """
-        if self.problems.open_declarations < DEEPEST:
+        if self.problems.open_declarations < MAX_DEPTH:
             return True
         self.problems.report(
             "nested-too-deeply",
             self.span,
-            f"a chain of more than {DEEPEST} declarations leads to `{self.name}`",
+            f"a chain of more than {MAX_DEPTH} declarations leads to `{self.name}`",
             help="declare things before they are used",
         )
         return False

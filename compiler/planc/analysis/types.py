@@ -50,7 +50,7 @@ def fits(got: str, want: str) -> bool:
     return got == want or "any" in (got, want) or got in _FITS.get(want, ())
 
 
-def named(type_name: str) -> str:
+def describe_type(type_name: str) -> str:
     """Return the name of a type for messages: "a duration", "nodes"."""
     return _ARTICLES.get(type_name, f"a {type_name}")
 

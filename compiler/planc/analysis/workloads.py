@@ -4,32 +4,32 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.analysis import numbers
-from planc.analysis.bodies import Body
-from planc.analysis.calls import Calls
-from planc.analysis.described import described
-from planc.analysis.expressions import Expressions
-from planc.analysis.meaning_checks import check_load
+from planc.analysis.calls import CallResolver
+from planc.analysis.expressions import ExpressionResolver
+from planc.analysis.generated_values import resolve_value_source
+from planc.analysis.operation_checks import check_workload_settings
 from planc.analysis.scope import Scope
+from planc.analysis.settings_block import SettingsBlock
 from planc.analysis.symbols import Symbol
 from planc.diagnostics import Severity
 from planc.syntax import nodes as n
-from planc_vocabulary import STEPS, VERBS, protocol_called, read_meaning, verb_called
-from planc_vocabulary.meanings import GENERATED_ROLES
+from planc_vocabulary import STEPS, VERBS, canonical_verb, get_protocol, parse_meaning
+from planc_vocabulary.operation_semantics import GENERATED_ROLES
 
 
-def workload(of: Expressions, symbol: Symbol) -> m.Workload | None:
+def workload(of: ExpressionResolver, symbol: Symbol) -> m.Workload | None:
     """Resolve a workload. Return None if its cluster or its client is unknown."""
     assert isinstance(symbol.node, n.Workload)
     return _Workload(of, symbol, symbol.node).model()
 
 
 class _Workload:
-    def __init__(self, of: Expressions, symbol: Symbol, node: n.Workload) -> None:
+    def __init__(self, of: ExpressionResolver, symbol: Symbol, node: n.Workload) -> None:
         self.of = of
         self.problems = of.problems
         self.symbol = symbol
         self.node = node
-        self.body = Body(of, f"the workload `{symbol.name}`", node.body)
+        self.body = SettingsBlock(of, f"the workload `{symbol.name}`", node.body)
         self.scope = Scope(symbol.file, {}, incomplete=self.body.broken)
 
     def model(self) -> m.Workload | None:
@@ -111,11 +111,11 @@ class _Workload:
             if values is not None and values.described is not None:
                 self.check_takers(done, values)
                 lines[1] = None
-            check_load(self.problems, done, *lines)
+            check_workload_settings(self.problems, done, *lines)
 
     def check_takers(self, operations: list[m.Operation], values: m.Values) -> None:
         """Report generated values that no operation sends, since the test would pass vacuously."""
-        roles = {role for each in operations for role in read_meaning(each.means).roles}
+        roles = {role for each in operations for role in parse_meaning(each.means).roles}
         if operations and roles.isdisjoint(GENERATED_ROLES):
             self.problems.report(
                 "unused-values",
@@ -149,7 +149,7 @@ class _Workload:
         reference: m.Reference,
         cluster: m.Reference,
     ) -> None:
-        if client.port is None and protocol_called(client.over).needs_port:
+        if client.port is None and get_protocol(client.over).needs_port:
             several = next((each for each in services if len(each.ports) != 1), None)
             if several is not None:
                 self.problems.report(
@@ -158,7 +158,7 @@ class _Workload:
                     f"`{client.name}` does not specify which port of `{several.name}` it uses",
                     help=f"write `client {client.name} over {client.over} on port NAME`",
                 )
-        Calls(self.of).check_client_port(client, services, reference.span)
+        CallResolver(self.of).check_client_port(client, services, reference.span)
 
     def amount(self, word: str, want: str, least: float | None = None) -> m.Expression | None:
         node = self.body.setting(word)
@@ -194,7 +194,7 @@ class _Workload:
         found: list[tuple[str, float]] = []
         for name, share in line.parts:
             if isinstance(model, m.Client):
-                Calls(self.of).check_operation(model, name, None)
+                CallResolver(self.of).check_operation(model, name, None)
             value = self.of.number(share, self.scope, "percent", f"the share of `{name.id}`")
             if value is not None:
                 found.append((name.id, value))
@@ -206,7 +206,7 @@ class _Workload:
         model = self.of.names.model(client.key) if client else None
         if not isinstance(model, m.Client) or model.over != "sql":
             return ()
-        asked = [op.name for op in model.operations if read_meaning(op.means).verb in VERBS]
+        asked = [op.name for op in model.operations if parse_meaning(op.means).verb in VERBS]
         return tuple((name, 1 / len(asked)) for name in asked)
 
     def check_sum(self, line: n.Mix | n.TransactionSteps, found: list[tuple[str, float]]) -> None:
@@ -233,7 +233,7 @@ class _Workload:
         shares: list[tuple[str, float]] = []
         for name, share in line.parts:
             operation = model.operation(name.id) if isinstance(model, m.Client) else None
-            verb = read_meaning(operation.means).verb if operation else verb_called(name.id)
+            verb = parse_meaning(operation.means).verb if operation else canonical_verb(name.id)
             value = self.of.number(share, self.scope, "percent", f"the share of `{name.id}`")
             if verb not in STEPS:
                 self.problems.report(
@@ -276,7 +276,7 @@ class _Workload:
         if line is None:
             return None
         if line.described is not None:
-            by = described(self.of, line.described, line.kind, self.scope)
+            by = resolve_value_source(self.of, line.described, line.kind, self.scope)
             return m.Values(span=line.span, form=line.kind, described=by)
         if line.kind == "unique" or line.size is None:
             return m.Values(span=line.span, form="unique")

@@ -12,9 +12,9 @@ from planc.errors import UsageError, suggestion
 from planc_vocabulary import limits
 from planc_vocabulary.controls.catalog import CONTROLS
 from planc_vocabulary.controls.settings import parse_control
-from planc_vocabulary.plants import AddPlant
+from planc_vocabulary.plant_option import AddPlant
 from planc_vocabulary.severities import SEVERITIES
-from planc_vocabulary.simulator import CURRENT, FIRST
+from planc_vocabulary.simulator_versions import CURRENT, FIRST
 
 if TYPE_CHECKING:
     import argparse

@@ -19,7 +19,7 @@ RULE = "weaker"
 
 @dataclass
 class _NewAllow:
-    allow: m.Allowed
+    allow: m.Suppression
     plan: str
     scenario: str | None
     accepted: int = 0
@@ -31,8 +31,8 @@ class Allows:
 
     plans: dict[str, list[_NewAllow]] = field(default_factory=dict)
     scenario_pairs: dict[ScenarioRef, list[_NewAllow]] = field(default_factory=dict)
-    removed: list[tuple[m.Allowed, str, str | None]] = field(default_factory=list)
-    stale: list[tuple[m.Allowed, m.Allowed, str, str | None]] = field(default_factory=list)
+    removed: list[tuple[m.Suppression, str, str | None]] = field(default_factory=list)
+    stale: list[tuple[m.Suppression, m.Suppression, str, str | None]] = field(default_factory=list)
     """Those that stood there before, with their previous form."""
 
     @classmethod
@@ -60,8 +60,8 @@ class Allows:
         self,
         path: str,
         scenario: str | None,
-        old: Iterable[m.Allowed],
-        new: Iterable[m.Allowed],
+        old: Iterable[m.Suppression],
+        new: Iterable[m.Suppression],
     ) -> None:
         before = {each.reason: each for each in old if each.rule == RULE}
         after = {each.reason: each for each in new if each.rule == RULE}

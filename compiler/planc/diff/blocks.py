@@ -194,7 +194,7 @@ def _renamed(
 def kind_of(statement: m.Statement) -> object:
     """Return what a statement has to share with another one that it may have become."""
     match statement:
-        case m.Trouble(name=name):
+        case m.FaultInjection(name=name):
             return "heals" if name in faults.HEALING else "breaks"
         case m.FaultUse():
             return "breaks"
@@ -215,7 +215,7 @@ def kind_of(statement: m.Statement) -> object:
 def _bonus(differ: Differ, old: m.Statement, new: m.Statement, scope: Scope) -> float:
     """Judge what likeness of words does not show: the same fault, the same moment."""
     match old, new:
-        case m.Trouble(name=a), m.Trouble(name=b):
+        case m.FaultInjection(name=a), m.FaultInjection(name=b):
             return 0.5 if a == b else 0.0
         case m.FaultUse(key=a), m.FaultUse(key=b):
             return 0.5 if differ.old.identity(a) == differ.new.identity(b) else 0.0
@@ -270,6 +270,6 @@ def removal_effect(statement: m.Statement) -> tuple[str, Verdict]:
         return ("fault", WEAKER)
     if any(isinstance(each, _CHECKS) for each in m.walk(statement)):
         return ("expectation", WEAKER)
-    if any(isinstance(each, m.Heal | m.Trouble) for each in m.walk(statement)):
+    if any(isinstance(each, m.Heal | m.FaultInjection) for each in m.walk(statement)):
         return ("fault", STRONGER)
     return ("step", NEUTRAL if isinstance(statement, m.Mark) else DIFFERENT)

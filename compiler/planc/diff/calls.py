@@ -50,7 +50,7 @@ def _called_nodes(target: m.Expression | None, form: Form) -> Form:
     return strictness.ONE_NODE if target is None or target.type == "cluster" else form
 
 
-def compare_outcomes(differ: Differ, old: m.Ending, new: m.Ending, scope: Scope) -> None:
+def compare_outcomes(differ: Differ, old: m.CallOutcome, new: m.CallOutcome, scope: Scope) -> None:
     """Compare how two calls have to end."""
     compare_calls(differ, old.call, new.call, scope)
     before, after = differ.forms(old.has, new.has, scope)

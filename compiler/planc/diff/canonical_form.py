@@ -177,7 +177,7 @@ class Canonicalizer:
     def inside(self, use: m.FaultUse, env: Env) -> tuple[Form, ...]:
         """Return the statements that the use of a declared fault comes to."""
         fault = self.side.declarations.get(use.key)
-        if not isinstance(fault, m.Fault):
+        if not isinstance(fault, m.FaultDeclaration):
             return (self.of(use, env),)
         given = zip(fault.parameters, self.of(use.arguments, env), strict=False)
         block: tuple[Form, ...] = self.block(fault.body, dict(given))
@@ -199,7 +199,7 @@ class Canonicalizer:
     def together(self, part: m.Together, env: Env) -> Form:
         return ("Together", ordered(self.block(part.body, env)))
 
-    def fault_statement(self, part: m.Trouble, env: Env) -> Form:
+    def fault_statement(self, part: m.FaultInjection, env: Env) -> Form:
         form = self.plain(part, env, "targets")
         targets = self.of(part.targets, env)
         return (*form, ordered(targets) if part.name == "partition" else targets)
@@ -211,7 +211,7 @@ class Canonicalizer:
     def fault_use(self, part: m.FaultUse, env: Env) -> Form:
         return ("use", self.side.identity(part.key), self.of(part.arguments, env))
 
-    def fault(self, part: m.Fault, env: Env) -> Form:
+    def fault(self, part: m.FaultDeclaration, env: Env) -> Form:
         names = {each: ("parameter", i) for i, each in enumerate(part.parameters)}
         return ("Fault", len(part.parameters), self.block(part.body, names))
 
@@ -240,12 +240,12 @@ class Canonicalizer:
         )
         return (*form, ordered(tuple(plants)))
 
-    def machine(self, part: m.Machine, env: Env) -> Form:
+    def machine(self, part: m.StateMachine, env: Env) -> Form:
         form = self.plain(part, env, "transitions")
         return (*form, ordered(self.of(split_transitions(part), env)))
 
 
-def split_transitions(machine: m.Machine) -> tuple[m.Transition, ...]:
+def split_transitions(machine: m.StateMachine) -> tuple[m.Transition, ...]:
     """Return the transitions of a machine with a single source each."""
     return tuple(
         each.changed(sources=(source,)) for each in machine.transitions for source in each.sources
@@ -262,14 +262,14 @@ _SPECIAL: dict[type[Part], Callable[[Canonicalizer, Any, Env], Form]] = {
     m.Bind: Canonicalizer.bind,
     m.ClientCall: Canonicalizer.call,
     m.Always: Canonicalizer.always,
-    m.Machine: Canonicalizer.machine,
+    m.StateMachine: Canonicalizer.machine,
     m.Service: Canonicalizer.service,
     m.For: Canonicalizer.loop,
     m.Together: Canonicalizer.together,
-    m.Trouble: Canonicalizer.fault_statement,
+    m.FaultInjection: Canonicalizer.fault_statement,
     m.Links: Canonicalizer.links,
     m.FaultUse: Canonicalizer.fault_use,
-    m.Fault: Canonicalizer.fault,
+    m.FaultDeclaration: Canonicalizer.fault,
     m.Cluster: Canonicalizer.cluster,
 }
 

@@ -99,7 +99,7 @@ def of_statements(statements: object) -> Caveat:
     """Return the caveat of executing some statements in addition, or more often."""
     parts = list(m.walk(statements))
     found: list[Caveat] = []
-    if any(isinstance(each, m.Trouble | m.FaultUse) for each in parts):
+    if any(isinstance(each, m.FaultInjection | m.FaultUse) for each in parts):
         found.append(more_faults)
     if any(isinstance(each, m.Run) for each in parts):
         found += [other_load, longer_load]
@@ -128,13 +128,13 @@ def _averages(parts: Parts) -> Iterator[m.Measure]:
 
 
 def _has_faults(parts: Parts) -> bool:
-    return any(isinstance(each, m.Trouble) for each in parts)
+    return any(isinstance(each, m.FaultInjection) for each in parts)
 
 
 def expected_failure(parts: Parts) -> str:
     """Say so if a scenario expects something to go wrong, which harder conditions bring about."""
     for each in parts:
-        refused = isinstance(each, m.Ending) and each.form in ("fails", "late")
+        refused = isinstance(each, m.CallOutcome) and each.form in ("fails", "late")
         if refused or (isinstance(each, m.ExpectHistory) and each.negated):
             return "a failure that the scenario expects becomes more likely"
     return ""

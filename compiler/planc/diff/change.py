@@ -10,7 +10,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from enum import StrEnum
 
-from planc.model import Allowed
+from planc.model import Suppression
 from planc.source.span import Span
 
 
@@ -86,7 +86,7 @@ class Change:
     """Where that scenario begins now."""
     reaches: tuple[ScenarioRef, ...] = ()
     """Of a change in something shared: every scenario that feels it."""
-    allowed: Allowed | None = None
+    allowed: Suppression | None = None
     """The `allow weaker` that accepts it."""
     caveat: str = ""
     """Of an edit that asks for more and is *different* nevertheless: how it can hide a defect."""

@@ -74,7 +74,10 @@ def code_references(part: Part) -> Iterator[tuple[CodeReference, m.Item]]:
             case m.PythonCall(reference=named):
                 yield CodeReference(folder, _module(named)), item
             case (
-                m.For(generated=m.Generated(form="python"), values=m.Constant(value=str() as named))
+                m.For(
+                    generated=m.GeneratedValues(form="python"),
+                    values=m.Constant(value=str() as named),
+                )
                 | m.Values(form="python", described=m.Constant(value=str() as named))
             ):
                 yield CodeReference(folder, _module(named)), item

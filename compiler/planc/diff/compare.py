@@ -150,7 +150,9 @@ class _Comparator:
         """Return all parts of a present scenario; none of one that is gone."""
         if scenario_ref not in self._parts:
             found = self._scenarios.get(scenario_ref)
-            self._parts[scenario_ref] = list(m.reached(found.plan, found.scenario)) if found else []
+            self._parts[scenario_ref] = (
+                list(m.walk_scenario(found.plan, found.scenario)) if found else []
+            )
         return self._parts[scenario_ref]
 
     # --- plans ----------------------------------------------------------------------------------

@@ -329,7 +329,9 @@ def _by_accepted(old: tuple[int, ...], new: tuple[int, ...]) -> Verdict | None:
 # --- the rest -----------------------------------------------------------------------------------
 
 
-def compare_fault_declarations(differ: Differ, old: m.Fault, new: m.Fault) -> None:
+def compare_fault_declarations(
+    differ: Differ, old: m.FaultDeclaration, new: m.FaultDeclaration
+) -> None:
     if len(old.parameters) != len(new.parameters):
         differ.add(DIFFERENT, "fault", f"the parameters of `{new.name}`", old, new)
         return
@@ -343,7 +345,7 @@ def compare_mocks(differ: Differ, old: m.Mock, new: m.Mock) -> None:
     compare_mock_routes(differ, old, new)
 
 
-def compare_state_machines(differ: Differ, old: m.Machine, new: m.Machine) -> None:
+def compare_state_machines(differ: Differ, old: m.StateMachine, new: m.StateMachine) -> None:
     name = f"`{new.name}`"
     compare_transitions(differ, old, new)
     for field in ("initial", "state", "client", "service", "cluster"):
@@ -445,9 +447,9 @@ _COMPARED: dict[type[m.AnyDeclaration], Callable[[Differ, Any, Any], None]] = {
     m.Workload: compare_workloads,
     m.Service: compare_services,
     m.Client: compare_clients,
-    m.Fault: compare_fault_declarations,
+    m.FaultDeclaration: compare_fault_declarations,
     m.Mock: compare_mocks,
-    m.Machine: compare_state_machines,
+    m.StateMachine: compare_state_machines,
     m.Schedule: compare_schedules,
 }
 _KIND: dict[type[m.AnyDeclaration], str] = {
@@ -455,8 +457,8 @@ _KIND: dict[type[m.AnyDeclaration], str] = {
     m.Workload: "workload",
     m.Service: "service",
     m.Client: "client",
-    m.Fault: "fault",
+    m.FaultDeclaration: "fault",
     m.Mock: "mock",
-    m.Machine: "machine",
+    m.StateMachine: "machine",
     m.Schedule: "schedule",
 }

@@ -266,7 +266,7 @@ def name_plants(
                 new.plants[other.key, name] = former
 
 
-def _switched(plant: m.Plant) -> bool:
+def _switched(plant: m.PlantedBug) -> bool:
     return bool(plant.env or plant.params or plant.args)
 
 

@@ -84,7 +84,7 @@ def compare_condition(
     never: tuple[bool, bool] = (False, False),
 ) -> None:
     """Compare what must hold; `never` says of each side that it must not."""
-    if isinstance(old, m.Ending) and isinstance(new, m.Ending):
+    if isinstance(old, m.CallOutcome) and isinstance(new, m.CallOutcome):
         calls.compare_outcomes(differ, old, new, scope)
         return
     before, after = (
@@ -218,7 +218,7 @@ def compare_coverage(differ: Differ, old: object, new: object, scope: Scope) -> 
         return []
     if old is None or new is None:
         return [WEAKER if old is None else STRONGER]
-    if isinstance(old, m.Typed) and old.type in ("nodes", "cluster"):
+    if isinstance(old, m.TypedExpression) and old.type in ("nodes", "cluster"):
         return [
             strictness.compare_node_sets(*differ.forms(old, new, scope), differ.sizes) or DIFFERENT
         ]

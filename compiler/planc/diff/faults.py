@@ -48,7 +48,9 @@ _MILDER = {
 """A fault and one that asks less of a system: what cuts nothing, or stops with a warning."""
 
 
-def compare_faults(differ: Differ, old: m.Trouble, new: m.Trouble, scope: Scope) -> None:
+def compare_faults(
+    differ: Differ, old: m.FaultInjection, new: m.FaultInjection, scope: Scope
+) -> None:
     """Compare two faults of the list."""
     if old.name != new.name:
         includes = (new.name, old.name) == ("lose_unsynced", "crash")
@@ -74,7 +76,7 @@ def compare_kinds(old: str, new: str) -> Verdict:
 
 
 def compare_fault_amounts(
-    differ: Differ, old: m.Trouble, new: m.Trouble, scope: Scope, word: str
+    differ: Differ, old: m.FaultInjection, new: m.FaultInjection, scope: Scope, word: str
 ) -> None:
     before, after = differ.forms(old.amount, new.amount, scope)
     if new.name == "flip_bits":
@@ -97,7 +99,11 @@ def longest(canon: Canonicalizer, body: object, env: Env) -> float:
     """Return how long the faults of a block last if nothing cuts them short; 0 if not known."""
     found = [0.0]
     for each in m.walk(body):
-        if isinstance(each, m.Trouble) and each.name not in HEALING and each.name != "restart":
+        if (
+            isinstance(each, m.FaultInjection)
+            and each.name not in HEALING
+            and each.name != "restart"
+        ):
             known = strictness.numbers(canon.of(each.duration, env))
             found.append(
                 known[0] if known else inf if FAULTS[each.name].lasts and not each.duration else 0
@@ -111,7 +117,7 @@ def _rank(duration: Form) -> int:
 
 
 def compare_durations(
-    differ: Differ, old: m.Trouble, new: m.Trouble, scope: Scope, word: str
+    differ: Differ, old: m.FaultInjection, new: m.FaultInjection, scope: Scope, word: str
 ) -> None:
     before, after = differ.forms(old.duration, new.duration, scope)
     if before != after:
@@ -147,7 +153,9 @@ def compare_durations(
 # --- whom ---------------------------------------------------------------------------------------
 
 
-def compare_fault_targets(differ: Differ, old: m.Trouble, new: m.Trouble, scope: Scope) -> None:
+def compare_fault_targets(
+    differ: Differ, old: m.FaultInjection, new: m.FaultInjection, scope: Scope
+) -> None:
     before, after = ends(old), ends(new)
     if len(before) != len(after):
         # A second end limits the fault to some of the links of the first.
@@ -170,7 +178,7 @@ def compare_fault_targets(differ: Differ, old: m.Trouble, new: m.Trouble, scope:
         )
 
 
-def ends(fault: m.Trouble) -> list[m.Expression]:
+def ends(fault: m.FaultInjection) -> list[m.Expression]:
     links = [each for each in (fault.links.a, fault.links.b) if each] if fault.links else []
     return [*fault.targets, *links]
 
@@ -246,7 +254,11 @@ def _expanded(differ: Differ, old: m.FaultUse, new: m.FaultUse, given: tuple[For
 
     trial = differ.part()
     one, other = differ.old.declarations.get(old.key), differ.new.declarations.get(new.key)
-    if isinstance(one, m.Fault) and isinstance(other, m.Fault) and trial.depth <= _DEEPEST:
+    if (
+        isinstance(one, m.FaultDeclaration)
+        and isinstance(other, m.FaultDeclaration)
+        and trial.depth <= _DEEPEST
+    ):
         names = (dict(zip(fault.parameters, forms, strict=False))
                  for fault, forms in zip((one, other), given, strict=True))  # fmt: skip
         compare_blocks(trial, one.body, other.body, Scope(*names))
@@ -264,6 +276,7 @@ def _verdict_of(trial: Differ) -> Verdict:
 def injects_fault(part: object) -> bool:
     """Say whether a part of a plan breaks something."""
     return any(
-        isinstance(each, m.FaultUse) or (isinstance(each, m.Trouble) and each.name not in HEALING)
+        isinstance(each, m.FaultUse)
+        or (isinstance(each, m.FaultInjection) and each.name not in HEALING)
         for each in m.walk(part)
     )

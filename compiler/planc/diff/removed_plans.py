@@ -19,9 +19,9 @@ from planc.diff.revisions import Revision
 class Removals:
     """The plans, and folders of plans, that are said to be gone."""
 
-    fresh: dict[str, m.Allowed]
-    stale: dict[str, m.Allowed]
-    dropped: dict[str, m.Allowed]
+    fresh: dict[str, m.Suppression]
+    stale: dict[str, m.Suppression]
+    dropped: dict[str, m.Suppression]
     """Entries that stand there no more."""
     present: frozenset[str]
     accepted: dict[str, list[str]] = field(default_factory=dict)
@@ -39,7 +39,7 @@ class Removals:
             frozenset({*new.snapshot.plans, *new.snapshot.broken}),
         )
 
-    def accept(self, change: Change) -> m.Allowed | None:
+    def accept(self, change: Change) -> m.Suppression | None:
         """Return what accepts that a scenario went with its plan."""
         plan = self._gone(change)
         for path, entry in self.fresh.items() if plan else ():

@@ -25,11 +25,11 @@ class Snapshot:
 
     plans: Mapping[str, m.Plan]
     sources: Mapping[str, SourceFile] = field(default_factory=dict)
-    libraries: Mapping[str, tuple[m.Allowed, ...]] = field(default_factory=dict)
+    libraries: Mapping[str, tuple[m.Suppression, ...]] = field(default_factory=dict)
     """The libraries by their paths, with what they allow."""
     broken: Mapping[str, tuple[Diagnostic, ...]] = field(default_factory=dict)
     """Plans with errors, and what is wrong with them."""
-    removed: Mapping[str, m.Allowed] = field(default_factory=dict)
+    removed: Mapping[str, m.Suppression] = field(default_factory=dict)
     """Plans, and folders of plans, of which the project says that they are gone, and why."""
     code: Code = field(default_factory=dict)
     """The Python that its plans name."""

@@ -17,7 +17,7 @@ from planc.diff.change import (
 )
 from planc.diff.differ import Differ, Scope
 from planc.vocabulary import BACKENDS, LATER_BACKENDS, SEVERITIES
-from planc_vocabulary.simulator import version_for
+from planc_vocabulary.simulator_versions import version_for
 
 TIMEOUT = 600.0
 """Seconds that a scenario may take if it does not say."""

@@ -22,7 +22,7 @@ from planc.diff.change import (
     by_size,
     combine_verdicts,
 )
-from planc_vocabulary.schemas import ANYTHING, NOTHING, TYPES, BadSchema, Shape, spelled_out
+from planc_vocabulary.schemas import ANYTHING, NOTHING, TYPES, BadSchema, Shape, normalize_schema
 
 _COMPARED = {
     "const", "enum", "items", "maxItems", "maxLength", "maximum", "minItems", "minLength",
@@ -36,7 +36,7 @@ def compare_schemas(old: Any, new: Any) -> Verdict | None:
     if old is UNKNOWN or new is UNKNOWN:
         return DIFFERENT
     try:
-        before, after = spelled_out(old), spelled_out(new)
+        before, after = normalize_schema(old), normalize_schema(new)
     except BadSchema:
         return None if old == new else DIFFERENT
     return _compared(before, after) or (None if old == new else NEUTRAL)

@@ -75,7 +75,7 @@ def compare(old: Settings, new: Settings) -> Iterator[Change]:
             declared = new.weaker.get(name)
             fresh = declared is not None and old.weaker.get(name) != declared
             verdict = _change(name, old, new)
-            allowed = m.Allowed(
+            allowed = m.Suppression(
                 span=new.span(f"weaker.{name}"), rule="weaker", reason=declared or ""
             )
             yield Change(
@@ -114,7 +114,9 @@ def _rows(old: Settings, new: Settings) -> Iterator[Change]:
             continue
         name, gone = f"{ROW}.{row}", spans[1] is None
         reason = new.weaker.get(name)
-        declared = m.Allowed(span=new.span(f"weaker.{name}"), rule="weaker", reason=reason or "")
+        declared = m.Suppression(
+            span=new.span(f"weaker.{name}"), rule="weaker", reason=reason or ""
+        )
         fresh = gone and reason is not None and old.weaker.get(name) != reason
         yield Change(WEAKER if gone else STRONGER, "covers", "a row of the catalogue",
                      row if gone else "", "" if gone else row, spans[0], spans[1], after.file,

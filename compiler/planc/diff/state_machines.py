@@ -15,7 +15,7 @@ Moves = dict[tuple[str, str], m.Transition]
 """State and event -> the transition that is legal there."""
 
 
-def compare_transitions(differ: Differ, old: m.Machine, new: m.Machine) -> None:
+def compare_transitions(differ: Differ, old: m.StateMachine, new: m.StateMachine) -> None:
     """Compare two machines state by state and event by event."""
     sides = _moves(old), _moves(new)
     refused = _refused(differ.old, old, sides[0]), _refused(differ.new, new, sides[1])
@@ -39,11 +39,11 @@ def _place(at: tuple[str, str]) -> str:
     return f"`{at[1]}` in state `{at[0]}`"
 
 
-def _moves(machine: m.Machine) -> Moves:
+def _moves(machine: m.StateMachine) -> Moves:
     return {(state, each.event): each for each in machine.transitions for state in each.sources}
 
 
-def _refused(side: Revision, machine: m.Machine, moves: Moves) -> set[tuple[str, str]]:
+def _refused(side: Revision, machine: m.StateMachine, moves: Moves) -> set[tuple[str, str]]:
     """Return what some scenario wants to be refused: known events where they are not legal."""
     if not any(_expects_refusals(each, machine.key) for plan in side.snapshot.plans.values()
                for each in plan.scenarios):  # fmt: skip

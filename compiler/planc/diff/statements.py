@@ -230,7 +230,7 @@ def compare_picks(differ: Differ, old: m.Pick, new: m.Pick, scope: Scope) -> Non
         _choice(differ, None, new.choices[j])
 
 
-def _choice(differ: Differ, old: m.Weighted | None, new: m.Weighted | None) -> None:
+def _choice(differ: Differ, old: m.WeightedChoice | None, new: m.WeightedChoice | None) -> None:
     """Tell of a choice that is gone or new; one that does nothing leaves more to the others."""
     choice = old or new
     idle = choice is not None and not choice.body
@@ -299,6 +299,6 @@ _COMPARED: dict[type[m.Statement], Callable[[Differ, Any, Any, Scope], None]] = 
     m.Never: compare_invariants,
     m.Expect: compare_expect,
     m.Explore: compare_explore,
-    m.Trouble: faults.compare_faults,
+    m.FaultInjection: faults.compare_faults,
     m.FaultUse: faults.compare_fault_uses,
 }

@@ -7,7 +7,9 @@ from collections.abc import Iterable
 from planc import model as m
 from planc.emit.calls import condition as observed
 from planc.emit.calls import in_action, python
-from planc.emit.code import (
+from planc.emit.expressions import Expressions, is_expression
+from planc.emit.python_names import Names, identifier
+from planc.emit.python_tree import (
     Argument,
     Call,
     Code,
@@ -20,16 +22,14 @@ from planc.emit.code import (
     planc,
     positional,
 )
-from planc.emit.expressions import Expressions, is_expression
-from planc.emit.names import Names, identifier
-from planc.emit.places import Places
+from planc.emit.source_marks import SourceMarks
 from planc.vocabulary import FAULTS
 
 
 class Actions:
     """Lowers actions. A nested action gets a source mark if its line differs from its parent's."""
 
-    def __init__(self, of: Expressions, places: Places) -> None:
+    def __init__(self, of: Expressions, places: SourceMarks) -> None:
         self.of = of
         self.places = places
 
@@ -43,7 +43,7 @@ class Actions:
 
     def lower(self, node: m.Statement) -> Code:
         match node:
-            case m.Trouble():
+            case m.FaultInjection():
                 return self.inject(node)
             case m.FaultUse(key=key, name=name):
                 return call(self.of.module.give(key, identifier(name)), *self.given(node))
@@ -142,13 +142,13 @@ class Actions:
     # --- faults
     # -------------------------------------------------------------------------------------
 
-    def inject(self, node: m.Trouble) -> Call:
+    def inject(self, node: m.FaultInjection) -> Call:
         arguments = self.trouble(node)
         if FAULTS[node.name].function:
             return planc(node.name, *arguments)
         return planc("inject", Constant(node.name), *arguments)
 
-    def trouble(self, node: m.Trouble) -> list[Argument]:
+    def trouble(self, node: m.FaultInjection) -> list[Argument]:
         found: list[Argument] = []
         if node.pattern is not None:
             found += [Argument(self.of.lower(node.pattern))]
@@ -163,7 +163,7 @@ class Actions:
             found.append(keyword("every", self.of.number(node.every)))
         return found
 
-    def amount(self, node: m.Trouble) -> list[Argument]:
+    def amount(self, node: m.FaultInjection) -> list[Argument]:
         match node.amount:
             case m.Spread(center=center, spread=spread):
                 jitter = keyword("jitter", self.of.number(spread))
@@ -195,7 +195,7 @@ def expectation(of: Expressions, node: m.Expectation) -> Code:
         case m.ExpectHistory():
             return history(of, node)
         case m.ExpectMeasure():
-            return measured(of, node)
+            return measure_expectation(of, node)
         case m.ExpectTransitions():
             return planc("every_illegal_transition_is_refused")
         case m.ExpectSchema(value=value, json_schema=schema):
@@ -233,7 +233,7 @@ def reached(of: Expressions, node: m.ExpectReached) -> Code:
     return planc("reached", *found)
 
 
-def measured(of: Expressions, node: m.ExpectMeasure) -> Code:
+def measure_expectation(of: Expressions, node: m.ExpectMeasure) -> Code:
     measure = of.lower(node.measure)
     value = of.lower(node.value) if node.value is not None else Constant(None)
     if node.measure.type == "bandwidth" and node.value is not None:

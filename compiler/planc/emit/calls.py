@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from planc import model as m
-from planc.emit.code import Argument, Call, Code, Constant, Dict, call, entry, keyword, planc
 from planc.emit.expressions import Expressions
+from planc.emit.python_tree import Argument, Call, Code, Constant, Dict, call, entry, keyword, planc
 
 _ENDINGS = {"ok": "succeeds", "has": "answers", "fails": "fails", "late": "times_out"}
 
@@ -75,7 +75,7 @@ def step(of: Expressions, node: m.Call) -> tuple[str, list[Argument]]:
 
 def condition(of: Expressions, node: m.Condition) -> Code:
     """Lower an awaited or expected condition, which is an expression or a call outcome."""
-    if not isinstance(node, m.Ending):
+    if not isinstance(node, m.CallOutcome):
         return of.lower(node)
     if isinstance(node.call, m.PythonCall):
         return python(of, node.call)

@@ -7,7 +7,8 @@ from collections.abc import Mapping
 from planc import model as m
 from planc.emit.actions import Actions
 from planc.emit.calls import headers, request
-from planc.emit.code import (
+from planc.emit.expressions import Expressions
+from planc.emit.python_tree import (
     Argument,
     Call,
     Code,
@@ -21,16 +22,17 @@ from planc.emit.code import (
     positional,
     strings,
 )
-from planc.emit.expressions import Expressions
-from planc.emit.places import Places
-from planc_vocabulary import by_names
+from planc.emit.source_marks import SourceMarks
+from planc_vocabulary import infer_from_names
 
 Pairs = tuple[tuple[str, m.Expression], ...]
-Assigned = m.Let | m.Service | m.Cluster | m.Client | m.Workload | m.Mock | m.Machine | m.Schedule
+Assigned = (
+    m.Let | m.Service | m.Cluster | m.Client | m.Workload | m.Mock | m.StateMachine | m.Schedule
+)
 
 
 class Declarations:
-    def __init__(self, of: Expressions, places: Places) -> None:
+    def __init__(self, of: Expressions, places: SourceMarks) -> None:
         self.of = of
         self.actions = Actions(of, places)
 
@@ -49,7 +51,7 @@ class Declarations:
                 return planc("workload", *self.workload(node))
             case m.Mock():
                 return planc("mock", *self.mock(node))
-            case m.Machine():
+            case m.StateMachine():
                 return planc("machine", *self.machine(node))
             case m.Schedule():
                 made = [self.interleaving(each) for each in node.interleavings]
@@ -101,7 +103,7 @@ class Declarations:
         after = [constant("kill_after", node.kill_after)] if node.kill_after is not None else []
         return planc("stop", Constant(node.signal), *after)
 
-    def plant(self, node: m.Plant) -> Call:
+    def plant(self, node: m.PlantedBug) -> Call:
         arguments = self.pairs("env", node.env) + self.of.options(args=node.args)
         return planc(
             "plant", Constant(node.sentence), *arguments, *self.pairs("params", node.params)
@@ -171,7 +173,7 @@ class Declarations:
 
     def is_telling(self, node: m.Operation) -> bool:
         """Return whether an operation's semantics differ from what its names imply."""
-        return node.means not in ("", str(by_names(node.name, node.parameters)))
+        return node.means not in ("", str(infer_from_names(node.name, node.parameters)))
 
     def workload(self, node: m.Workload) -> list[Argument]:
         found = [Argument(Constant(node.name))]
@@ -234,7 +236,7 @@ class Declarations:
         chances = constants({"probability": reply.probability, "cut": reply.cut})
         return planc("reply", *found, *chances)
 
-    def machine(self, node: m.Machine) -> list[Argument]:
+    def machine(self, node: m.StateMachine) -> list[Argument]:
         found = [Argument(Constant(node.name))]
         found += self.of.options(on=node.cluster, of=node.service, client=node.client)
         found += self.of.options(state=node.state)

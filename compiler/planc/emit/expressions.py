@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.analysis.numbers import fold
-from planc.emit.code import (
+from planc.emit.python_names import Names
+from planc.emit.python_tree import (
     Argument,
     Code,
     Constant,
@@ -19,7 +20,6 @@ from planc.emit.code import (
     planc,
     positional,
 )
-from planc.emit.names import Names
 
 RENAMED = {
     "nodes": "nodes_of",

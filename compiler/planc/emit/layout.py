@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from planc.emit.code import (
+from planc.emit.python_tree import (
     Argument,
     Bracketed,
     Call,

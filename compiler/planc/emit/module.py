@@ -8,8 +8,8 @@ from importlib import resources
 from typing import TYPE_CHECKING
 
 from planc import model as m
-from planc.emit.allowed import require_allowed
-from planc.emit.view import ModuleView, PlaceOf, view, view_library
+from planc.emit.allowlist import require_allowed
+from planc.emit.module_view import LibraryPathOf, ModuleView, view, view_library
 
 if TYPE_CHECKING:
     from jinja2 import Template
@@ -23,7 +23,7 @@ class Module:
     tests: tuple[str, ...]
 
 
-def emit(plan: m.Plan, place: PlaceOf | None = None) -> Module:
+def emit(plan: m.Plan, place: LibraryPathOf | None = None) -> Module:
     """Generate the module of a plan. The output is deterministic.
 
     If `place` is given, libraries are loaded from their own modules. Raises `ForbiddenSyntax`,
@@ -33,7 +33,7 @@ def emit(plan: m.Plan, place: PlaceOf | None = None) -> Module:
     return Module(_printed(lowered.view), lowered.tests)
 
 
-def emit_library(library: m.Library, place: PlaceOf) -> str:
+def emit_library(library: m.Library, place: LibraryPathOf) -> str:
     """Generate the module of a library."""
     return _printed(view_library(library, place))
 

@@ -21,8 +21,8 @@ from planc.gates.trend import trend
 from planc.project.project import Compiled
 from planc.runner.result import OK_VERDICTS, ScenarioResult
 from planc_runtime.results.line_coverage import LineCoverage, read_line_coverage
-from planc_vocabulary.quoting import quoted
 from planc_vocabulary.severities import SEVERITIES
+from planc_vocabulary.text_sanitizer import sanitize
 
 if TYPE_CHECKING:
     from planc.config.schema import Gates
@@ -80,7 +80,7 @@ def unavailable(outcomes: Sequence[ScenarioResult], share: float) -> Gate:
     due = [each for each in outcomes if each.verdict != "skipped" or each.unavailable]
     missing = [each for each in due if each.unavailable]
     details = dict.fromkeys(
-        f"{each.line}  {each.title}: {' '.join(quoted(each.because).split())}" for each in missing
+        f"{each.line}  {each.title}: {' '.join(sanitize(each.because).split())}" for each in missing
     )
     help = ["provide what is missing, or declare the skip with `skip on` or `only on`"]
     return Gate(

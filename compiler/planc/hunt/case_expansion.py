@@ -13,7 +13,7 @@ _MOST = 6
 """Rows of a scenario that are hunted from, spread over all of them."""
 
 
-def written_out(scenario: n.Scenario, text: str) -> Iterator[str]:
+def used_declarations(scenario: n.Scenario, text: str) -> Iterator[str]:
     """Yield the text of the plan for each row; none where values are not there to be read."""
     tables = [each for each in scenario.body if isinstance(each, n.Cases)]
     choices = [[dict(zip((name.id for name in table.columns), row, strict=True))

@@ -14,7 +14,7 @@ from planc.atomic_write import write_atomically
 from planc.errors import UsageError
 from planc.hunt.search import Score
 from planc.hunt.state_coverage import Visited
-from planc_vocabulary.simulator import CURRENT
+from planc_vocabulary.simulator_versions import CURRENT
 
 _VERSION = 1
 

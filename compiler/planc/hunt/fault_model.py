@@ -122,7 +122,11 @@ def _times(plan: m.Plan, scenario: m.Scenario, clusters: Sequence[m.Cluster]) ->
     """Return the times that a plan sets for its services, and that its own faults last."""
     settings = dict(each for service in services_of(plan, clusters) for each in service.params)
     settings |= dict(each for cluster in clusters for each in cluster.settings)
-    lasts = [each.duration for each in m.reached(plan, scenario) if isinstance(each, m.Trouble)]
+    lasts = [
+        each.duration
+        for each in m.walk_scenario(plan, scenario)
+        if isinstance(each, m.FaultInjection)
+    ]
     seconds = {each.value for each in (*settings.values(), *lasts)
                if isinstance(each, m.Constant) and each.type == "duration"
                and isinstance(each.value, int | float)}  # fmt: skip
@@ -137,7 +141,7 @@ def endured(plans: Iterable[m.Plan]) -> dict[str, set[str]]:
         for scenario in plan.scenarios:
             if not _promises(scenario):
                 continue
-            kinds = {kind for each in m.reached(plan, scenario) if isinstance(each, m.Trouble)
+            kinds = {kind for each in m.walk_scenario(plan, scenario) if isinstance(each, m.FaultInjection)
                      for kind in _kinds(each)}  # fmt: skip
             for cluster in clusters_of(plan, scenario):
                 for service in cluster.node_services:
@@ -145,7 +149,7 @@ def endured(plans: Iterable[m.Plan]) -> dict[str, set[str]]:
     return found
 
 
-def _kinds(trouble: m.Trouble) -> set[str]:
+def _kinds(trouble: m.FaultInjection) -> set[str]:
     """Return what a fault is called, and what it is called where it strikes all at once."""
     every = any(
         isinstance(each, m.Apply)

@@ -32,7 +32,7 @@ def promised(plans: Iterable[m.Plan], source: Callable[[str], str]) -> Promises:
 
 
 def is_troubled(plan: m.Plan, scenario: m.Scenario) -> bool:
-    return any(isinstance(each, m.Trouble) for each in m.reached(plan, scenario))
+    return any(isinstance(each, m.FaultInjection) for each in m.walk_scenario(plan, scenario))
 
 
 def clusters_of(plan: m.Plan, scenario: m.Scenario) -> list[m.Cluster]:

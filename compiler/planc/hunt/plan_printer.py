@@ -10,7 +10,7 @@ from itertools import pairwise
 from planc.format import format_source
 from planc.hunt.base_scenario import Load, Start
 from planc.hunt.schedule import CALLS, Strike, duration
-from planc_vocabulary.simulator import CURRENT
+from planc_vocabulary.simulator_versions import CURRENT
 
 FOUND = "Found by a hunt: "
 

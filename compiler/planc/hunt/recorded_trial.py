@@ -12,7 +12,7 @@ from planc.hunt.base_scenario import Start
 from planc.hunt.plan_printer import Case
 from planc.hunt.schedule import Strike
 from planc.hunt.state_coverage import events_in
-from planc_vocabulary.simulator import CURRENT
+from planc_vocabulary.simulator_versions import CURRENT
 
 _CALL = r"\w+\((?:[^()]|\([^()]*\))*\)"
 _DRAWN = re.compile(rf"\bany \d+ of (?:{_CALL}|[\w.]+)|\b(?!leader\b){_CALL}")

@@ -9,11 +9,11 @@ from dataclasses import replace
 from pathlib import Path
 
 from planc import model as m
-from planc.analysis.project import Used
+from planc.analysis.project import ResolvedUse
 from planc.cache import Inputs
 from planc.errors import UsageError
 from planc.hunt.base_scenario import UNCOUNTED, Load, Start, in_one_line
-from planc.hunt.case_expansion import written_out
+from planc.hunt.case_expansion import used_declarations
 from planc.hunt.cluster_variants import elsewhere, forms_of
 from planc.hunt.fault_model import arenas_of, endured, services_of
 from planc.hunt.invariants import CLUSTER, Promises, clusters_of, is_troubled, promised
@@ -80,7 +80,7 @@ class Reader:
                 yield start
 
     def _of_rows(self, node: n.Scenario, backend: str) -> Iterator[Start]:
-        for text in written_out(node, self._text):
+        for text in used_declarations(node, self._text):
             build = Build(
                 EditedInputs(self._root, {self._plan.path: text}), None, self._build.config
             )
@@ -240,7 +240,7 @@ class Reader:
                 )
 
 
-def _offered(used: Used) -> set[str]:
+def _offered(used: ResolvedUse) -> set[str]:
     return {name.id for each in used.file.tree.declarations
             if isinstance(name := getattr(each, "name", None), n.Name)}  # fmt: skip
 

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 from planc.atomic_write import write_atomically
 from planc.impact.work_tree import Blobs, WorkTree
-from planc_vocabulary.blobs import blob
+from planc_vocabulary.git_blobs import blob_hash
 
 if TYPE_CHECKING:
     from coverage import CoverageData
@@ -100,7 +100,7 @@ def _store(
     # Of a file that was written meanwhile nobody knows which version ran.
     now = tree.now()
     files = {path: name if now.get(path) == name else "" for path, name in files.items()}
-    state = blob(json.dumps(files, sort_keys=True).encode())
+    state = blob_hash(json.dumps(files, sort_keys=True).encode())
     known = {test: each for test, each in load_measurements(reports).items()
              if (tree.root / test.rpartition("::")[0]).exists()}  # fmt: skip
     for plan in plans:

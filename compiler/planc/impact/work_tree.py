@@ -15,7 +15,7 @@ from pathlib import Path
 
 from planc.diff.git_repository import GitError, Repository
 from planc.project.project import Project
-from planc_vocabulary.blobs import blob
+from planc_vocabulary.git_blobs import blob_hash
 
 Blobs = Mapping[str, str]
 """Files by their paths from the project's root, each with git's name for its content."""
@@ -118,7 +118,7 @@ class WorkTree:
         if name is None:
             return None
         data = self.data(path)
-        if data is not None and name in (blob(data), blob(data.replace(b"\r\n", b"\n"))):
+        if data is not None and name in (blob_hash(data), blob_hash(data.replace(b"\r\n", b"\n"))):
             return data
         try:
             return self.git.content(name) if self.git else None
@@ -130,7 +130,7 @@ class WorkTree:
 
         def is_converted(path: str) -> bool:
             data = self.data(path) or b""
-            names = {blob(data), blob(data.replace(b"\r\n", b"\n"))}
+            names = {blob_hash(data), blob_hash(data.replace(b"\r\n", b"\n"))}
             if names == {one.get(path), other.get(path)}:
                 return self.git is not None and self.git.converts(self.root / path)
             return False
@@ -183,15 +183,15 @@ def _object_id(path: Path) -> str:
     """Return what git would call a file, a link or a submodule; "" where git has no name for it."""
     try:
         if path.is_symlink():
-            return blob(os.fsencode(os.readlink(path)))
+            return blob_hash(os.fsencode(os.readlink(path)))
         if path.is_file():
-            return blob(path.read_bytes())
+            return blob_hash(path.read_bytes())
         if not (path / ".git").exists():
             return ""
         inner = Git(path)
         held = {each: _object_id(path / each) for each in inner.listed()}
         if held == inner.entries("HEAD"):
             return inner.head()
-        return blob(ascii(sorted(held.items())).encode())
+        return blob_hash(ascii(sorted(held.items())).encode())
     except (OSError, GitError):
         return ""

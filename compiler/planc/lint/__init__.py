@@ -9,16 +9,16 @@ and sometimes the source. They never run or import anything that a plan names.
 from planc.lint.linter import RuleFailed, lint
 from planc.lint.registry import Selection, UnknownRule, all_rules
 from planc.lint.rule import Finding, Rule, rule
-from planc.lint.scene import Scene
-from planc.lint.subject import File, Subject
+from planc.lint.rule_inputs import File, Subject
+from planc.lint.timeline import StaticTimeline
 
 __all__ = [
     "File",
     "Finding",
     "Rule",
     "RuleFailed",
-    "Scene",
     "Selection",
+    "StaticTimeline",
     "Subject",
     "UnknownRule",
     "all_rules",

@@ -10,11 +10,13 @@ from collections.abc import Iterable
 from planc.diagnostics import Diagnostic, Edit
 
 
-def chosen(diagnostics: Iterable[Diagnostic]) -> dict[str, list[Edit]]:
+def select_edits(diagnostics: Iterable[Diagnostic]) -> dict[str, list[Edit]]:
     """Return one round's edits by file. The edits of a diagnostic are accepted all or none."""
     taken: dict[str, list[Edit]] = {}
     for each in diagnostics:
-        if each.fix and not any(_meets(edit, taken.get(edit.span.path, ())) for edit in each.fix):
+        if each.fix and not any(
+            _overlaps(edit, taken.get(edit.span.path, ())) for edit in each.fix
+        ):
             for edit in each.fix:
                 if edit not in taken.setdefault(edit.span.path, []):
                     taken[edit.span.path].append(edit)
@@ -28,7 +30,7 @@ def apply(text: str, edits: Iterable[Edit]) -> str:
     return text
 
 
-def _meets(edit: Edit, others: Iterable[Edit]) -> bool:
+def _overlaps(edit: Edit, others: Iterable[Edit]) -> bool:
     return any(
         edit.span.start <= other.span.end and other.span.start <= edit.span.end
         for other in others

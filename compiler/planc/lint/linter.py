@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from planc.diagnostics import Diagnostic, Diagnostics, Edit, did_you_mean
-from planc.lint.allowed import OF_DIFF, Allows, Said, unused
-from planc.lint.names import without
+from planc.lint.name_usage import deletion_span
 from planc.lint.registry import Selection
 from planc.lint.rule import Finding, Rule
-from planc.lint.subject import File, Subject
+from planc.lint.rule_inputs import File, Subject
+from planc.lint.suppressions import DIFF_RULE, Suppression, Suppressions, unused
 
 UNUSED, UNKNOWN, EMPTY = "unused-allow", "unknown-rule", "allow-without-reason"
 
@@ -37,7 +37,7 @@ def lint(
     rules = chosen.rules()
     files, plans = list(files), list(plans)
     own = {file.path for file in files}
-    allows = Allows.of(files)
+    allows = Suppressions.of(files)
     found = [
         each
         for each in Diagnostics(_findings(rules, plans, files))
@@ -70,7 +70,7 @@ def _findings_of(rule: Rule, subject: Subject | File) -> list[Diagnostic]:
 
 
 def _of_allows(
-    rules: list[Rule], selection: Selection, allows: Allows, files: dict[str, File]
+    rules: list[Rule], selection: Selection, allows: Suppressions, files: dict[str, File]
 ) -> Iterator[Diagnostic]:
     """Yield the findings about the `allow` lines themselves, which cannot be suppressed."""
     known = selection.known()
@@ -85,8 +85,8 @@ def _of_allows(
             yield ran[UNUSED].diagnostic(_unused(said, files[said.span.path]))
 
 
-def _unknown(said: Said, known: Iterable[str]) -> Finding:
-    meant = did_you_mean(said.rule, [*known, OF_DIFF])
+def _unknown(said: Suppression, known: Iterable[str]) -> Finding:
+    meant = did_you_mean(said.rule, [*known, DIFF_RULE])
     return Finding(
         said.name_span,
         f"there is no lint rule `{said.rule}`",
@@ -95,17 +95,17 @@ def _unknown(said: Said, known: Iterable[str]) -> Finding:
     )
 
 
-def _unused(said: Said, file: File) -> Finding:
+def _unused(said: Suppression, file: File) -> Finding:
     where = "scenario" if said.within else "file"
     return Finding(
         said.span,
         f"`allow {said.rule}` is unused: the rule finds nothing in this {where}",
         help="remove the line",
-        fix=(Edit(without(file, said.span), ""),),
+        fix=(Edit(deletion_span(file, said.span), ""),),
     )
 
 
-def _reasonless(said: Said) -> Finding:
+def _reasonless(said: Suppression) -> Finding:
     return Finding(
         said.span,
         f"`allow {said.rule}` gives no reason",

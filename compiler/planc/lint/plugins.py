@@ -24,7 +24,7 @@ class PluginError(Exception):
         self.help = help
 
 
-def brought(names: Sequence[str]) -> tuple[Rule, ...]:
+def load_plugin_rules(names: Sequence[str]) -> tuple[Rule, ...]:
     """Load the rules of these entry points. Raises PluginError."""
     if not names:
         return ()

@@ -36,11 +36,11 @@ class Selection:
 
     select: tuple[str, ...] = ()
     ignore: tuple[str, ...] = ()
-    brought: tuple[Rule, ...] = ()
+    plugin_rules: tuple[Rule, ...] = ()
     """The plug-in rules that the project has enabled."""
 
     def known(self) -> dict[str, Rule]:
-        return {**all_rules(), **{each.name: each for each in self.brought}}
+        return {**all_rules(), **{each.name: each for each in self.plugin_rules}}
 
     def rules(self) -> list[Rule]:
         """Return the selected rules. Raises UnknownRule."""

@@ -17,7 +17,7 @@ from planc.diagnostics import Code, Diagnostic, Edit, Related, Severity
 from planc.source import Span
 
 if TYPE_CHECKING:
-    from planc.lint.subject import File, Subject
+    from planc.lint.rule_inputs import File, Subject
 
 Scope = Literal["plan", "file", "allow"]
 """The input of a check: a resolved plan, or one file (which may be a library). Rules with the scope

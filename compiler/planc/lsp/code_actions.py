@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable
 from lsprotocol import types as lsp
 
 from planc.diagnostics import Diagnostic, Edit
-from planc.lint.fixes import chosen
+from planc.lint.fixes import select_edits
 from planc.lsp.diagnostic_conversion import PositionsOf, UriOf, diagnostic, range_of
 
 FIX_ALL = "source.fixAll.planc"
@@ -28,7 +28,7 @@ class Actions:
             touched = (x for x in self.found if x.span.start <= end and start <= x.span.end)
             made = [self._fix(each) for each in touched]
         if wanted(FIX_ALL) and self.found:
-            edits = [edit for each in chosen(self.found).values() for edit in each]
+            edits = [edit for each in select_edits(self.found).values() for edit in each]
             title = "Mend everything planc can mend"
             made.append(lsp.CodeAction(title, kind=FIX_ALL, edit=self._edit(edits)))
         return made

@@ -45,12 +45,12 @@ class Values:
         node = next((each for each in positioned.chunk.items if isinstance(each, n.Scenario)), None)
         if node is None:
             return None
-        made = scenario(self.analyzer.of, node, self.symbols, positioned.index)
+        made = scenario(self.analyzer.resolver, node, self.symbols, positioned.index)
         plan = m.Plan(
             path=self.document.path,
             line=1,
             title="",
-            declarations=self.analyzer.written_out(self.symbols, (made,)),
+            declarations=self.analyzer.used_declarations(self.symbols, (made,)),
             scenarios=(made,),
         )
         words = SourceText({"": positioned.chunk.source})

@@ -65,9 +65,9 @@ def _format_entry(entry: Entry) -> str:
 
 def about_fault(kind: str) -> str:
     fault = FAULTS[kind]
-    able = [name for name, backend in BACKENDS.items() if fault.ability in backend.capabilities]
+    able = [name for name, backend in BACKENDS.items() if fault.capability in backend.capabilities]
     where = (
-        "needs a service with a hook for it" if fault.ability == "hooks" else
+        "needs a service with a hook for it" if fault.capability == "hooks" else
         f"can be done on {', '.join(able)}" if able else "no backend of ours can do it"
     )  # fmt: skip
     kept = "" if fault.lasts else "; it leaves nothing to be mended"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from planc.analysis.calls import EXEC_RESULT, HTTP_RESULT
-from planc.analysis.members import MOCK_FIELDS, NODE_FIELDS
+from planc.analysis.member_access import MOCK_FIELDS, NODE_FIELDS
 from planc.analysis.services import NODE_WORDS
 from planc.lsp.completion_candidates import NameInfo, node_names, operations_of
 from planc.lsp.cursor_context import Cursor

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from planc.analysis import Analyzer
 from planc.analysis import Project as Analysed
-from planc.analysis.paths import Found, resolve
+from planc.analysis.file_paths import ResolvedPath, resolve
 from planc.config import CONFIGS, Config, ConfigError, load_config
 from planc.config.catalogue import read_catalogue
 from planc.diagnostics import Diagnostic
@@ -141,7 +141,7 @@ class Project:
         """Return the file that a `use` leads to."""
         text = "".join(part for part in node.path.parts if isinstance(part, str))
         found = resolve(Path(self.root), document.path, text)
-        return found.path if isinstance(found, Found) else None
+        return found.path if isinstance(found, ResolvedPath) else None
 
     def users(self, path: str) -> list[Document]:
         """Return the files that use a file."""

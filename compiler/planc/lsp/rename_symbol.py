@@ -13,7 +13,7 @@ from planc.lsp.document import Document
 from planc.lsp.navigation import symbol_at
 from planc.lsp.project import Project, ResolvedSymbol, Site
 from planc.syntax import nodes as n
-from planc_vocabulary import VERBS, role_called
+from planc_vocabulary import VERBS, implied_role
 
 _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 _RENAMABLE_KINDS = frozenset(
@@ -76,9 +76,9 @@ def rename(project: Project, path: str, offset: int, to: str) -> dict[str, list[
         return {}
     if resolved.kind == "operation":
         _check_operation(project, resolved, to)
-    if resolved.kind == "parameter" and role_called(to) != role_called(resolved.name):
-        word = to if role_called(to) else resolved.name
-        raise RenameError(f"a parameter named `{word}` is the {role_called(word)}")
+    if resolved.kind == "parameter" and implied_role(to) != implied_role(resolved.name):
+        word = to if implied_role(to) else resolved.name
+        raise RenameError(f"a parameter named `{word}` is the {implied_role(word)}")
     files: dict[str, list[Site]] = {}
     for each in project.sites(resolved):
         files.setdefault(each.document.path, []).append(each)

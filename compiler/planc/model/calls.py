@@ -83,7 +83,7 @@ class SqlTransaction(Item):
 Call = ClientCall | HttpCall | ExecCall | PythonCall
 
 
-class Ending(Item):
+class CallOutcome(Item):
     """The required outcome of a call. Each evaluation of the condition repeats the call."""
 
     kind: Literal["ending"] = "ending"
@@ -93,7 +93,7 @@ class Ending(Item):
     has: Expression | None = None
 
 
-Condition = Expression | Ending
+Condition = Expression | CallOutcome
 Request = HttpCall | ExecCall | PythonCall
 Probe = HttpCall | ExecCall | PythonCall | TcpOpen | LogLine
 Action = HttpCall | RedisCommand | TcpLine | ExecCall | SqlQuery | SqlTransaction

@@ -67,7 +67,7 @@ class Stop(Item):
     kill_after: float | None = None
 
 
-class Plant(Item):
+class PlantedBug(Item):
     name: str
     sentence: str
     env: tuple[tuple[str, Expression], ...] = ()
@@ -111,7 +111,7 @@ class Service(Declaration):
     metrics: Metrics | None = None
     roles: tuple[Role, ...] = ()
     stop: Stop | None = None
-    plants: tuple[Plant, ...] = ()
+    plants: tuple[PlantedBug, ...] = ()
     hooks: tuple[Hook, ...] = ()
     after_ready: AfterReady | None = None
     mortal: bool = False
@@ -258,7 +258,7 @@ class Workload(Declaration):
 # --- faults, mocks, state machines --------------------------------------------------------------
 
 
-class Fault(Declaration):
+class FaultDeclaration(Declaration):
     kind: Literal["fault"] = "fault"
     parameters: tuple[str, ...]
     body: tuple[Statement, ...]
@@ -293,7 +293,7 @@ class Transition(Item):
     event: str
 
 
-class Machine(Declaration):
+class StateMachine(Declaration):
     kind: Literal["machine"] = "machine"
     service: Reference | None = None
     cluster: Reference | None = None
@@ -303,7 +303,7 @@ class Machine(Declaration):
     transitions: tuple[Transition, ...]
 
 
-class Turn(Item):
+class SessionStep(Item):
     """A query of one session. `returns` is the result that indicates the anomaly."""
 
     session: str
@@ -314,7 +314,7 @@ class Turn(Item):
 class Interleaving(Item):
     title: str
     given: tuple[Expression, ...] = ()
-    turns: tuple[Turn, ...]
+    turns: tuple[SessionStep, ...]
 
 
 class Schedule(Declaration):
@@ -322,4 +322,6 @@ class Schedule(Declaration):
     interleavings: tuple[Interleaving, ...]
 
 
-AnyDeclaration = Let | Service | Cluster | Client | Workload | Fault | Mock | Machine | Schedule
+AnyDeclaration = (
+    Let | Service | Cluster | Client | Workload | FaultDeclaration | Mock | StateMachine | Schedule
+)

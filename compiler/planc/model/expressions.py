@@ -11,7 +11,7 @@ from typing import Literal
 from planc.model.base import Item
 
 Scalar = str | int | float | bool | None
-Means = Literal[
+ReferenceKind = Literal[
     "let",
     "variable",
     "parameter",
@@ -30,11 +30,11 @@ Means = Literal[
 """The kind of thing that a name refers to."""
 
 
-class Typed(Item):
+class TypedExpression(Item):
     type: str
 
 
-class Constant(Typed):
+class Constant(TypedExpression):
     """A literal, or the result of constant folding."""
 
     kind: Literal["constant"] = "constant"
@@ -43,25 +43,25 @@ class Constant(Typed):
     """The source text, such as `50ms`. It is empty for a computed value."""
 
 
-class Reference(Typed):
+class Reference(TypedExpression):
     """A resolved name. `means` is its kind, and `key` identifies it in `Plan.declarations`."""
 
     kind: Literal["reference"] = "reference"
     name: str
-    means: Means
+    means: ReferenceKind
     key: str = ""
     value: Scalar = None
     """The value of a `let` that is known at compile time."""
     known: bool = False
 
 
-class NodeReference(Typed):
+class NodeReference(TypedExpression):
     kind: Literal["node"] = "node"
     cluster: Reference
     name: str
 
 
-class Member(Typed):
+class Member(TypedExpression):
     """`value.field`."""
 
     kind: Literal["member"] = "member"
@@ -69,7 +69,7 @@ class Member(Typed):
     field: str
 
 
-class Element(Typed):
+class Element(TypedExpression):
     """`value[index]`."""
 
     kind: Literal["element"] = "element"
@@ -77,7 +77,7 @@ class Element(Typed):
     index: Expression
 
 
-class Apply(Typed):
+class Apply(TypedExpression):
     """A builtin function or a target form (any_of, each, all_of, zone, others, group)."""
 
     kind: Literal["apply"] = "apply"
@@ -86,7 +86,7 @@ class Apply(Typed):
     by: str | None = None
 
 
-class Operator(Typed):
+class Operator(TypedExpression):
     """`op` is + - * / == != < <= > >= and or not negate in contains matches or_none."""
 
     kind: Literal["operator"] = "operator"
@@ -94,14 +94,14 @@ class Operator(Typed):
     operands: tuple[Expression, ...]
 
 
-class Template(Typed):
+class Template(TypedExpression):
     """A string with interpolations. Two literal parts are never adjacent."""
 
     kind: Literal["template"] = "template"
     parts: tuple[str | Expression, ...]
 
 
-class PeersTemplate(Typed):
+class PeersTemplate(TypedExpression):
     """`{peers "TEXT" join ","}`: TEXT once for each node of the cluster."""
 
     kind: Literal["peers"] = "peers"
@@ -109,17 +109,17 @@ class PeersTemplate(Typed):
     separator: str
 
 
-class ListOf(Typed):
+class ListOf(TypedExpression):
     kind: Literal["list"] = "list"
     items: tuple[Expression, ...]
 
 
-class RecordOf(Typed):
+class RecordOf(TypedExpression):
     kind: Literal["record"] = "record"
     fields: tuple[tuple[str, Expression], ...]
 
 
-class Interval(Typed):
+class Interval(TypedExpression):
     """`3s..6s`: a range that is sampled at each use, from the scenario's seed."""
 
     kind: Literal["interval"] = "interval"
@@ -127,7 +127,7 @@ class Interval(Typed):
     high: Expression
 
 
-class Spread(Typed):
+class Spread(TypedExpression):
     """`80ms +/- 20ms`."""
 
     kind: Literal["spread"] = "spread"
@@ -135,7 +135,7 @@ class Spread(Typed):
     spread: Expression
 
 
-class Conditional(Typed):
+class Conditional(TypedExpression):
     kind: Literal["conditional"] = "conditional"
     condition: Expression
     then: Expression
@@ -151,7 +151,7 @@ class Window(Item):
     end: str | None = None
 
 
-class Measure(Typed):
+class Measure(TypedExpression):
     """A statistic of the run, such as `p99 latency of write on registers outside faults`."""
 
     kind: Literal["measure"] = "measure"

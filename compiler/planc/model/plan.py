@@ -22,7 +22,7 @@ class Loop(Item):
     values: Expression
 
 
-class Allowed(Item):
+class Suppression(Item):
     """`allow RULE "reason"`: a suppression of a lint finding."""
 
     rule: str
@@ -48,12 +48,12 @@ class Scenario(Item):
     """Backend and reason."""
     mortal: bool = False
     """Whether its nodes may exit without a fault."""
-    allows: tuple[Allowed, ...] = ()
+    allows: tuple[Suppression, ...] = ()
     clusters: tuple[str, ...] = ()
     """Keys of the file-level clusters that it uses, in order of first use."""
     mocks: tuple[str, ...] = ()
     own_clusters: tuple[Cluster, ...] = ()
-    abilities: tuple[str, ...] = ()
+    capabilities: tuple[str, ...] = ()
     """The capabilities that a backend must have, sorted."""
     body: tuple[Statement, ...]
 
@@ -83,7 +83,7 @@ class Plan(Part):
     about: str = ""
     seed: int | None = None
     simulator: int | None = None
-    allows: tuple[Allowed, ...] = ()
+    allows: tuple[Suppression, ...] = ()
     uses: tuple[str, ...] = ()
     """The sorted paths of all other files that the plan depends on."""
     declarations: tuple[AnyDeclaration, ...]

@@ -57,7 +57,7 @@ class RepeatEvery(Item):
     body: tuple[Statement, ...]
 
 
-class Weighted(Item):
+class WeightedChoice(Item):
     weight: Expression
     body: tuple[Statement, ...]
 
@@ -65,10 +65,10 @@ class Weighted(Item):
 class Pick(Item):
     kind: Literal["pick"] = "pick"
     count: Expression | None
-    choices: tuple[Weighted, ...]
+    choices: tuple[WeightedChoice, ...]
 
 
-class Generated(Item):
+class GeneratedValues(Item):
     """`200 values like SCHEMA`: the number of values and their relation to the schema."""
 
     kind: Literal["generated"] = "generated"
@@ -83,7 +83,7 @@ class For(Item):
     body: tuple[Statement, ...]
     largest: bool = False
     """Whether the loop searches for the largest value for which the body's expectations hold."""
-    generated: Generated | None = None
+    generated: GeneratedValues | None = None
     """Set if `values` is a schema or a Python reference from which values are generated."""
 
 
@@ -164,7 +164,7 @@ class Links(Item):
     b: Expression | None = None
 
 
-class Trouble(Item):
+class FaultInjection(Item):
     """The injection of a built-in fault. `name` is its key in `FAULTS`."""
 
     kind: Literal["trouble"] = "trouble"
@@ -175,7 +175,7 @@ class Trouble(Item):
     pattern: Expression | None = None
     duration: Expression | None = None
     every: Expression | None = None
-    ability: str | None = None
+    capability: str | None = None
 
 
 class FaultUse(Item):
@@ -294,7 +294,7 @@ Statement = (
     | Explore
     | Play
     | Heal
-    | Trouble
+    | FaultInjection
     | FaultUse
     | Expect
 )

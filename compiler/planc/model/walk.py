@@ -23,7 +23,7 @@ def walk(part: Any) -> Iterator[Part]:
             waiting.extend(reversed(current))
 
 
-def reached(plan: Plan, scenario: Scenario) -> Iterator[Part]:
+def walk_scenario(plan: Plan, scenario: Scenario) -> Iterator[Part]:
     """Yield every node of a scenario and of the declared faults that it invokes."""
     seen: set[str] = set()
     waiting: list[Part] = [scenario]

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from planc import model as m
+from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.preflight import check_plan
-from planc.analysis.problems import Problems
 from planc.cache import Inputs
 from planc.config import Config
 from planc.diagnostics import Diagnostic
@@ -35,9 +35,12 @@ def check_backends(
             continue
         for backend in (name for name in on if name in BACKENDS):
             selected = tuple(each for each in plan.scenarios if _runs_on(each, backend))
-            strict = Problems()
+            strict = DiagnosticSink()
             check_plan(
-                strict, plan.changed(scenarios=selected), build.analyzer.of.names.model, strict=True
+                strict,
+                plan.changed(scenarios=selected),
+                build.analyzer.resolver.names.model,
+                strict=True,
             )
             found += strict.all()
             prerequisites = Prerequisites(Path(root), config, plan, backend)

@@ -84,7 +84,7 @@ class Build:
         from planc.pipeline.scenario_index import index
 
         if not modules:
-            from planc.emit.names import name_all
+            from planc.emit.python_names import name_all
 
             return {"index": index(plan, name_all(plan)[1])}
         from planc.emit.module import emit

@@ -14,7 +14,7 @@ from dataclasses import replace
 from pathlib import PurePosixPath
 
 from planc import model as m
-from planc.analysis.scenarios import allowed
+from planc.analysis.scenarios import resolve_suppressions
 from planc.cache import Inputs
 from planc.config import CONFIG, FOLDERS, load_config
 from planc.config.catalogue import read_catalogue
@@ -101,9 +101,9 @@ def settings_of(root: str) -> Settings:
     return Settings(values, flat.lines, weaker, catalogue)
 
 
-def _removed(root: str) -> dict[str, m.Allowed]:
+def _removed(root: str) -> dict[str, m.Suppression]:
     return {
-        path: m.Allowed(span=Span(CONFIG, 0, 0, line, 1, line, 1), rule="weaker", reason=reason)
+        path: m.Suppression(span=Span(CONFIG, 0, 0, line, 1, line, 1), rule="weaker", reason=reason)
         for path, (line, reason) in load_config(root).removed.items()
     }
 
@@ -124,7 +124,7 @@ def _snapshot(inputs: Inputs, paths: Iterable[str], progress: Callable[[int], No
         for each in file.reach():
             allows = [node for node in each.tree.declarations if isinstance(node, n.Allow)]
             if each.path != path or model is None:
-                libraries[each.path] = allowed(build.analyzer.of, allows)
+                libraries[each.path] = resolve_suppressions(build.analyzer.resolver, allows)
         progress(done)
     return Snapshot(plans, _Sources(build), libraries, broken)
 

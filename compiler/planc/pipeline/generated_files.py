@@ -67,10 +67,12 @@ def _stem(name: str) -> str:
 def _stem_of_any_script(name: str) -> str:
     from unicodedata import normalize
 
-    from planc.emit.words import fits, mark_of
+    from planc.emit.unicode_identifiers import is_identifier_character, short_hash
 
-    letters = "".join(each if fits(each) else "_" for each in normalize("NFKC", name))
-    return letters if letters.strip("_") else f"plan_{mark_of(name)}"
+    letters = "".join(
+        each if is_identifier_character(each) else "_" for each in normalize("NFKC", name)
+    )
+    return letters if letters.strip("_") else f"plan_{short_hash(name)}"
 
 
 # --- what is there ------------------------------------------------------------------------------

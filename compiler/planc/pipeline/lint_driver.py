@@ -13,7 +13,7 @@ from pathlib import Path
 from planc.cache import Inputs, content_hash
 from planc.diagnostics import Diagnostic, Diagnostics, Edit, Severity
 from planc.lint import File, Selection, Subject, lint
-from planc.lint.fixes import apply, chosen
+from planc.lint.fixes import apply, select_edits
 from planc.pipeline.build import Build
 from planc.source import SourceFile
 
@@ -109,7 +109,7 @@ def _broken(linted: LintResult) -> set[tuple[str, str]]:
 
 def _round(linted: LintResult) -> tuple[dict[str, str], int]:
     """Return the texts after one round, and how many findings it mends."""
-    edits = chosen(linted.found)
+    edits = select_edits(linted.found)
     texts = dict(linted.texts)
     for path, each in edits.items():
         texts[path] = apply(linted.sources[path].text, each)

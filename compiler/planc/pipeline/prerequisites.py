@@ -13,14 +13,14 @@ from functools import cache
 from pathlib import Path
 
 from planc import model as m
-from planc.analysis.modules import pythonpath
+from planc.analysis.python_modules import pythonpath
 from planc.config import Config
 from planc.diagnostics import Diagnostic
 from planc.pipeline.project_diagnostics import code_of
 from planc.pipeline.python_references import PythonReferenceChecker
 from planc.source import Span
 from planc.vocabulary.backends.docker import NEED_INTERCEPTION
-from planc_vocabulary import installed
+from planc_vocabulary import program_lookup
 from planc_vocabulary.limits import LOCAL_NODES
 
 _VALUE = "\U000f0000"
@@ -118,9 +118,9 @@ class Prerequisites:
         services = [part for part in parts if isinstance(part, m.Service)]
         if services and all(map(self._has_image, services)):
             for part in parts:
-                if isinstance(part, m.Trouble) and part.ability in NEED_INTERCEPTION:
+                if isinstance(part, m.FaultInjection) and part.capability in NEED_INTERCEPTION:
                     message = (
-                        f"`docker` cannot inject `{part.ability}` into a service with an image"
+                        f"`docker` cannot inject `{part.capability}` into a service with an image"
                     )
                     yield part.span, message, "run the service without an image"
 
@@ -139,7 +139,7 @@ class Prerequisites:
         for need in lacking:
             message = f"the service `{service.name}` needs `{need.name}`, which is not here"
             yield need.span, message, " or ".join(map(_install_hint, need.sources))
-        if service.tls and installed.find_module("cryptography") is None:
+        if service.tls and program_lookup.find_module("cryptography") is None:
             message = "certificates need the Python package `cryptography`"
             yield service.span, message, "pip install 'planc[tls]'"
         environment = dict(service.env)
@@ -155,7 +155,7 @@ class Prerequisites:
 
     def _is_met(self, need: m.Need, folders: tuple[Path, Path]) -> bool:
         if need.form == "module":
-            return installed.find_module(need.name, (*folders, *self._project)) is not None
+            return program_lookup.find_module(need.name, (*folders, *self._project)) is not None
         return self.backend == "sim" or _locate(need, folders) is not None
 
     def _of_process(self, service: m.Service, folders: tuple[Path, Path]) -> Iterator[Problem]:
@@ -196,7 +196,7 @@ class Prerequisites:
             found = (_locate(need, (self.root / s.folder, self.root)) for need, s in needs)
             beside = [str(each.parent) for each in found if each is not None]
             path = os.pathsep.join([*beside, os.environ.get("PATH", os.defpath)])
-            if installed.on_path(name, path) is None:
+            if program_lookup.on_path(name, path) is None:
                 yield (
                     command.span,
                     f"the program `{name}` is not on the PATH",
@@ -208,7 +208,7 @@ class Prerequisites:
     def _of_python(self, parts: list[m.Part]) -> Iterator[Problem]:
         libraries = ((self.root / path).parent for path in self.plan.uses)
         for part in parts:
-            if _generates(part) and installed.find_module("hypothesis") is None:
+            if _generates(part) and program_lookup.find_module("hypothesis") is None:
                 assert isinstance(part, m.Item)
                 message = "generated values need the Python package `hypothesis`"
                 yield part.span, message, "pip install 'planc[inputs]'"
@@ -237,14 +237,16 @@ def _reference(part: m.Part) -> str | None:
             return model
         case m.Values(form="python", described=m.Constant(value=str() as reference)):
             return reference
-        case m.For(generated=m.Generated(form="python"), values=m.Constant(value=str() as text)):
+        case m.For(
+            generated=m.GeneratedValues(form="python"), values=m.Constant(value=str() as text)
+        ):
             return text
     return None
 
 
 def _generates(part: m.Part) -> bool:
     described = isinstance(part, m.Values) and part.described is not None
-    return described or isinstance(part, m.Generated)
+    return described or isinstance(part, m.GeneratedValues)
 
 
 def _written(text: m.Expression | None) -> str:
@@ -264,11 +266,13 @@ def _locate(need: m.Need, folders: tuple[Path, Path]) -> Path | None:
     sources = {source.form: source.name for source in need.sources}
     if need.form != "binary":
         return None
-    if "wheel" in sources and (carried := installed.in_wheel(need.name, sources["wheel"])):
+    if "wheel" in sources and (carried := program_lookup.in_wheel(need.name, sources["wheel"])):
         return carried[0]
-    if "path" in sources and (own := installed.in_project(need.name, sources["path"], folders)):
+    if "path" in sources and (
+        own := program_lookup.in_project(need.name, sources["path"], folders)
+    ):
         return own
-    return installed.on_path(need.name) if "package" in sources else None
+    return program_lookup.on_path(need.name) if "package" in sources else None
 
 
 def _install_hint(source: m.Source) -> str:

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from planc.diagnostics import did_you_mean
-from planc_vocabulary.installed import find_module
+from planc_vocabulary.program_lookup import find_module
 
 _DYNAMIC = ("import *", "__getattr__", "globals()", "sys.modules", "setattr(", "exec(")
 """A module with one of these may have names that its source does not show."""

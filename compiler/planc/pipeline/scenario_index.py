@@ -44,7 +44,7 @@ def _scenario(plan: m.Plan, scenario: m.Scenario, test: str) -> dict[str, Any]:
         + [cluster.name for cluster in scenario.own_clusters],
         "services": _services(plan, scenario),
         "mocks": [plan.declaration(key).name for key in scenario.mocks],
-        "abilities": list(scenario.abilities),
+        "abilities": list(scenario.capabilities),
         "needs": _needs(plan, scenario),
         "timeout": scenario.timeout,
         "seed": scenario.seed if scenario.seed is not None else plan.seed,
@@ -82,9 +82,9 @@ def _needs(plan: m.Plan, scenario: m.Scenario) -> list[list[Any]]:
     """
     found: dict[str, list[Any]] = {}
     for fault in builtin_faults(plan, scenario):
-        if fault.ability is not None:
+        if fault.capability is not None:
             form = FAULTS[fault.name].form
-            found.setdefault(fault.ability, [fault.ability, form, list(fault.span)])
+            found.setdefault(fault.capability, [fault.capability, form, list(fault.span)])
     for cluster in _clusters(plan, scenario):
         for capability, form, span in [*_network(cluster), *_addresses(plan, cluster)]:
             found.setdefault(capability, [capability, form, list(span)])
@@ -118,7 +118,7 @@ def _of_steps(plan: m.Plan, scenario: m.Scenario) -> Iterator[tuple[str, str, Sp
     """Yield what the steps of a scenario and of its clusters need, faults apart."""
     clusters = _clusters(plan, scenario)
     setup = [each.after_ready for cluster in clusters for each in _services_of(plan, cluster)]
-    for item in (*m.reached(plan, scenario), *m.walk((*clusters, *setup))):
+    for item in (*m.walk_scenario(plan, scenario), *m.walk((*clusters, *setup))):
         if isinstance(item, m.Member) and item.field == "ip6":
             yield "ipv6", "{node.ip6}", item.span
         elif isinstance(item, m.ClientCall | m.HttpCall) and item.origin is not None:
@@ -133,9 +133,9 @@ def _ipv6(part: m.Service) -> Iterator[tuple[str, str, Span]]:
                 yield "ipv6", "{node.ip6}", item.span
 
 
-def builtin_faults(plan: m.Plan, scenario: m.Scenario) -> list[m.Trouble]:
+def builtin_faults(plan: m.Plan, scenario: m.Scenario) -> list[m.FaultInjection]:
     """Return every fault of the list that a scenario uses, through declared ones too."""
-    return [part for part in m.reached(plan, scenario) if isinstance(part, m.Trouble)]
+    return [part for part in m.walk_scenario(plan, scenario) if isinstance(part, m.FaultInjection)]
 
 
 def _parameters(scenario: m.Scenario) -> list[str]:

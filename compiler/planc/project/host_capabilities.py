@@ -20,7 +20,7 @@ from typing import Any
 from planc.atomic_write import write_atomically
 from planc.errors import UsageError
 from planc.pipeline.project_diagnostics import HostCapabilities as Here
-from planc_vocabulary.platforms import WAY_OUT, lacking
+from planc_vocabulary.platform_support import REMEDY, unsupported_reason
 
 MODULE = "planc_runtime.doctor"
 CACHE_FILE = Path(".planc", "machine.json")
@@ -31,8 +31,8 @@ _WENT_WELL = (0, 1)
 
 def require_backend(backend: str) -> None:
     """Raise UsageError for a backend that this system cannot have."""
-    if lack := lacking(backend):
-        raise UsageError(lack, WAY_OUT)
+    if lack := unsupported_reason(backend):
+        raise UsageError(lack, REMEDY)
 
 
 class HostCapabilities:

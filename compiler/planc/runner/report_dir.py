@@ -16,24 +16,24 @@ from typing import IO
 
 from planc.errors import UsageError
 from planc.runner.session import RunRequest, RunResult
-from planc_vocabulary.places import Place, ended_aside
+from planc_vocabulary.report_dir import ReportDir, finished_private_dirs
 
 LOG = "pytest.log"
 _HELD = ".planc-scratch"
 
 
-def lock_or_side_dir(reports: Path) -> Place:
+def lock_or_side_dir(reports: Path) -> ReportDir:
     """Take the reports' folder, or one inside of it; raises UsageError."""
     try:
-        return Place.take(reports)
+        return ReportDir.take(reports)
     except OSError as error:
         raise _unwritable(error, reports) from error
 
 
-def lock_exclusively(reports: Path) -> Place:
+def lock_exclusively(reports: Path) -> ReportDir:
     """Take a folder that cannot be shared; raises UsageError where another run has it."""
     try:
-        place = Place.alone(reports)
+        place = ReportDir.alone(reports)
     except OSError as error:
         raise _unwritable(error, reports) from error
     if place is None:
@@ -61,13 +61,13 @@ def _unwritable(error: OSError, reports: Path) -> UsageError:
     )
 
 
-def settle(place: Place, settings: RunRequest, ended: RunResult) -> None:
+def settle(place: ReportDir, settings: RunRequest, ended: RunResult) -> None:
     """Bring the reports of runs at the same time together, once this one has ended."""
     folder = place.folder
     if not place.aside:
-        if any(ended_aside(folder)):
+        if any(finished_private_dirs(folder)):
             _report(folder, "--add-others")
-    elif place.move_in():
+    elif place.switch_to_shared():
         os.replace(folder / LOG, place.folder / LOG)
         _report(place.folder, "--replace-by", str(folder))
         settings.reports = place.folder

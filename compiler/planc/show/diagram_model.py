@@ -80,7 +80,7 @@ def build_diagrams(plan: m.Plan, words: SourceText) -> Diagrams:
         plan.path,
         tuple(_topology(plan, each, words) for each in [*shared, *own]),
         tuple(timeline(plan, each, words) for each in plan.scenarios),
-        tuple(_machine(each) for each in plan.declarations if isinstance(each, m.Machine)),
+        tuple(_machine(each) for each in plan.declarations if isinstance(each, m.StateMachine)),
     )
 
 
@@ -125,7 +125,7 @@ def _network(cluster: m.Cluster) -> str:
     return " ".join(parts)
 
 
-def _machine(machine: m.Machine) -> StateMachine:
+def _machine(machine: m.StateMachine) -> StateMachine:
     edges = [
         Edge(source, each.target, each.event)
         for each in machine.transitions

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from planc import model as m
 from planc.show.source_text import join_words
-from planc_vocabulary import VERBS, read_meaning
+from planc_vocabulary import VERBS, parse_meaning
 
 
 def explain_operations(plan: m.Plan) -> Iterator[str]:
@@ -20,7 +20,7 @@ def explain_operations(plan: m.Plan) -> Iterator[str]:
 
 
 def _operation(client: m.Client, operation: m.Operation) -> str:
-    meaning = read_meaning(operation.means)
+    meaning = parse_meaning(operation.means)
     verb = VERBS.get(meaning.verb)
     does = f"{meaning.verb}: {verb.meaning}" if verb else "nothing that the checkers know"
     pairs = zip(operation.parameters, meaning.roles, strict=True)

@@ -60,7 +60,7 @@ class _PlanDescriber(StatementDescriber):
         """Tell once what each declared fault is made of."""
         description = []
         for each in self.plan.declarations:
-            if isinstance(each, m.Fault):
+            if isinstance(each, m.FaultDeclaration):
                 name = each.name.replace("_", " ")
                 of = f" of {join_words(list(each.parameters))}" if each.parameters else ""
                 description.append(f"- *{name}*{of}: {self.block(each.body)}")

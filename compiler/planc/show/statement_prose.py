@@ -125,7 +125,7 @@ class StatementDescriber:
 
     # --- what is done ---------------------------------------------------------------------------
 
-    def fault_statement(self, part: m.Trouble) -> str:
+    def fault_statement(self, part: m.FaultInjection) -> str:
         return self.words.of(part.span, 120)
 
     def fault(self, part: m.FaultUse) -> str:
@@ -254,7 +254,7 @@ _DESCRIBERS: dict[type[m.Statement], Callable[[StatementDescriber, Any], str]] =
     m.Together: StatementDescriber.together,
     m.Wait: StatementDescriber.wait,
     m.WaitUntil: StatementDescriber.until,
-    m.Trouble: StatementDescriber.fault_statement,
+    m.FaultInjection: StatementDescriber.fault_statement,
     m.FaultUse: StatementDescriber.fault,
     m.Bind: StatementDescriber.bind,
     m.Invoke: StatementDescriber.invoke,

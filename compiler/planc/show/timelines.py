@@ -111,7 +111,7 @@ class _TimelineBuilder:
         match part:
             case m.Run() | m.Over():
                 return self.run(part, now)
-            case m.Trouble():
+            case m.FaultInjection():
                 return self.fault_statement(part, now, until)
             case m.FaultUse():
                 return self.fault(part, now, until)
@@ -189,7 +189,7 @@ class _TimelineBuilder:
 
     # --- faults ---------------------------------------------------------------------------------
 
-    def fault_statement(self, part: m.Trouble, now: float, until: float | None) -> float:
+    def fault_statement(self, part: m.FaultInjection, now: float, until: float | None) -> float:
         if part.name in _HEALING:
             return self.moment("step", part, now)
         length = self.number(part.duration)
@@ -204,7 +204,7 @@ class _TimelineBuilder:
     def fault(self, part: m.FaultUse, now: float, until: float | None) -> float:
         """Draw a declared fault: itself, and below it what it is made of."""
         declared = next((d for d in self.plan.declarations if d.key == part.key), None)
-        if not isinstance(declared, m.Fault):
+        if not isinstance(declared, m.FaultDeclaration):
             return self.add("fault", part, now, None)
         scratch = Timeline("", 0)
         inner = _TimelineBuilder(self.plan, self.words, scratch)

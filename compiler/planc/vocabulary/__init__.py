@@ -12,13 +12,11 @@ from planc.vocabulary.expectations import (
     MODELS,
     WINDOWS,
     HistoryProperty,
-    MeasureWord,
+    MeasureDefinition,
 )
-from planc.vocabulary.faults import FAULTS, FaultWord
-from planc.vocabulary.functions import FUNCTIONS, FunctionWord
-from planc.vocabulary.types import TypeName
-from planc.vocabulary.units import UNITS, Unit
-from planc.vocabulary.words import (
+from planc.vocabulary.faults import FAULTS, FaultDefinition
+from planc.vocabulary.functions import FUNCTIONS, FunctionDefinition
+from planc.vocabulary.keywords import (
     CLIENT_PROTOCOLS,
     DISTRIBUTIONS,
     HOOKS,
@@ -28,6 +26,8 @@ from planc.vocabulary.words import (
     SEVERITIES,
     SIGNALS,
 )
+from planc.vocabulary.types import TypeName
+from planc.vocabulary.units import UNITS, Unit
 
 __all__ = [
     "BACKENDS",
@@ -49,10 +49,10 @@ __all__ = [
     "UNITS",
     "WINDOWS",
     "Backend",
-    "FaultWord",
-    "FunctionWord",
+    "FaultDefinition",
+    "FunctionDefinition",
     "HistoryProperty",
-    "MeasureWord",
+    "MeasureDefinition",
     "TypeName",
     "Unit",
 ]

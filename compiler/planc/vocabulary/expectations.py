@@ -61,7 +61,7 @@ LATENCY_STATS = ("mean", "max")
 
 
 @dataclass(frozen=True, slots=True)
-class MeasureWord:
+class MeasureDefinition:
     name: str
     """The value of `Measure.name` in the syntax tree."""
     form: str
@@ -73,65 +73,65 @@ class MeasureWord:
     """Whether it is sampled from the nodes while the scenario runs."""
 
 
-MEASURES: dict[str, MeasureWord] = {
+MEASURES: dict[str, MeasureDefinition] = {
     word.name: word
     for word in (
-        MeasureWord(
+        MeasureDefinition(
             "latency", "pNN latency | mean latency | max latency", "duration",
             "the time from an operation's scheduled start until it was served",
         ),
-        MeasureWord(
+        MeasureDefinition(
             "staleness", "pNN staleness | mean staleness | max staleness", "duration",
             "the time since the value that a read returned was overwritten",
         ),
-        MeasureWord(
+        MeasureDefinition(
             "throughput", "throughput", "rate",
             "operations served per second, including those that were refused",
         ),
-        MeasureWord(
+        MeasureDefinition(
             "throughput in bytes", "throughput in bytes", "bandwidth",
             "bytes written and read per second, excluding keys and protocol overhead",
         ),
-        MeasureWord("goodput", "goodput", "rate", "successful operations per second"),
-        MeasureWord("error rate", "error rate", "percent", "the share of operations not served"),
-        MeasureWord("availability", "availability", "percent", "the share of operations served"),
-        MeasureWord(
+        MeasureDefinition("goodput", "goodput", "rate", "successful operations per second"),
+        MeasureDefinition("error rate", "error rate", "percent", "the share of operations not served"),
+        MeasureDefinition("availability", "availability", "percent", "the share of operations served"),
+        MeasureDefinition(
             "availability over time", "availability over time", "percent",
             "the share of time that is not downtime, regardless of the number of operations",
         ),
-        MeasureWord(
+        MeasureDefinition(
             "downtime", "downtime", "duration",
             "the total length of the outages longer than 0.5 s, for all operations or for one "
             "kind",
         ),
-        MeasureWord(
+        MeasureDefinition(
             "recovery", "recovery after each fault", "duration",
             "the time until every kind of operation is served again; the maximum over all faults",
         ),
-        MeasureWord(
+        MeasureDefinition(
             "send lag", "send lag", "duration",
             "the delay with which operations were sent, which shows whether the rate was "
             "sustained", False,
         ),
-        MeasureWord(
+        MeasureDefinition(
             "share", "share of requests per node", "percent",
             "the largest share of the requests that one node received", False,
         ),
-        MeasureWord(
+        MeasureDefinition(
             "memory growth", "memory growth of T", "size",
             "the largest growth of a node's memory, from a least-squares fit",
             False, True,
         ),
-        MeasureWord(
+        MeasureDefinition(
             "open files", "open files of T", "number",
             "the largest number of files that a node had open", False, True,
         ),
-        MeasureWord(
+        MeasureDefinition(
             "open files growth", "open files growth of T", "number",
             "the largest growth of a node's open files, from a least-squares fit",
             False, True,
         ),
-        MeasureWord(
+        MeasureDefinition(
             "metric", "increase | rate | max | min | mean of metric S of T", "any",
             "a statistic of a scraped Prometheus metric, checked for each node", False, True,
         ),

@@ -9,7 +9,7 @@ from planc.vocabulary.types import TypeName
 
 
 @dataclass(frozen=True, slots=True)
-class FunctionWord:
+class FunctionDefinition:
     name: str
     parameters: tuple[TypeName, ...]
     """`any` accepts every type."""
@@ -33,15 +33,15 @@ def _function(
     variadic: bool = False,
     needs: str = "",
     by: bool = False,
-) -> FunctionWord:
+) -> FunctionDefinition:
     words = cast(tuple[TypeName, ...], tuple(parameters.split()))
-    return FunctionWord(name, words, returns, variadic, needs, by)
+    return FunctionDefinition(name, words, returns, variadic, needs, by)
 
 
 SCHEMA_FILE = "schema_file"
 """The function that the compiler evaluates. The generated module contains its result."""
 
-FUNCTIONS: dict[str, FunctionWord] = {
+FUNCTIONS: dict[str, FunctionDefinition] = {
     function.name: function
     for function in (
         *(

@@ -53,7 +53,7 @@ UNITS: dict[str, Unit] = {
     ]
 }
 
-LIKELY_MEANT: dict[str, str] = {
+UNIT_MISSPELLINGS: dict[str, str] = {
     **dict.fromkeys(("sec", "secs", "second", "seconds", "S", "Sec"), "s"),
     **dict.fromkeys(("msec", "msecs", "millis", "milliseconds", "MS", "Ms", "mS"), "ms"),
     **dict.fromkeys(("usec", "micros", "µs", "μs", "US"), "us"),

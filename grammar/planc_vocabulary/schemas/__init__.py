@@ -5,8 +5,7 @@ type, or a record of required properties. The normal form is draft 2020-12 witho
 which every `$ref` points into the `$defs` at the top.
 """
 
-from planc_vocabulary.schemas.reader import Document, part_of, spelled_out
-from planc_vocabulary.schemas.shapes import (
+from planc_vocabulary.schemas.normal_form import (
     ANYTHING,
     DEFINED,
     DRAFT,
@@ -17,9 +16,10 @@ from planc_vocabulary.schemas.shapes import (
     TYPES,
     BadSchema,
     Shape,
+    as_type_list,
     is_number,
-    listed,
 )
+from planc_vocabulary.schemas.reader import Document, normalize_schema, part_of
 
 __all__ = [
     "ANYTHING",
@@ -33,8 +33,8 @@ __all__ = [
     "BadSchema",
     "Document",
     "Shape",
+    "as_type_list",
     "is_number",
-    "listed",
+    "normalize_schema",
     "part_of",
-    "spelled_out",
 ]

@@ -6,8 +6,7 @@ import math
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from planc_vocabulary.schemas.patterns import matcher
-from planc_vocabulary.schemas.shapes import (
+from planc_vocabulary.schemas.normal_form import (
     BY_NAME,
     FLOAT32,
     ONE,
@@ -17,10 +16,11 @@ from planc_vocabulary.schemas.shapes import (
     TYPES,
     BadSchema,
     Shape,
+    as_type_list,
     is_number,
-    listed,
     words,
 )
+from planc_vocabulary.schemas.patterns import matcher
 
 _RANGES = {
     **{f"int{bits}": (-(2 ** (bits - 1)), 2 ** (bits - 1) - 1) for bits in (8, 16, 32, 64)},
@@ -79,22 +79,22 @@ def is_record(schema: Shape) -> bool:
     return misused or names <= _USUAL_NAMES
 
 
-def modernized(said: dict[str, Any]) -> dict[str, Any]:
+def modernize(keywords: dict[str, Any]) -> dict[str, Any]:
     """Replace the keywords of earlier drafts with those of 2020-12."""
     for bound, word in (("minimum", "exclusiveMinimum"), ("maximum", "exclusiveMaximum")):
-        if isinstance(said.get(word), bool) and said.pop(word) and bound in said:
-            said[word] = said.pop(bound)
-    further = said.pop("additionalItems", None)
-    if isinstance(said.get("items"), list):
-        said["prefixItems"] = said.pop("items")
+        if isinstance(keywords.get(word), bool) and keywords.pop(word) and bound in keywords:
+            keywords[word] = keywords.pop(bound)
+    further = keywords.pop("additionalItems", None)
+    if isinstance(keywords.get("items"), list):
+        keywords["prefixItems"] = keywords.pop("items")
         if further is not None:
-            said["items"] = further
-    if said.get("type") == "file":  # Swagger 2.0
-        said["type"] = "string"
-    for name, needs in _items(said.pop("dependencies", None)):
+            keywords["items"] = further
+    if keywords.get("type") == "file":  # Swagger 2.0
+        keywords["type"] = "string"
+    for name, needs in _items(keywords.pop("dependencies", None)):
         word = "dependentRequired" if isinstance(needs, list) else "dependentSchemas"
-        said[word] = {**said.get(word, {}), name: needs}
-    return said
+        keywords[word] = {**keywords.get(word, {}), name: needs}
+    return keywords
 
 
 def settle_format(shape: dict[str, Any]) -> str | None:
@@ -114,7 +114,7 @@ def settle_format(shape: dict[str, Any]) -> str | None:
     return None
 
 
-def checked(word: str, value: Any) -> Any:
+def check_keyword(word: str, value: Any) -> Any:
     """Return the normalized value of a keyword. Raises BadSchema if the value is invalid."""
     fits, wanted = _takes(word)
     if not fits(value):
@@ -147,7 +147,7 @@ def _are_names(value: Any) -> bool:
 
 _TAKES: dict[str, tuple[Callable[[Any], bool], str]] = {
     "type": (
-        lambda value: all(each in TYPES for each in listed(value)),
+        lambda value: all(each in TYPES for each in as_type_list(value)),
         f"one of {', '.join(TYPES)}",
     ),
     "required": (_are_names, "a list of names"),

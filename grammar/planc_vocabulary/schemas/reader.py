@@ -12,12 +12,12 @@ from planc_vocabulary.schemas.keywords import (
     ANNOTATIONS,
     KEYWORDS,
     REFERENCES,
-    checked,
+    check_keyword,
     is_record,
-    modernized,
+    modernize,
     settle_format,
 )
-from planc_vocabulary.schemas.shapes import (
+from planc_vocabulary.schemas.normal_form import (
     ANYTHING,
     DEFINED,
     DRAFT,
@@ -26,8 +26,8 @@ from planc_vocabulary.schemas.shapes import (
     ONLY_IN,
     BadSchema,
     Shape,
-    listed,
-    mapped,
+    as_type_list,
+    map_subschemas,
 )
 
 if TYPE_CHECKING:
@@ -37,7 +37,7 @@ _DRAFT_4 = "http://json-schema.org/draft-04/schema#"
 """The draft on which Swagger 2.0 and OpenAPI 3.0 are based."""
 
 
-def spelled_out(schema: Any) -> Shape:
+def normalize_schema(schema: Any) -> Shape:
     """Return the normal form of a schema that is written in a plan. Raises BadSchema.
 
     A schema with `$schema` is a separate document, even if it is nested, and has no short forms.
@@ -138,17 +138,17 @@ class _Bundle:
             dialect = dialect.of(schema)
         if dialect.ignores_siblings and "$ref" in schema:
             schema = {"$ref": schema["$ref"]}
-        said = self._keywords(schema, dialect)
-        nullable = said.pop("nullable", False)
-        found = mapped(
-            {word: checked(word, value) for word, value in modernized(said).items()},
+        keywords = self._keywords(schema, dialect)
+        nullable = keywords.pop("nullable", False)
+        found = map_subschemas(
+            {word: check_keyword(word, value) for word, value in modernize(keywords).items()},
             lambda _, each: self._read(target.entered(each, dialect.draft), dialect),
         )
         self._resolve(found, target, dialect)
         if unknown := settle_format(found):
             self.ignored[f"the format `{unknown}`"] = None
         if nullable is True and "type" in found:
-            return {**found, "type": list(dict.fromkeys([*listed(found["type"]), "null"]))}
+            return {**found, "type": list(dict.fromkeys([*as_type_list(found["type"]), "null"]))}
         if nullable is True and found:
             direction = {ONLY_IN: found.pop(ONLY_IN)} if ONLY_IN in found else {}
             return {"anyOf": [found, {"type": "null"}], **direction}
@@ -165,14 +165,16 @@ class _Bundle:
                 "prefix a keyword with `x-` if it does not constrain values",
             )
         self.ignored.update({f"the keyword `{word}`": None for word in unknown if word != "id"})
-        said = {w: value for w, value in schema.items() if w in KEYWORDS and w not in ANNOTATIONS}
+        keywords = {
+            w: value for w, value in schema.items() if w in KEYWORDS and w not in ANNOTATIONS
+        }
         if dialect.openapi:
             for word, direction in (("readOnly", "response"), ("writeOnly", "request")):
                 if schema.get(word) is True:
-                    said[ONLY_IN] = direction
+                    keywords[ONLY_IN] = direction
             if schema.get("x-nullable") is True:
-                said["nullable"] = True
-        return said
+                keywords["nullable"] = True
+        return keywords
 
     def _resolve(self, shape: dict[str, Any], target: Target, dialect: _Dialect) -> None:
         """Replace each kind of reference with a `$ref` to a definition."""
@@ -200,14 +202,15 @@ class _Bundle:
             self.defined[name] = self._read(target, dialect)
         return self.names[key]
 
-    def _refuse_cycle(self, shape: Shape, way: tuple[str, ...], finite: set[str]) -> Shape:
+    def _refuse_cycle(self, shape: Shape, ancestors: tuple[str, ...], finite: set[str]) -> Shape:
         """Raise BadSchema if validating a value would recurse forever."""
         name = shape.get("$ref", "").removeprefix(DEFINED)
-        if name in way:
+        if name in ancestors:
             raise BadSchema(f"the schema {name} is defined in terms of itself")
         if name and name not in finite:
-            self._refuse_cycle(self.defined[name], (*way, name), finite)
+            self._refuse_cycle(self.defined[name], (*ancestors, name), finite)
             finite.add(name)
-        return mapped(
-            shape, lambda word, it: self._refuse_cycle(it, way, finite) if word in IN_PLACE else it
+        return map_subschemas(
+            shape,
+            lambda word, it: self._refuse_cycle(it, ancestors, finite) if word in IN_PLACE else it,
         )

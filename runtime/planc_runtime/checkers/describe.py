@@ -8,7 +8,7 @@ from typing import Any
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.interfaces.text_conversion import printable
-from planc_vocabulary import verb_called
+from planc_vocabulary import canonical_verb
 
 _LONGEST_VALUE = 60
 _LONGEST_LIST = 4
@@ -77,7 +77,7 @@ def action(operation: Operation) -> str:
     meant = normalize_operation(own)
     if meant.f == "txn" and (steps := _steps(meant)):
         return "; ".join(steps)
-    named = verb_called(own.f) == meant.f
+    named = canonical_verb(own.f) == meant.f
     args = [value_text(argument) for argument in (meant if named else own).args]
     answer = value_text(operation.value)
     match own.f if named or own.f == "final_read" else None, args:

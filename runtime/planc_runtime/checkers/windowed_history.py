@@ -18,7 +18,7 @@ from planc_runtime.history import History, Operation, Outcome
 from planc_runtime.history.normalize import normalize_history, normalize_operation
 from planc_runtime.history.operation import READS
 from planc_runtime.history.windows import Timeline, Window
-from planc_vocabulary.windows import OF_SESSIONS
+from planc_vocabulary.windowed_properties import SESSION_PROPERTIES
 
 OUTSIDE = "outside the window"
 _READ_VERBS = READS | {"contains", "read_all"}
@@ -55,7 +55,7 @@ def windowed(
         if not own_model and (version := _version(change)):
             # The expected value of a cas is an observation too.
             change.f, change.args = "write", (change.key, change.args[-1])
-            if prop in OF_SESSIONS:
+            if prop in SESSION_PROPERTIES:
                 continue  # In a session of its own, the write constrains no read.
             if version in seen:
                 # The write took effect before the window began, so it cannot follow writes inside

@@ -41,7 +41,7 @@ from planc_runtime.clients.urls import is_url, located
 from planc_runtime.history.http_not_found import NOT_FOUND, READING_VERBS, can_be_absent
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_vocabulary.operations import VERBS
+from planc_vocabulary.operation_verbs import VERBS
 
 CONNECT_SHARE = 0.5
 """Share of an operation's timeout that one connect may use. The rest is left for other nodes."""

@@ -14,7 +14,7 @@ from planc_runtime.clients.spec import ClientSpec, OperationSpec, Scope
 from planc_runtime.history.http_not_found import READING_VERBS
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_vocabulary.operations import VERBS
+from planc_vocabulary.operation_verbs import VERBS
 
 CALLED_UNKNOWN, CALLED_FAILED = "the plan calls it unknown", "the plan calls it failed"
 PLANS_WORDS = frozenset({CALLED_UNKNOWN, CALLED_FAILED})

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.clients.tls.terms import Terms
-from planc_vocabulary import Meaning, verb_called
+from planc_vocabulary import Meaning, canonical_verb
 
 Scope = Mapping[str, Any]
 """The names that an operation's expressions can use: its parameters and the response fields."""
@@ -142,7 +142,7 @@ class OperationSpec:
     @property
     def verb(self) -> str:
         """The checkers' name for the operation, or its own name if they do not know it."""
-        return verb_called(self.name) if self.means is None else self.means.verb
+        return canonical_verb(self.name) if self.means is None else self.means.verb
 
 
 @dataclass(frozen=True, slots=True)

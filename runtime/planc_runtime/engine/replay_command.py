@@ -7,7 +7,7 @@ import shlex
 from planc_runtime.engine.options import Options
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.results.summary import ScenarioSummary
-from planc_vocabulary.simulator import version_for
+from planc_vocabulary.simulator_versions import version_for
 
 
 def simulator_version(declaration: ScenarioDeclaration, options: Options) -> int | None:

@@ -42,7 +42,7 @@ from planc_runtime.interfaces.backend import (
 )
 from planc_runtime.plan.scenario import ScenarioDeclaration, bound
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
-from planc_vocabulary.simulator import CURRENT
+from planc_vocabulary.simulator_versions import CURRENT
 
 TIMEOUT = 600.0
 """The default timeout of a scenario, in seconds on the controller's clock."""

@@ -64,8 +64,8 @@ async def _misbehave(
     kind = fault.kind
     if all(kind in patient.hooks for patient in victims.all):
         return [await _hooked(patient, kind) for patient in victims.all]
-    ability = ON_LINKS_WITHOUT_HOOK.get(kind)
-    if ability is None or ability not in site.world.capabilities:
+    capability = ON_LINKS_WITHOUT_HOOK.get(kind)
+    if capability is None or capability not in site.world.capabilities:
         lacking = next(p for p in victims.all if kind not in p.hooks)
         raise NotSupported(
             site.world.name,

@@ -10,21 +10,21 @@ from planc_runtime.interfaces.backend import ReportsMissing, World
 from planc_runtime.plan.scenario_requirements import requirements_of
 from planc_vocabulary.faults import FAULTS, HOOKS
 
-CAPABILITIES = {kind: word.ability for kind, word in FAULTS.items() if word.ability != HOOKS}
+CAPABILITIES = {kind: word.capability for kind, word in FAULTS.items() if word.capability != HOOKS}
 """Byzantine faults, such as `lie`, are missing here because they use hooks of the service."""
 
 
 def require(kind: str, world: World) -> None:
     """Raise NotSupported unless a world can inject this kind of fault, with the reason if known."""
-    ability = CAPABILITIES.get(kind)
-    if ability is None or ability in world.capabilities:
+    capability = CAPABILITIES.get(kind)
+    if capability is None or capability in world.capabilities:
         return
     words = kind.replace("_", " ")
-    reason = world.missing.get(ability) if isinstance(world, ReportsMissing) else None
+    reason = world.missing.get(capability) if isinstance(world, ReportsMissing) else None
     raise NotSupported(
         world.name,
         f"{words} here: {reason}" if reason else words,
-        help=f"`{words}` needs a backend with the capability {ability!r}",
+        help=f"`{words}` needs a backend with the capability {capability!r}",
     )
 
 

@@ -14,8 +14,8 @@ from bisect import bisect_right
 from dataclasses import replace
 
 from planc_runtime.history.operation import READS, Operation, Outcome
-from planc_vocabulary import verb_called
-from planc_vocabulary.operations import VERBS
+from planc_vocabulary import canonical_verb
+from planc_vocabulary.operation_verbs import VERBS
 
 NOT_FOUND = frozenset({"404", "410"})
 CREATING_VERBS = frozenset(
@@ -82,7 +82,7 @@ def _is_not_found(operation: Operation) -> bool:
 
 def _kind(operation: Operation) -> str:
     means = operation.means
-    verb = verb_called(operation.f) if means is None else means.verb
+    verb = canonical_verb(operation.f) if means is None else means.verb
     return "read" if verb in READS else verb
 
 

@@ -18,8 +18,8 @@ from planc_runtime.history.history import History
 from planc_runtime.history.importers import Import, events_in, history_of, is_importable
 from planc_runtime.history.jsonl import of_row
 from planc_runtime.history.operation import Operation, Outcome
-from planc_vocabulary import read_meaning
-from planc_vocabulary.formats import HISTORY, PADDED, require_known
+from planc_vocabulary import parse_meaning
+from planc_vocabulary.format_versions import HISTORY, PADDED, require_known
 
 _FIELDS = ("index", "process", "f", "args", "intended", "invoked", "completed", "outcome", "value",
            "error", "workload", "node")  # fmt: skip
@@ -151,7 +151,7 @@ def _meaning_error(row: Mapping[str, Any]) -> str:
     if not isinstance(row["means"], str):
         return "its `means` is not a string"
     try:
-        meant = read_meaning(row["means"])
+        meant = parse_meaning(row["means"])
     except ValueError as error:
         return f"its `means` is invalid: {error}"
     if len(meant.roles) != len(row["args"]):

@@ -11,7 +11,7 @@ from planc_runtime.history.collection_reads import ADDS, normalize_collections
 from planc_runtime.history.history import History
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.operation import Operation
-from planc_vocabulary import verb_called
+from planc_vocabulary import canonical_verb
 
 
 def normalize_history(history: History) -> History:
@@ -20,7 +20,7 @@ def normalize_history(history: History) -> History:
     # Two comprehensions are much faster than a function call per operation.
     names = {operation.f for operation in operations}
     declared = [operation for operation in operations if operation.means is not None]
-    if declared or any(verb_called(name) != name for name in names):
+    if declared or any(canonical_verb(name) != name for name in names):
         operations = [normalize_operation(operation) for operation in operations]
         names = {operation.f for operation in operations}
     if not names.isdisjoint(ADDS):
@@ -32,7 +32,7 @@ def normalize_operation(operation: Operation) -> Operation:
     """Return an operation in normalized form."""
     means = operation.means
     if means is None:
-        verb = verb_called(operation.f)
+        verb = canonical_verb(operation.f)
         return operation if verb == operation.f else _with_verb(operation, verb, operation.args)
     args = tuple(operation.args[place] for place in means.order)
     return _with_verb(operation, means.verb, args)

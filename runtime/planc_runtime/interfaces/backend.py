@@ -20,7 +20,7 @@ from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, LinkRule, Pairs, ResourceRule
 from planc_runtime.interfaces.node import Launch, Node
-from planc_vocabulary.simulator import CURRENT
+from planc_vocabulary.simulator_versions import CURRENT
 
 T = TypeVar("T")
 

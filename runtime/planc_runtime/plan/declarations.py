@@ -41,8 +41,8 @@ from planc_runtime.plan.entities import (
 from planc_runtime.plan.expr import Expr, Var
 from planc_runtime.plan.location import caller_location
 from planc_runtime.plan.requests import Request
-from planc_vocabulary import read_meaning
-from planc_vocabulary.formats import MODULE, require_known
+from planc_vocabulary import parse_meaning
+from planc_vocabulary.format_versions import MODULE, require_known
 
 
 def plan(
@@ -214,7 +214,7 @@ def operation(
     `means` gives the semantics where the names do not imply them, such as "write(key, value)" for
     `book(seat, guest)`.
     """
-    meant = None if means is None else read_meaning(means)
+    meant = None if means is None else parse_meaning(means)
     return Operation(name, tuple(parameters), action, returns, fails_when, unknown_when, meant)
 
 

@@ -11,7 +11,7 @@ from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.requests import Request
 from planc_runtime.plan.scope import Scope
-from planc_vocabulary import Meaning, by_names
+from planc_vocabulary import Meaning, infer_from_names
 
 
 @dataclass(frozen=True, slots=True)
@@ -173,7 +173,7 @@ class Operation:
 
     @property
     def meaning(self) -> Meaning:
-        return self.means or by_names(self.name, self.parameters)
+        return self.means or infer_from_names(self.name, self.parameters)
 
 
 @dataclass(frozen=True, eq=False, slots=True)

@@ -10,8 +10,8 @@ from fractions import Fraction
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.errors import CannotRun
-from planc_vocabulary.schemas import DEFINED, BadSchema, Shape, spelled_out
-from planc_vocabulary.schemas.directions import Direction, directed
+from planc_vocabulary.schemas import DEFINED, BadSchema, Shape, normalize_schema
+from planc_vocabulary.schemas.openapi_directions import Direction, for_direction
 from planc_vocabulary.schemas.patterns import matcher
 
 if TYPE_CHECKING:
@@ -42,10 +42,10 @@ class Schema:
         self, schema: Any, direction: Direction | None = None, *, lenient: bool = False
     ) -> None:
         try:
-            top = spelled_out(schema)
+            top = normalize_schema(schema)
         except BadSchema as bad:
             raise CannotRun(str(bad), help=bad.help) from None
-        self.top = directed(top, direction) if direction else top
+        self.top = for_direction(top, direction) if direction else top
         self._lenient = lenient
         self._validators: dict[str, Validator] = {}
 

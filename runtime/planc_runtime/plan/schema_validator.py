@@ -12,8 +12,8 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.plan.schema import divides, json_value
 from planc_runtime.plan.string_formats import NOT_STANDARD, has_format
 from planc_vocabulary.schemas import FLOAT32, NOTHING, TEXT_FORMATS, Shape, is_number
+from planc_vocabulary.schemas.normal_form import map_subschemas
 from planc_vocabulary.schemas.patterns import matcher
-from planc_vocabulary.schemas.shapes import mapped
 
 LARGEST_FLOAT32 = 3.4028234663852886e38
 _PATTERN = "x-planc-pattern"
@@ -60,7 +60,7 @@ class Validator:
 def _for_library(shape: Shape) -> Any:
     if shape == NOTHING:
         return False
-    found = mapped(shape, lambda _, each: _for_library(each))
+    found = map_subschemas(shape, lambda _, each: _for_library(each))
     if "pattern" in found:
         found[_PATTERN] = found.pop("pattern")
     for word, same in (("anyOf", False), ("oneOf", False), ("allOf", True), ("prefixItems", True)):

@@ -29,8 +29,8 @@ from planc_runtime.pytest_plugin.execution import (
 )
 from planc_runtime.pytest_plugin.session import SESSION, Session
 from planc_vocabulary.limits import RUNS, STRETCH, Limit
-from planc_vocabulary.plants import AddPlant
-from planc_vocabulary.simulator import VERSIONS
+from planc_vocabulary.plant_option import AddPlant
+from planc_vocabulary.simulator_versions import VERSIONS
 
 
 def _within(limit: Limit, kind: Callable[[str], float]) -> Callable[[str], float]:

@@ -13,7 +13,7 @@ from typing import IO, TYPE_CHECKING, Any
 import pytest
 
 from planc_runtime.pytest_plugin.scenario_items import declaration_of, strip_repetition, title_of
-from planc_vocabulary.places import Place
+from planc_vocabulary.report_dir import ReportDir
 
 if TYPE_CHECKING:
     from planc_runtime.plan.scenario import ScenarioDeclaration
@@ -36,7 +36,7 @@ class Session:
         self._file: IO[str] | None = None
         self._scenarios: dict[str, ScenarioDeclaration] = {}
         self._begun = False
-        self._place: Place | None = None
+        self._place: ReportDir | None = None
         """What is taken of the reports' folder; `planc run` has taken it for us."""
         self._index: Path | None = None
         self._known: dict[str, dict[str, str]] = {}
@@ -142,7 +142,7 @@ class Session:
         has_workers = self._config.getoption("dist", "no") != "no"
         # What cannot be written is told by whoever writes there next.
         with suppress(OSError):
-            self._place = Place.alone(reports) if has_workers else Place.take(reports)
+            self._place = ReportDir.alone(reports) if has_workers else ReportDir.take(reports)
             if self._place is None:
                 pytest.exit(
                     f"another run is writing to {reports}\n"

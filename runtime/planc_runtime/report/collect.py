@@ -11,7 +11,7 @@ from pathlib import Path
 from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
 from planc_runtime.results import manifest
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
-from planc_vocabulary.formats import TooNew
+from planc_vocabulary.format_versions import UnsupportedVersion
 
 SCENARIOS = "scenarios"
 _OF_A_RUN = frozenset({manifest.FILE_NAME, "summary.md", "pytest.log"})
@@ -60,7 +60,7 @@ def read_scenario(key: str, folder: Path) -> ScenarioSummary:
         summary = ScenarioSummary.read(folder)
     except (OSError, ValueError) as error:
         summary = ScenarioSummary(plan=key, source=key, title=folder.name, test=folder.name)
-        summary.because = str(error) if isinstance(error, TooNew) else ""
+        summary.because = str(error) if isinstance(error, UnsupportedVersion) else ""
     if summary.verdict is ScenarioVerdict.INTERRUPTED and not summary.because:
         summary.because = f"the run ended before the scenario did{_last_sign(folder)}"
     return summary

@@ -13,7 +13,7 @@ from coverage.exceptions import CoverageException, CoverageWarning
 
 from planc_runtime.report.join_jsonl import remove_tree
 from planc_runtime.report.model import PlanReport
-from planc_vocabulary.blobs import blob_of
+from planc_vocabulary.git_blobs import file_blob_hash
 
 SOURCES = "sources.json"
 """Which version of each file was measured, by the name that git gives its content."""
@@ -75,7 +75,9 @@ def _write(plan: PlanReport, folder: Path, scratch: Path, combined: CoverageData
             )
     except CoverageException:
         return None
-    blobs = {name: blob for name in sorted(combined.measured_files()) if (blob := blob_of(name))}
+    blobs = {
+        name: blob for name in sorted(combined.measured_files()) if (blob := file_blob_hash(name))
+    }
     (scratch / "html" / SOURCES).write_text(json.dumps(blobs, indent=2), encoding="utf-8")
     (scratch / "coverage.xml").replace(plan.folder / "coverage.xml")
     remove_tree(folder)

@@ -19,7 +19,7 @@ from planc_runtime.report.plain_text import describe, in_short, seconds, totals
 from planc_runtime.report.severities import USUAL, by_severity
 from planc_runtime.results.manifest import DID_NOT_RUN
 from planc_runtime.results.summary import ScenarioVerdict
-from planc_vocabulary.quoting import quoted
+from planc_vocabulary.text_sanitizer import sanitize
 
 LONGEST = 56_000
 """The maximum number of characters, which leaves room for the gates above."""
@@ -190,7 +190,7 @@ def escape(text: str) -> str:
 
 
 def _on_one_line(text: str) -> str:
-    return MENTION.sub(rf"\1{JOINER}", " ".join(quoted(text).split()))
+    return MENTION.sub(rf"\1{JOINER}", " ".join(sanitize(text).split()))
 
 
 def code(text: str) -> str:

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from planc_runtime.history.log_timestamps import LogSizes, read_arrivals
 from planc_runtime.results.summary import NodeSummary
-from planc_vocabulary.quoting import without_orders
+from planc_vocabulary.text_sanitizer import strip_escapes
 
 HEAD = 64 * 1024
 TAIL = 192 * 1024
@@ -70,6 +70,6 @@ def _read(node: str, path: Path, noted: LogSizes, share: float) -> Log:
 def _add(log: Log, data: bytes, offset: int, noted: LogSizes) -> None:
     for line in data.splitlines(keepends=True):
         offset += len(line)
-        text = without_orders(line.decode("utf-8", "replace").rstrip("\r\n"))
+        text = strip_escapes(line.decode("utf-8", "replace").rstrip("\r\n"))
         log.lines.append(text if len(text) <= WIDEST else text[:WIDEST] + "…")
         log.times.append(noted.when(offset))

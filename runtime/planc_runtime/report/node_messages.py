@@ -13,7 +13,7 @@ from typing import Any
 
 from planc_runtime.report.jsonl_reader import read_records
 from planc_runtime.report.operation_columns import StringTable
-from planc_vocabulary.quoting import without_orders
+from planc_vocabulary.text_sanitizer import strip_escapes
 
 LIMIT = 4_000
 """The maximum number of messages on a page."""
@@ -60,7 +60,7 @@ def _took(row: dict[str, Any]) -> int:
 
 
 def _text(row: dict[str, Any]) -> str:
-    return without_orders(row.get("text") or f"{row.get('size', 0)} bytes")
+    return strip_escapes(row.get("text") or f"{row.get('size', 0)} bytes")
 
 
 def _distance(time: float, moments: list[float]) -> float:

@@ -11,7 +11,7 @@ from planc_runtime.interfaces.text_conversion import head_lines
 from planc_runtime.report.model import WORST_FIRST, RunReport
 from planc_runtime.results.manifest import DID_NOT_RUN
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
-from planc_vocabulary.quoting import quoted
+from planc_vocabulary.text_sanitizer import sanitize
 
 SENTENCE = 300
 """The maximum length of a one-sentence reason."""
@@ -35,7 +35,7 @@ def describe(summary: ScenarioSummary) -> str:
     lines += summary.remarks
     if summary.replay:
         lines += ["", f"replay: {summary.replay}"]
-    return quoted("\n".join(lines))
+    return sanitize("\n".join(lines))
 
 
 def in_short(summary: ScenarioSummary) -> str:
@@ -52,7 +52,7 @@ def more_details(summary: ScenarioSummary) -> str:
 
 def _parted(summary: ScenarioSummary) -> tuple[str, str]:
     """Return the first sentence of a reason, and the rest."""
-    line, _, more = quoted(summary.because.strip()).partition("\n")
+    line, _, more = sanitize(summary.because.strip()).partition("\n")
     first, *others = _NEXT_SENTENCE.split(" ".join(line.split()), maxsplit=1)
     return first.removesuffix(":"), "\n".join(part for part in (*others, more) if part)
 

@@ -11,7 +11,7 @@ from planc_runtime.report.model import PlanReport, RunReport
 from planc_runtime.report.regressions import Course
 from planc_runtime.results.manifest import DID_NOT_RUN, OmittedScenario, PhaseSummary
 from planc_runtime.results.summary import Record, ScenarioSummary, ScenarioVerdict
-from planc_vocabulary.formats import RUN
+from planc_vocabulary.format_versions import RUN
 
 
 class PlanSummary(Record):

@@ -28,7 +28,7 @@ from planc_runtime.report.run_measurements import (
     name_of,
 )
 from planc_runtime.results.summary import FILE_NAME
-from planc_vocabulary.formats import TRENDS, TooNew
+from planc_vocabulary.format_versions import TRENDS, UnsupportedVersion
 
 FILE = "trends.sqlite"
 SHOWN = 40
@@ -134,7 +134,7 @@ def store_error(trends: Mapping[str, Trend]) -> str:
 
 
 def _error_message(error: Exception) -> str:
-    if isinstance(error, TooNew):
+    if isinstance(error, UnsupportedVersion):
         return str(error)
     name = getattr(error, "sqlite_errorname", "")
     remedy = next((words for start, words in _REMEDIES.items() if name.startswith(start)), _DAMAGED)
@@ -143,7 +143,7 @@ def _error_message(error: Exception) -> str:
 
 def _add(db: sqlite3.Connection, plans: Sequence[PlanReport], anew: bool) -> None:
     if (version := db.execute("PRAGMA user_version").fetchone()[0]) > TRENDS:
-        raise TooNew(FILE, version, TRENDS)
+        raise UnsupportedVersion(FILE, version, TRENDS)
     db.executescript(SCHEMA)
     if version < TRENDS:
         db.execute(f"PRAGMA user_version = {TRENDS}")

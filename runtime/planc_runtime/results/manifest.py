@@ -12,7 +12,7 @@ from pydantic import Field, ValidationError
 
 from planc_runtime.files import write_whole
 from planc_runtime.results.summary import Record
-from planc_vocabulary.formats import RUN
+from planc_vocabulary.format_versions import RUN
 
 FILE_NAME = "run.json"
 DID_NOT_RUN = "did not run"

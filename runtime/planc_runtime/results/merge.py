@@ -12,13 +12,13 @@ from planc_runtime.files import write_whole
 from planc_runtime.report.assemble import OF_A_PLAN, Assembled, assemble, begin_run, clear
 from planc_runtime.results import manifest
 from planc_runtime.results.write_errors import explain_write_errors
-from planc_vocabulary.places import Place, ended_aside
+from planc_vocabulary.report_dir import ReportDir, finished_private_dirs
 
 _TELLING = ("summary.json", "events.jsonl")
 """Files of a scenario that name its others by their paths."""
 
 
-def settle(place: Place) -> Assembled | None:
+def settle(place: ReportDir) -> Assembled | None:
     """Bring reports together at the end of a run; returns what was assembled anew, if anything.
 
     Those of a run that was aside stay there as long as the other one goes on.
@@ -26,7 +26,7 @@ def settle(place: Place) -> Assembled | None:
     if not place.aside:
         return add_others(place.reports)
     folder = place.folder
-    return replace(place.reports, folder) if place.move_in() else None
+    return replace(place.reports, folder) if place.switch_to_shared() else None
 
 
 def replace(reports: Path, folder: Path, *more: Path) -> Assembled:
@@ -62,7 +62,7 @@ def add_others(reports: Path) -> Assembled | None:
     known = set(last.plans if last else ())
     added = False
     with explain_write_errors(reports):
-        for folder in ended_aside(reports):
+        for folder in finished_private_dirs(reports):
             told = manifest.read_manifest(folder)
             for plan in sorted(set(told.plans if told else ()) - known):
                 clear(reports, plan)

@@ -18,7 +18,7 @@ from planc_runtime.files import write_whole
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.text_conversion import printable
-from planc_vocabulary.formats import SUMMARY, require_known
+from planc_vocabulary.format_versions import SUMMARY, require_known
 
 FILE_NAME = "summary.json"
 

@@ -23,8 +23,8 @@ from planc_runtime.workloads.kinds import Drawn, Kind, Rule, with_key
 from planc_runtime.workloads.reserved import ReservedElements, ReservedKeys
 from planc_runtime.workloads.spec import KeySpace, LoadSpec, OperationShape, ValueShape
 from planc_runtime.workloads.tokens import Tokens
-from planc_vocabulary import STEPS, Meaning, verb_called
-from planc_vocabulary.meanings import GENERATED_ROLES
+from planc_vocabulary import STEPS, Meaning, canonical_verb
+from planc_vocabulary.operation_semantics import GENERATED_ROLES
 
 _NAMES = 1 << 16
 """Maximum number of precomputed key names."""
@@ -196,7 +196,7 @@ def _chooser(
 
 
 def told(name: str, meaning: Meaning) -> Meaning | None:
-    plain = meaning.in_order and verb_called(name) == meaning.verb
+    plain = meaning.in_order and canonical_verb(name) == meaning.verb
     return None if plain else meaning
 
 

@@ -8,7 +8,7 @@ from collections.abc import Hashable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from planc_vocabulary import Meaning, by_names
+from planc_vocabulary import Meaning, infer_from_names
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,7 +87,7 @@ class OperationShape:
 
     @property
     def meaning(self) -> Meaning:
-        return self.means or by_names(self.name, self.parameters)
+        return self.means or infer_from_names(self.name, self.parameters)
 
 
 @dataclass(frozen=True, slots=True)

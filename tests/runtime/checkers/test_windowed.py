@@ -11,7 +11,7 @@ from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.windowed_history import windowed
 from planc_runtime.history import History, Operation, Outcome, Result
 from planc_runtime.history.windows import Timeline, Window, WindowKind
-from planc_vocabulary.windows import IN_A_WINDOW, OF_SESSIONS
+from planc_vocabulary.windowed_properties import SESSION_PROPERTIES, WINDOWED_PROPERTIES
 
 Step = tuple[str, tuple[Any, ...], Any]
 
@@ -43,10 +43,10 @@ def serial(rng: Random, kind: str) -> list[Step]:
     return steps
 
 
-@pytest.mark.parametrize("prop", sorted(IN_A_WINDOW - {"unique-ids"}))
+@pytest.mark.parametrize("prop", sorted(WINDOWED_PROPERTIES - {"unique-ids"}))
 def test_what_holds_of_a_run_holds_of_its_windows(prop: str) -> None:
     rng = Random(prop)
-    kind = "register" if prop in {"linearizable", "sequential", *OF_SESSIONS} else "lists"
+    kind = "register" if prop in {"linearizable", "sequential", *SESSION_PROPERTIES} else "lists"
     for _ in range(30):
         first, last = sorted(rng.sample(range(17), 2))
         assert judged(prop, serial(rng, kind), first, last) is not Result.FAILED

@@ -21,7 +21,7 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.compiled_expr import compile_expr
-from planc_vocabulary import read_meaning
+from planc_vocabulary import parse_meaning
 
 
 def query(*pieces: str, of: tuple[str, ...] = ()) -> Callable[[Scope], Statement]:
@@ -32,7 +32,7 @@ def operation(
     means: str, parameters: tuple[str, ...], *queries: Callable[[Scope], Statement], **more: Any
 ) -> OperationSpec:
     name = means.partition("(")[0]
-    meaning = read_meaning(means)
+    meaning = parse_meaning(means)
     return OperationSpec(name, parameters, lambda _: Queries(queries), means=meaning, **more)
 
 
@@ -62,7 +62,7 @@ MOVE = operation(
     fails_when=lambda names: names["changed"] == 0,
 )
 TXN = OperationSpec(
-    "txn", ("steps",), lambda _: Steps(("read", "append")), means=read_meaning("txn(value)")
+    "txn", ("steps",), lambda _: Steps(("read", "append")), means=parse_meaning("txn(value)")
 )
 OPERATIONS = {each.name: each for each in (READ, APPEND, TWICE, MOVE, TXN)}
 

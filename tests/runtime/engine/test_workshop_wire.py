@@ -19,7 +19,7 @@ from planc_runtime.engine.usercode.worker_client import WorkerClient
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.interfaces.node import NodeState
-from planc_vocabulary import by_names
+from planc_vocabulary import infer_from_names
 
 Row = collections.namedtuple("Row", "name size")
 
@@ -84,7 +84,7 @@ def test_a_history_is_told_once_and_what_ended_since() -> None:
         shelf.learn(serialization.unpack(news[4:], shelf.names))
         return serialization.unpack(data[4:], shelf.names), len(news)
 
-    meaning = by_names("write", ("k", "v"))
+    meaning = infer_from_names("write", ("k", "v"))
     for index in range(50):
         made = Operation(-1, index, "put", ("k", index), 0.0, 0.0, means=meaning)
         history.end(history.begin(made))

@@ -9,13 +9,13 @@ import pytest
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.history import History, Operation, Outcome, Result
 from planc_runtime.history.normalize import normalize_operation
-from planc_vocabulary import read_meaning
+from planc_vocabulary import parse_meaning
 
 
 def recorded(f: str, args: tuple[object, ...], value: object = None, means: str = "") -> Operation:
     return Operation(
         -1, 1, f, args, 0.0, 0.0, 0.0, Outcome.OK, value, workload="w",
-        means=read_meaning(means) if means else None,
+        means=parse_meaning(means) if means else None,
     )  # fmt: skip
 
 

@@ -12,7 +12,7 @@ from hypothesis import HealthCheck, given, seed, settings
 from planc_runtime.engine.inputs.schema_strategies import like, unlike
 from planc_runtime.plan.schema import mismatches
 from planc_vocabulary.schemas import DRAFT, BadSchema, Document, part_of
-from planc_vocabulary.schemas.directions import directed
+from planc_vocabulary.schemas.openapi_directions import for_direction
 
 PUBLIC = Path(__file__).parents[4] / "shared/cases/specs/public"
 DRAFTS = {
@@ -154,8 +154,8 @@ def test_a_response_needs_what_is_read_only_and_a_request_what_is_write_only(use
     response, request = {"id": 1, "name": "a"}, {"name": "a", "pin": "1"}
     assert list(mismatches(response, user)) == []
     assert list(mismatches(request, user)) == ["it has no 'id'"]
-    assert list(mismatches(request, directed(user, "request"))) == []
-    assert list(mismatches(response, directed(user, "request"))) == ["it has no 'pin'"]
+    assert list(mismatches(request, for_direction(user, "request"))) == []
+    assert list(mismatches(response, for_direction(user, "request"))) == ["it has no 'pin'"]
 
 
 def test_generated_values_are_requests(user):

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from planc_runtime.workloads import KeySpace, LoadSpec, OperationShape, Ramp, ValueShape
 from planc_runtime.workloads.arguments import Arguments, Keys, sized
-from planc_vocabulary import read_meaning
+from planc_vocabulary import parse_meaning
 
 rates = st.floats(0.1, 1000)
 
@@ -89,9 +89,9 @@ def test_a_cas_expects_what_was_seen_last() -> None:
 
 def test_arguments_are_drawn_by_what_they_mean_and_not_by_their_names() -> None:
     operations = {
-        "look": OperationShape("look", ("id",), read_meaning("read(key)")),
-        "book": OperationShape("book", ("id", "k"), read_meaning("write(value, key)")),
-        "give": OperationShape("give", ("a", "b"), read_meaning("transfer(key, amount)")),
+        "look": OperationShape("look", ("id",), parse_meaning("read(key)")),
+        "book": OperationShape("book", ("id", "k"), parse_meaning("write(value, key)")),
+        "give": OperationShape("give", ("a", "b"), parse_meaning("transfer(key, amount)")),
     }
     spec = LoadSpec("w", operations, {"book": 0.8, "look": 0.1, "give": 0.1}, keys=KeySpace(2))
     source = Arguments(spec, random.Random(7), itertools.count(1))

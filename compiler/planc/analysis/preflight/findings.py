@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from enum import IntEnum
 
-from planc.analysis.problems import Problems
+from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.diagnostics import Severity, did_you_mean
 from planc.source.span import Span
 from planc_vocabulary.limits import Limit
@@ -24,7 +24,7 @@ class Reach(IntEnum):
 class Findings:
     """Collects the findings of one file, and reports each location once."""
 
-    def __init__(self, problems: Problems, path: str, *, strict: bool = False) -> None:
+    def __init__(self, problems: DiagnosticSink, path: str, *, strict: bool = False) -> None:
         self._problems = problems
         self._path = path
         self.strict = strict

@@ -8,10 +8,10 @@ from functools import cache
 from itertools import product
 
 from planc import model as m
+from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.preflight.findings import Findings
-from planc.analysis.preflight.loads import check_workload, limited
-from planc.analysis.preflight.nodes import Nodes, one, place
-from planc.analysis.preflight.statements import BUDGET, Statements, sample
+from planc.analysis.preflight.node_sets import Nodes, one, place
+from planc.analysis.preflight.statements import BUDGET, StatementChecker, sample
 from planc.analysis.preflight.values import (
     UNKNOWN,
     Evaluator,
@@ -21,14 +21,14 @@ from planc.analysis.preflight.values import (
     as_nodes,
     number,
 )
-from planc.analysis.problems import Problems
+from planc.analysis.preflight.workloads import check_amount, check_workload
 from planc_vocabulary import limits
 
 Declared = Callable[[str], m.Declaration | None]
 
 
 def check_declarations(
-    problems: Problems, path: str, own: Iterable[str], declared: Declared
+    problems: DiagnosticSink, path: str, own: Iterable[str], declared: Declared
 ) -> None:
     """Check the amounts in the declarations of one file, given by their keys."""
     of = Evaluator(Findings(problems, path), declared)
@@ -41,13 +41,13 @@ def check_declarations(
             for part in m.walk(declaration):
                 if isinstance(part, m.HttpCall | m.MockReply):
                     time = part.timeout if isinstance(part, m.HttpCall) else part.after
-                    limited(of, limits.TIME_BOUND, time, {})
+                    check_amount(of, limits.TIME_BOUND, time, {})
                 elif isinstance(part, m.Metrics):
                     of.findings.within(limits.INTERVAL, part.every, part.span)
 
 
 def check_plan(
-    problems: Problems, plan: m.Plan, declared: Declared, *, strict: bool = False
+    problems: DiagnosticSink, plan: m.Plan, declared: Declared, *, strict: bool = False
 ) -> None:
     """Check every scenario of a plan that has no other errors."""
     checks = _Scenarios(Evaluator(Findings(problems, plan.path, strict=strict), declared))
@@ -132,7 +132,7 @@ class _Scenarios:
                 of.start(cluster.name, self._nodes(cluster, counts))
             for cluster in group:
                 self._start(cluster, names)
-        Statements(of).top(scenario.body, names)
+        StatementChecker(of).top(scenario.body, names)
 
     def _nodes(self, cluster: m.Cluster, counts: tuple[float | None, ...]) -> Value:
         if None in counts:
@@ -169,7 +169,7 @@ class _Scenarios:
     def _after_ready(self, steps: m.AfterReady, nodes: Nodes, names: Names) -> None:
         home = nodes.where(lambda node: not node.spare)
         if home.members:
-            Statements(self.of, home).top(steps.body, {**names, "node": one(home.members[0])})
+            StatementChecker(self.of, home).top(steps.body, {**names, "node": one(home.members[0])})
 
     def _uses_of(self, key: str) -> list[m.Part]:
         """Return the parts of a service's launch that depend on the other nodes of a scenario."""

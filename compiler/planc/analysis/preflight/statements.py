@@ -8,8 +8,7 @@ from typing import TypeVar
 
 from planc import model as m
 from planc.analysis.preflight.findings import Reach
-from planc.analysis.preflight.loads import check_run, limited
-from planc.analysis.preflight.nodes import Nodes, one, require_hook, require_port
+from planc.analysis.preflight.node_sets import Nodes, one, require_hook, require_port
 from planc.analysis.preflight.values import (
     UNKNOWN,
     Evaluator,
@@ -21,9 +20,10 @@ from planc.analysis.preflight.values import (
     lowest,
     number,
 )
+from planc.analysis.preflight.workloads import check_amount, check_run
 from planc.source.span import Span
 from planc.vocabulary import FAULTS
-from planc_vocabulary import limits, protocol_called
+from planc_vocabulary import get_protocol, limits
 
 BUDGET = 200_000
 """The work budget for one scenario. Statements beyond it are checked at run time."""
@@ -50,7 +50,7 @@ def sample(rows: Sequence[Row]) -> list[Row]:
     return [rows[position] for position in dict.fromkeys((*extremes, *range(_SAMPLE)))]
 
 
-class Statements:
+class StatementChecker:
     """Checks statements. Each method returns how many statements a run would execute."""
 
     def __init__(self, of: Evaluator, home: Value = None) -> None:
@@ -92,7 +92,7 @@ class Statements:
     def _statement(self, statement: m.Statement, names: Names) -> float:
         of = self.of
         match statement:
-            case m.Trouble():
+            case m.FaultInjection():
                 return self._fault(statement, names)
             case m.FaultUse():
                 return self._declared_fault(statement, names)
@@ -107,16 +107,16 @@ class Statements:
                 if isinstance(statement, m.Expect):
                     of.visit(getattr(statement.expectation, "window", None), names)
             case m.WaitUntil() | m.Eventually():
-                limited(of, limits.TIME_BOUND, statement.within, names)
+                check_amount(of, limits.TIME_BOUND, statement.within, names)
                 self._observed(statement.condition, names)
             case m.Wait() | m.Stays():
-                limited(of, limits.DURATION, statement.duration, names)
+                check_amount(of, limits.DURATION, statement.duration, names)
                 of.visit(statement, names)
             case m.Mark(name=name):
                 self._marks.add(of.value(name, names))
             case m.Explore():
                 self._explore(statement)
-                return limited(of, limits.REPEATS, statement.steps, names) or 1
+                return check_amount(of, limits.REPEATS, statement.steps, names) or 1
             case m.Play():
                 self._reach(statement.client, None, statement.span)
             case _:
@@ -128,13 +128,13 @@ class Statements:
     def _timeline(self, block: m.Run | m.Over, names: Names) -> float:
         of = self.of
         until = block.until if isinstance(block, m.Run) else None
-        seconds = limited(
+        seconds = check_amount(
             of, limits.TIME_BOUND if until else limits.DURATION, block.duration, names
         )
         if isinstance(block, m.Run):
             declared = (of.declared(each.key) for each in block.workloads)
             workloads = [each for each in declared if isinstance(each, m.Workload)]
-            rate = limited(of, limits.RATE, block.rate, names)
+            rate = check_amount(of, limits.RATE, block.rate, names)
             if until is None and (seconds or block.duration is None):
                 check_run(of, workloads, seconds, rate, block.span)
             for each in workloads:
@@ -153,11 +153,11 @@ class Statements:
         of, rounds = self.of, 1.0
         match block:
             case m.At():
-                limited(of, limits.DURATION, block.when, names)
+                check_amount(of, limits.DURATION, block.when, names)
             case m.RepeatTimes():
-                rounds = limited(of, limits.REPEATS, block.times, names) or 1
+                rounds = check_amount(of, limits.REPEATS, block.times, names) or 1
             case m.RepeatEvery():
-                if period := limited(of, limits.INTERVAL, block.every, names):
+                if period := check_amount(of, limits.INTERVAL, block.every, names):
                     rounds = max(1, (self._length or 0) / max(period, _SHORTEST_ROUND))
             case m.Pick():
                 with self.findings.reached(Reach.BY_CHANCE):
@@ -177,7 +177,7 @@ class Statements:
         items: Sequence[Value] = [UNKNOWN]
         rounds, reach = 1.0, Reach.ALWAYS
         if loop.generated is not None:
-            rounds = limited(self.of, limits.GENERATED, loop.generated.count, names) or 1
+            rounds = check_amount(self.of, limits.GENERATED, loop.generated.count, names) or 1
         elif isinstance(values, Range):
             low, high = lowest(values), number(values)
             if low is not None and high is not None:
@@ -203,18 +203,18 @@ class Statements:
         fault = self.of.declared(use.key)
         # Without this cache, faults that invoke each other repeatedly take exponential time.
         key = (use.key, given, self._length, self.findings.reach)
-        if key not in self._faults and isinstance(fault, m.Fault):
+        if key not in self._faults and isinstance(fault, m.FaultDeclaration):
             self._faults[key] = self._block(
                 fault.body, dict(zip(use.parameters, given, strict=True))
             )
         return self._faults.get(key, 1)
 
-    def _fault(self, fault: m.Trouble, names: Names) -> float:
+    def _fault(self, fault: m.FaultInjection, names: Names) -> float:
         of, links = self.of, fault.links
-        limited(of, limits.TIME_BOUND, fault.duration, names)
-        limited(of, limits.INTERVAL, fault.every, names)
+        check_amount(of, limits.TIME_BOUND, fault.duration, names)
+        check_amount(of, limits.INTERVAL, fault.every, names)
         if limit := limits.of_fault(fault.name, FAULTS[fault.name].amount):
-            amount = limited(of, limit, fault.amount, names)
+            amount = check_amount(of, limit, fault.amount, names)
         targets = list(filter(None, (*fault.targets, *((links.a, links.b) if links else ()))))
         evaluate = of.side if len(targets) > 1 else of.value
         values = [evaluate(target, names) for target in targets]
@@ -249,13 +249,13 @@ class Statements:
     def _observed(self, asked: m.Call | m.Condition | None, names: Names) -> None:
         """Check a call, or a condition that may be a call outcome."""
         of = self.of
-        call = asked.call if isinstance(asked, m.Ending) else asked
+        call = asked.call if isinstance(asked, m.CallOutcome) else asked
         of.visit(asked, names)
         if isinstance(call, m.ClientCall):
             on = None if call.on is None else of.for_port(call.on, names) or UNKNOWN
             self._reach(call.client, on, call.span)
         if isinstance(call, m.HttpCall):
-            limited(of, limits.TIME_BOUND, call.timeout, names)
+            check_amount(of, limits.TIME_BOUND, call.timeout, names)
         if isinstance(call, m.ClientCall | m.HttpCall) and call.origin is not None:
             origin = of.nodes(call.origin, names)
             everyone = getattr(call.origin, "function", "") in ("running", "nodes")
@@ -281,15 +281,13 @@ class Statements:
             )
         elif client.port is not None:
             require_port(self.findings, on, client.port, span, "client-port")
-        elif protocol_called(client.over).needs_port and {n.service.ports for n in on.members} == {
-            ()
-        }:
+        elif get_protocol(client.over).needs_port and {n.service.ports for n in on.members} == {()}:
             message = f"`{client.name}` needs a port, and there is none on {on}"
             self.findings.failure("client-port", span, message, "declare it: ports NAME NUMBER")
 
     def _explore(self, explore: m.Explore) -> None:
         machine = self.of.declared(explore.machine.key)
-        if not isinstance(machine, m.Machine):
+        if not isinstance(machine, m.StateMachine):
             return
         nodes = as_nodes(tuple(self.of.clusters.values()))
         if machine.cluster is not None:

@@ -8,9 +8,9 @@ from typing import Any
 
 from planc import model as m
 from planc.analysis import numbers
-from planc.analysis.members import NODE_FIELDS
+from planc.analysis.member_access import NODE_FIELDS
 from planc.analysis.preflight.findings import Findings, Reach
-from planc.analysis.preflight.nodes import Nodes, one, require_only_port, require_port
+from planc.analysis.preflight.node_sets import Nodes, one, require_only_port, require_port
 from planc.source.span import Span
 
 Value = Any
@@ -86,7 +86,7 @@ class Evaluator:
 
     def visit(self, part: object, names: Names) -> None:
         """Evaluate every expression in a part of the model."""
-        if isinstance(part, m.Typed):
+        if isinstance(part, m.TypedExpression):
             self.value(part, names)
         elif isinstance(part, m.Window):
             if part.form == "between":
@@ -98,7 +98,7 @@ class Evaluator:
             for each in part:
                 self.visit(each, names)
 
-    def value(self, expression: m.Typed | None, names: Names) -> Value:
+    def value(self, expression: m.TypedExpression | None, names: Names) -> Value:
         self.work += 1
         match expression:
             case m.Constant():

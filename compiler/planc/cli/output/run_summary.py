@@ -19,7 +19,7 @@ from planc.project.project import Compiled, key_of
 from planc.runner.report_dir import LOG, display_path
 from planc.runner.result import ScenarioResult
 from planc.runner.session import INTERRUPTED, RunRequest, RunResult
-from planc_vocabulary.places import Place
+from planc_vocabulary.report_dir import ReportDir
 
 if TYPE_CHECKING:
     from planc.pipeline import Result
@@ -68,7 +68,7 @@ def broken(result: Result, reports: Path) -> None:
     plans = [key_of(plan.path) for plan in result.plans]
     with contextlib.suppress(OSError):
         # Those of another run that goes on now are its own.
-        if reports.is_dir() and (place := Place.alone(reports)) is not None:
+        if reports.is_dir() and (place := ReportDir.alone(reports)) is not None:
             with place:
                 never_began(reports, plans, f"{' and '.join(paths)} cannot be compiled")
 

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 from planc.cli.output.progress import STYLE
 from planc.runner.flake_rates import flake_rates
 from planc.runner.result import ScenarioResult
-from planc_vocabulary.quoting import quoted
+from planc_vocabulary.text_sanitizer import sanitize
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -53,7 +53,7 @@ def show_table(console: Console, outcomes: Sequence[ScenarioResult]) -> None:
 
 
 def _first_line(text: str) -> str:
-    return quoted(text).partition("\n")[0]
+    return sanitize(text).partition("\n")[0]
 
 
 def show_flakes(console: Console, outcomes: Sequence[ScenarioResult]) -> None:
@@ -140,14 +140,14 @@ def _lines(failure: dict[str, Any]) -> Iterator[tuple[str, int]]:
 
 def _print(console: Console, text: str, indent: int, style: str | None = None) -> None:
     """Print text broken at spaces; a word that is wider than the console stays whole."""
-    for line in quoted(text).splitlines() or [""]:
+    for line in sanitize(text).splitlines() or [""]:
         kept = _WITH_UNIT.sub("\\1\N{NO-BREAK SPACE}", line)
         shown = textwrap.fill(
             kept, console.width, subsequent_indent=" " * indent, break_long_words=False,
             break_on_hyphens=False, drop_whitespace=True, replace_whitespace=False,
         )  # fmt: skip
         # Last of all: a line may begin with a command only since it was broken.
-        shown = quoted(shown.replace("\N{NO-BREAK SPACE}", " "))
+        shown = sanitize(shown.replace("\N{NO-BREAK SPACE}", " "))
         console.print(shown, style=style, soft_wrap=True)
 
 

@@ -36,7 +36,7 @@ def main(arguments: Sequence[str]) -> int:
 
 def _find(plans: list[m.Plan], wanted: str) -> tuple[m.Plan, m.Scenario, str]:
     """Find a scenario by its title or its test; raises UsageError for none and for several."""
-    from planc.emit.names import name_all
+    from planc.emit.python_names import name_all
 
     every = [
         (plan, scenario, test)

@@ -29,7 +29,7 @@ from planc.project.project import Project
 from planc.runner.session import on_stop_signal
 from planc.vocabulary.units import UNITS
 from planc_vocabulary import limits
-from planc_vocabulary.plants import OnePlant
+from planc_vocabulary.plant_option import OnePlant
 
 if TYPE_CHECKING:
     import argparse

@@ -53,11 +53,11 @@ def selection_of(
     project: Project, select: tuple[str, ...] = (), ignore: tuple[str, ...] = ()
 ) -> Selection:
     """Join the command line with planc.yaml: a `--select` replaces what stands there."""
-    from planc.lint.plugins import PluginError, brought
+    from planc.lint.plugins import PluginError, load_plugin_rules
 
     settings = project.config.lint
     try:
-        plugins = brought(settings.get("plugins", ()))
+        plugins = load_plugin_rules(settings.get("plugins", ()))
     except PluginError as error:
         raise UsageError(error.message, error.help) from error
     wanted = select or tuple(settings.get("select", ()))

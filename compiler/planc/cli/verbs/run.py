@@ -39,7 +39,7 @@ from planc.runner.session import PytestSession, RunRequest, RunResult, on_stop_s
 from planc.runner.stale_results import remove_stale_junit
 from planc.runner.terminal_control import Terminal
 from planc.runner.test_ids import chosen_tests, without_tests
-from planc_vocabulary.places import Place
+from planc_vocabulary.report_dir import ReportDir
 
 if TYPE_CHECKING:
     import argparse
@@ -154,7 +154,7 @@ def _run_nothing(
 
 
 def _remembering(
-    options: argparse.Namespace, project: Project, place: Place, compiled: Compiled
+    options: argparse.Namespace, project: Project, place: ReportDir, compiled: Compiled
 ) -> contextlib.AbstractContextManager[list[ScenarioResult]]:
     if not options.coverage or place.aside:
         return contextlib.nullcontext([])
@@ -204,7 +204,7 @@ def _watch(
 def _run(
     settings: RunRequest,
     project: Project,
-    place: Place,
+    place: ReportDir,
     phases: Sequence[str] | None = None,
     dask: str | None = None,
 ) -> RunResult:
@@ -231,7 +231,7 @@ def _run_once(settings: RunRequest) -> RunResult:
 def _run_twice(
     settings: RunRequest,
     project: Project,
-    place: Place,
+    place: ReportDir,
     compiled: Compiled,
     phases: Sequence[str] | None,
 ) -> tuple[int, Sequence[ScenarioResult]]:

@@ -13,7 +13,7 @@ from planc.impact.line_coverage_store import read_coverage_data
 from planc.impact.work_tree import WorkTree
 from planc.project.project import CompiledPlan, CompiledScenario
 from planc_runtime.results.line_coverage import read_line_coverage
-from planc_vocabulary.blobs import blob
+from planc_vocabulary.git_blobs import blob_hash
 
 
 @dataclass(frozen=True)
@@ -98,7 +98,9 @@ def _project_path(tree: WorkTree, there: set[str], name: str, measured: str | No
     parts = Path(name).parts
     for start in range(1, len(parts)):
         path = "/".join(parts[start:])
-        if path in there and (start < len(parts) - 1 or blob(tree.data(path) or b"") == measured):
+        if path in there and (
+            start < len(parts) - 1 or blob_hash(tree.data(path) or b"") == measured
+        ):
             return path
     return None
 

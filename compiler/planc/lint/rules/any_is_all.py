@@ -10,8 +10,8 @@ from collections.abc import Iterator
 
 from planc import model as m
 from planc.lint.rule import Finding, rule
-from planc.lint.subject import Subject
-from planc.lint.values import nodes_of, number
+from planc.lint.rule_inputs import Subject
+from planc.lint.static_values import nodes_of, number
 
 
 @rule(

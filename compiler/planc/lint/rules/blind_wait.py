@@ -12,7 +12,7 @@ from itertools import pairwise
 
 from planc import model as m
 from planc.lint.rule import Finding, rule
-from planc.lint.subject import Subject
+from planc.lint.rule_inputs import Subject
 from planc.vocabulary import FUNCTIONS
 
 _BODIES = ("body", "otherwise")

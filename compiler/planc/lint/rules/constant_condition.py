@@ -11,8 +11,8 @@ from collections.abc import Iterator
 from planc import model as m
 from planc.analysis import numbers
 from planc.lint.rule import Finding, rule
-from planc.lint.subject import Subject
-from planc.lint.values import shape
+from planc.lint.rule_inputs import Subject
+from planc.lint.static_values import shape
 
 _COMPARED = ("==", "!=", "<", "<=", ">", ">=")
 
@@ -48,11 +48,11 @@ def check(plan: Subject) -> Iterator[Finding]:
 def _condition(part: object) -> m.Expression | None:
     match part:
         case m.ExpectCondition(condition=found) | m.Eventually(condition=found):
-            return found.has if isinstance(found, m.Ending) else found
+            return found.has if isinstance(found, m.CallOutcome) else found
         case m.Always(condition=found) | m.Never(condition=found) | m.Stays(condition=found):
             return found
         case m.WaitUntil(condition=found) | m.When(condition=found) | m.Run(until=found):
-            return found.has if isinstance(found, m.Ending) else found
+            return found.has if isinstance(found, m.CallOutcome) else found
     return None
 
 

@@ -16,7 +16,7 @@ from collections.abc import Iterator
 from planc import model as m
 from planc.diagnostics import Related
 from planc.lint.rule import Finding, rule
-from planc.lint.subject import Subject
+from planc.lint.rule_inputs import Subject
 
 
 @rule(
@@ -42,8 +42,8 @@ from planc.lint.subject import Subject
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scene in plan.scenes:
-        for _, expectation, _ in scene.expectations(m.ExpectMeasure):
+    for timeline in plan.timelines:
+        for _, expectation, _ in timeline.expectations(m.ExpectMeasure):
             measure = expectation.measure
             if measure.name != "latency" or not _is_of_the_tail(measure.stat):
                 continue
@@ -51,7 +51,7 @@ def check(plan: Subject) -> Iterator[Finding]:
                 continue
             closed = [
                 load
-                for load in scene.loads
+                for load in timeline.loads
                 if not load.open_loop
                 and (measure.workload is None or measure.workload.key == load.workload.key)
             ]

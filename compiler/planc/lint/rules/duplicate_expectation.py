@@ -13,8 +13,8 @@ from typing import Any
 from planc import model as m
 from planc.diagnostics import Related
 from planc.lint.rule import Finding, rule
-from planc.lint.subject import Subject
-from planc.lint.values import number, shape
+from planc.lint.rule_inputs import Subject
+from planc.lint.static_values import number, shape
 
 _DOWN, _UP = ("<", "<="), (">", ">=")
 
@@ -38,10 +38,10 @@ _DOWN, _UP = ("<", "<="), (">", ">=")
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scene in plan.scenes:
-        final = [each for each, _, _ in scene.expectations((m.ExpectHistory, m.ExpectMeasure))]  # type: ignore[arg-type]
-        last_load = max((load.block.order for load in scene.loads), default=0)
-        after = {id(each.part) for each in scene.judged if each.order > last_load}
+    for timeline in plan.timelines:
+        final = [each for each, _, _ in timeline.expectations((m.ExpectHistory, m.ExpectMeasure))]  # type: ignore[arg-type]
+        last_load = max((load.block.order for load in timeline.loads), default=0)
+        after = {id(each.part) for each in timeline.checks if each.order > last_load}
         seen: dict[Any, m.Expect] = {}
         for each in final:
             if id(each) not in after:

@@ -11,8 +11,8 @@ from typing import Any
 from planc import model as m
 from planc.diagnostics import Related
 from planc.lint.rule import Finding, rule
-from planc.lint.subject import Subject
-from planc.lint.values import shape
+from planc.lint.rule_inputs import Subject
+from planc.lint.static_values import shape
 
 
 @rule(

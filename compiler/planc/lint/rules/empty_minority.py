@@ -10,8 +10,8 @@ from collections.abc import Iterator
 
 from planc import model as m
 from planc.lint.rule import Finding, rule
-from planc.lint.subject import Subject
-from planc.lint.values import least_hit
+from planc.lint.rule_inputs import Subject
+from planc.lint.static_values import min_selected
 
 
 @rule(
@@ -47,7 +47,7 @@ def check(plan: Subject) -> Iterator[Finding]:
         for part in m.walk(scenario.body):
             if not isinstance(part, m.Apply) or part.function != "minority":
                 continue
-            if least_hit(part, plan.declarations) == 0:
+            if min_selected(part, plan.declarations) == 0:
                 yield Finding(
                     part.span,
                     "the minority of so few nodes is empty",

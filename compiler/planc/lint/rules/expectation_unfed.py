@@ -11,9 +11,9 @@ from collections.abc import Iterator
 
 from planc import model as m
 from planc.lint.rule import Finding, rule
-from planc.lint.scene import Scene
-from planc.lint.subject import Subject
-from planc_vocabulary import VERBS, read_meaning, verb_called
+from planc.lint.rule_inputs import Subject
+from planc.lint.timeline import StaticTimeline
+from planc_vocabulary import VERBS, canonical_verb, parse_meaning
 
 _WRITES = ("write", "cas", "append", "add", "increment", "enqueue", "push", "txn", "delete",
            "remove")  # fmt: skip
@@ -58,36 +58,36 @@ _NEEDS: dict[str, tuple[tuple[str, ...], ...]] = {
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scene in plan.scenes:
-        done, verbs = _operations(scene), _verbs(scene)
-        for statement, expectation, _ in scene.expectations(m.ExpectHistory):
-            yield from _history(scene, statement, expectation, verbs, done)
-        for part in m.walk(scene.scenario):
+    for timeline in plan.timelines:
+        done, verbs = _operations(timeline), _verbs(timeline)
+        for statement, expectation, _ in timeline.expectations(m.ExpectHistory):
+            yield from _history(timeline, statement, expectation, verbs, done)
+        for part in m.walk(timeline.scenario):
             if isinstance(part, m.Measure):
-                yield from _measure(scene, part, done)
+                yield from _measure(timeline, part, done)
 
 
-def _operations(scene: Scene) -> dict[str, set[str]]:
+def _operations(timeline: StaticTimeline) -> dict[str, set[str]]:
     """Return the operation names of each workload that runs. Direct calls are under ""."""
     found: dict[str, set[str]] = {
-        "": {call.operation for _, call in scene.calls if isinstance(call, m.ClientCall)}
+        "": {call.operation for _, call in timeline.calls if isinstance(call, m.ClientCall)}
     }
-    for load in scene.loads:
+    for load in timeline.loads:
         shares = load.mix.items()
         found.setdefault(load.workload.key, set()).update(n for n, share in shares if share > 0)
     return found
 
 
-def _verbs(scene: Scene) -> dict[str, set[str]]:
+def _verbs(timeline: StaticTimeline) -> dict[str, set[str]]:
     """Return the canonical verbs of each workload that runs."""
     meant = {
-        (load.workload.key, each.name): read_meaning(each.means).verb
-        for load in scene.loads
+        (load.workload.key, each.name): parse_meaning(each.means).verb
+        for load in timeline.loads
         for each in (load.client.operations if load.client else ())
     }
     return {
-        key: {meant.get((key, name), verb_called(name)) for name in names}
-        for key, names in _operations(scene).items()
+        key: {meant.get((key, name), canonical_verb(name)) for name in names}
+        for key, names in _operations(timeline).items()
     }
 
 
@@ -98,13 +98,13 @@ def _among(done: dict[str, set[str]], workload: m.Reference | None) -> set[str]:
 
 
 def _history(
-    scene: Scene,
+    timeline: StaticTimeline,
     statement: m.Expect,
     expectation: m.ExpectHistory,
     verbs: dict[str, set[str]],
     called: dict[str, set[str]],
 ) -> Iterator[Finding]:
-    if (not_run := _not_run(scene, expectation.workload)) is not None:
+    if (not_run := _not_run(timeline, expectation.workload)) is not None:
         yield Finding(statement.span, not_run, help="run it, or refer to a workload that runs")
         return
     names = _among(verbs, expectation.workload)
@@ -132,10 +132,14 @@ def _plain(names: set[str]) -> bool:
     return names <= VERBS.keys()
 
 
-def _measure(scene: Scene, part: m.Measure, done: dict[str, set[str]]) -> Iterator[Finding]:
-    if (not_run := _not_run(scene, part.workload)) is not None:
+def _measure(
+    timeline: StaticTimeline, part: m.Measure, done: dict[str, set[str]]
+) -> Iterator[Finding]:
+    if (not_run := _not_run(timeline, part.workload)) is not None:
         yield Finding(part.span, not_run, help="run it, or refer to a workload that runs")
-    elif part.of is not None and part.of not in _among(done, part.workload) and _all_known(scene):
+    elif (
+        part.of is not None and part.of not in _among(done, part.workload) and _all_known(timeline)
+    ):
         yield Finding(
             part.span,
             f"`{part.of}` is not in the mix of any workload that this scenario runs",
@@ -143,11 +147,11 @@ def _measure(scene: Scene, part: m.Measure, done: dict[str, set[str]]) -> Iterat
         )
 
 
-def _not_run(scene: Scene, workload: m.Reference | None) -> str | None:
-    if workload is None or any(load.workload.key == workload.key for load in scene.loads):
+def _not_run(timeline: StaticTimeline, workload: m.Reference | None) -> str | None:
+    if workload is None or any(load.workload.key == workload.key for load in timeline.loads):
         return None
     return f"the workload `{workload.name}` does not run in this scenario"
 
 
-def _all_known(scene: Scene) -> bool:
-    return all(load.client is not None for load in scene.loads)
+def _all_known(timeline: StaticTimeline) -> bool:
+    return all(load.client is not None for load in timeline.loads)

@@ -14,8 +14,8 @@ from collections.abc import Iterator
 
 from planc import model as m
 from planc.lint.rule import Finding, rule
-from planc.lint.scene import READ_AT_THE_END
-from planc.lint.subject import Subject
+from planc.lint.rule_inputs import Subject
+from planc.lint.timeline import READ_AT_THE_END
 
 
 @rule(
@@ -46,22 +46,22 @@ from planc.lint.subject import Subject
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scene in plan.scenes:
-        wanted = scene.expectations((m.ExpectHistory, m.ExpectMeasure))  # type: ignore[arg-type]
+    for timeline in plan.timelines:
+        wanted = timeline.expectations((m.ExpectHistory, m.ExpectMeasure))  # type: ignore[arg-type]
         if wanted and all(
             getattr(each, "property", "") in READ_AT_THE_END for _, each, _ in wanted
         ):
             continue
-        for strike in scene.troubles:
-            loads = strike.block.loads
+        for timed_fault in timeline.faults:
+            loads = timed_fault.block.loads
             lengths = [load.length for load in loads]
-            if strike.start is None or not loads or None in lengths:
+            if timed_fault.start is None or not loads or None in lengths:
                 continue
             last = max(length for length in lengths if length is not None)
-            if strike.start >= last:
+            if timed_fault.start >= last:
                 yield Finding(
-                    strike.place.span,
-                    f"the fault starts at {strike.start:g}s, but the last operation is due at "
+                    timed_fault.place.span,
+                    f"the fault starts at {timed_fault.start:g}s, but the last operation is due at "
                     f"{last:g}s",
                     label="no requests are sent while it is active",
                     help="start it earlier, or raise `operations`",

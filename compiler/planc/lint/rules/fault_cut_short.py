@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from planc.lint.rule import Finding, rule
-from planc.lint.subject import Subject
+from planc.lint.rule_inputs import Subject
 
 
 @rule(
@@ -34,15 +34,20 @@ from planc.lint.subject import Subject
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scene in plan.scenes:
-        for strike in scene.troubles:
-            end = strike.block.length
-            if strike.start is None or strike.length is None or end is None or not strike.certain:
+    for timeline in plan.timelines:
+        for timed_fault in timeline.faults:
+            end = timed_fault.block.length
+            if (
+                timed_fault.start is None
+                or timed_fault.length is None
+                or end is None
+                or not timed_fault.certain
+            ):
                 continue
-            if strike.start < end < strike.start + strike.length:
+            if timed_fault.start < end < timed_fault.start + timed_fault.length:
                 yield Finding(
-                    strike.place.span,
-                    f"the fault should last {strike.length:g}s, but the block ends "
-                    f"{end - strike.start:g}s after it starts",
+                    timed_fault.place.span,
+                    f"the fault should last {timed_fault.length:g}s, but the block ends "
+                    f"{end - timed_fault.start:g}s after it starts",
                     help="start it earlier, make the run longer, or remove `for`",
                 )

@@ -11,8 +11,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from planc.lint.rule import Finding, rule
-from planc.lint.scene import Strike
-from planc.lint.subject import Subject
+from planc.lint.rule_inputs import Subject
+from planc.lint.timeline import TimedFault
 
 
 @rule(
@@ -42,20 +42,20 @@ from planc.lint.subject import Subject
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scene in plan.scenes:
-        for strike in scene.troubles:
-            due = _operations(strike)
+    for timeline in plan.timelines:
+        for timed_fault in timeline.faults:
+            due = _operations(timed_fault)
             if due is not None and due < 1:
                 yield Finding(
-                    strike.place.span,
-                    f"the fault lasts {strike.length:g}s, in which {due:.2g} operations are due",
+                    timed_fault.place.span,
+                    f"the fault lasts {timed_fault.length:g}s, in which {due:.2g} operations are due",
                     help="make it longer, or raise the rate",
                 )
 
 
-def _operations(strike: Strike) -> float | None:
+def _operations(timed_fault: TimedFault) -> float | None:
     """Return the number of operations that are due while a fault is active."""
-    rates = [load.rate for load in strike.block.loads]
-    if strike.length is None or not rates or None in rates:
+    rates = [load.rate for load in timed_fault.block.loads]
+    if timed_fault.length is None or not rates or None in rates:
         return None
-    return sum(rate or 0.0 for rate in rates) * strike.length
+    return sum(rate or 0.0 for rate in rates) * timed_fault.length

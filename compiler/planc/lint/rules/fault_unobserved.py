@@ -15,8 +15,8 @@ from collections.abc import Iterator
 
 from planc import model as m
 from planc.lint.rule import Finding, rule
-from planc.lint.scene import READ_AT_THE_END, Judged, Scene, Strike
-from planc.lint.subject import Subject
+from planc.lint.rule_inputs import Subject
+from planc.lint.timeline import READ_AT_THE_END, StaticTimeline, TimedCheck, TimedFault
 
 _OF_NODES = ("memory growth", "open files", "open files growth", "metric")
 
@@ -41,47 +41,51 @@ _OF_NODES = ("memory growth", "open files", "open files growth", "metric")
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scene in plan.scenes:
+    for timeline in plan.timelines:
         seen: set[int] = set()
-        for strike in scene.troubles:
-            if id(strike.place) in seen or scene.has_escape:
+        for timed_fault in timeline.faults:
+            if id(timed_fault.place) in seen or timeline.calls_user_code:
                 continue
-            if not any(_looks(scene, each, strike) for each in scene.judged) and not any(
-                order > strike.order for order, _ in scene.calls
+            if not any(_looks(timeline, each, timed_fault) for each in timeline.checks) and not any(
+                order > timed_fault.order for order, _ in timeline.calls
             ):
-                seen.add(id(strike.place))
+                seen.add(id(timed_fault.place))
                 yield Finding(
-                    strike.place.span,
+                    timed_fault.place.span,
                     "no expectation checks the effect of this fault",
                     help="add an expectation for the time during or after the fault, or "
                     "remove the fault",
                 )
 
 
-def _looks(scene: Scene, timed_check: Judged, strike: Strike) -> bool:
+def _looks(timeline: StaticTimeline, timed_check: TimedCheck, timed_fault: TimedFault) -> bool:
     """Return whether a statement can observe the effect of a fault."""
     part = timed_check.part
     if isinstance(part, m.Always | m.Never):
-        return timed_check.block is strike.block or timed_check.block.part is None
-    if timed_check.order < strike.order:
+        return timed_check.block is timed_fault.block or timed_check.block.part is None
+    if timed_check.order < timed_fault.order:
         return False
     if not isinstance(part, m.Expect):
         return True
     match part.expectation:
         case m.ExpectHistory(property=name, workload=workload):
-            return name in READ_AT_THE_END or _loaded(scene, strike, workload)
+            return name in READ_AT_THE_END or _loaded(timeline, timed_fault, workload)
         case m.ExpectMeasure(measure=measure):
             if measure.window is not None and measure.window.form == "before faults":
                 return False
-            return measure.name in _OF_NODES or _loaded(scene, strike, measure.workload)
+            return measure.name in _OF_NODES or _loaded(timeline, timed_fault, measure.workload)
     return True
 
 
-def _loaded(scene: Scene, strike: Strike, workload: m.Reference | None) -> bool:
+def _loaded(
+    timeline: StaticTimeline, timed_fault: TimedFault, workload: m.Reference | None
+) -> bool:
     """Return whether a workload (any, or the given one) runs during or after a fault.
 
     A fault that is injected outside a run, or its damage, may last until a later run.
     """
-    loads = [load for load in scene.loads if workload is None or load.workload.key == workload.key]
-    explored = any(isinstance(each, m.Explore) for _, _, each in scene.steps)
-    return explored or any(load.block.order >= strike.block.order for load in loads)
+    loads = [
+        load for load in timeline.loads if workload is None or load.workload.key == workload.key
+    ]
+    explored = any(isinstance(each, m.Explore) for _, _, each in timeline.steps)
+    return explored or any(load.block.order >= timed_fault.block.order for load in loads)

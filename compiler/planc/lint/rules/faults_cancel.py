@@ -11,9 +11,9 @@ from collections.abc import Iterator
 
 from planc.diagnostics import Related
 from planc.lint.rule import Finding, rule
-from planc.lint.scene import Scene, Strike
-from planc.lint.subject import Subject
-from planc.lint.values import nodes_of, number
+from planc.lint.rule_inputs import Subject
+from planc.lint.static_values import nodes_of, number
+from planc.lint.timeline import StaticTimeline, TimedFault
 
 _DOWN = ("crash", "stop")
 _OFFSETS = ("skew", "jump", "drift")
@@ -50,10 +50,10 @@ restarts.
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scene in plan.scenes:
-        timed = [each for each in scene.strikes if each.start is not None and each.certain]
+    for timeline in plan.timelines:
+        timed = [each for each in timeline.timed_faults if each.start is not None and each.certain]
         for one, other in _overlapping(timed):
-            if why := _cancel(scene, one, other):
+            if why := _cancel(timeline, one, other):
                 yield Finding(
                     other.place.span,
                     why,
@@ -62,9 +62,9 @@ def check(plan: Subject) -> Iterator[Finding]:
                 )
 
 
-def _overlapping(faults: list[Strike]) -> Iterator[tuple[Strike, Strike]]:
+def _overlapping(faults: list[TimedFault]) -> Iterator[tuple[TimedFault, TimedFault]]:
     """Yield each fault with every later one that begins before it ends."""
-    active: list[Strike] = []
+    active: list[TimedFault] = []
     for fault in sorted(faults, key=lambda each: (each.block.order, each.start or 0.0)):
         start = fault.start or 0.0
         active = [each for each in active if each.block is fault.block and (each.end or 0) > start]
@@ -72,18 +72,18 @@ def _overlapping(faults: list[Strike]) -> Iterator[tuple[Strike, Strike]]:
         active.append(fault)
 
 
-def _cancel(scene: Scene, one: Strike, other: Strike) -> str:
+def _cancel(timeline: StaticTimeline, one: TimedFault, other: TimedFault) -> str:
     """Return how two faults, ordered by start time, weaken each other, or "" if they do not."""
-    targets = [_nodes(scene, each) for each in (one, other)]
+    targets = [_nodes(timeline, each) for each in (one, other)]
     if one.end is None or other.start is None or other.start >= one.end:
         return ""
     if targets[0] is None or targets[1] is None or not targets[0] & targets[1]:
         return ""
-    first, second = one.trouble.name, other.trouble.name
+    first, second = one.injection.name, other.injection.name
     if first in _MENDED_BY.get(second, ()) and one.length is not None:
         return f"`{second}` ends a fault that should last {one.end - (one.start or 0.0):g}s"
     if first == second and first in _OFFSETS and targets[0] == targets[1]:
-        amounts = number(one.trouble.amount), number(other.trouble.amount)
+        amounts = number(one.injection.amount), number(other.injection.amount)
         if None not in amounts and sum(each or 0.0 for each in amounts) == 0 and amounts[0]:
             return f"the two `{first}` faults on the same nodes add up to zero"
     down = first in _DOWN and second in _OF_RUNNING and targets[1] <= targets[0]
@@ -92,10 +92,10 @@ def _cancel(scene: Scene, one: Strike, other: Strike) -> str:
     return ""
 
 
-def _nodes(scene: Scene, strike: Strike) -> frozenset[tuple[str, str]] | None:
+def _nodes(timeline: StaticTimeline, timed_fault: TimedFault) -> frozenset[tuple[str, str]] | None:
     """Return the nodes that a fault definitely affects. The leader may change, so it is not
     included.
     """
-    part = strike.trouble
+    part = timed_fault.injection
     targets = [part.links.a] if part.links and part.links.form == "of" else list(part.targets)
-    return nodes_of(targets[0], scene.known) if len(targets) == 1 else None
+    return nodes_of(targets[0], timeline.known) if len(targets) == 1 else None

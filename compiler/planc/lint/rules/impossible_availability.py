@@ -12,9 +12,9 @@ from collections.abc import Iterator
 from planc import model as m
 from planc.diagnostics import Related
 from planc.lint.rule import Finding, rule
-from planc.lint.scene import Scene, Strike
-from planc.lint.subject import Subject
-from planc.lint.values import cluster_of, least_hit, number
+from planc.lint.rule_inputs import Subject
+from planc.lint.static_values import cluster_of, min_selected, number
+from planc.lint.timeline import StaticTimeline, TimedFault
 
 _SERVED = ("availability", "availability over time")
 _DEAD = ("crash", "stop", "pause")
@@ -41,14 +41,14 @@ _DEAD = ("crash", "stop", "pause")
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scene in plan.scenes:
-        for statement, expectation, _ in scene.expectations(m.ExpectMeasure):
+    for timeline in plan.timelines:
+        for statement, expectation, _ in timeline.expectations(m.ExpectMeasure):
             wanted = _wanted(expectation)
-            for load in scene.loads if wanted is not None else ():
-                fatal = [each for each in scene.troubles
-                         if each.block is load.block and _nobody_left(scene, each)]  # fmt: skip
+            for load in timeline.loads if wanted is not None else ():
+                fatal = [each for each in timeline.faults
+                         if each.block is load.block and _nobody_left(timeline, each)]  # fmt: skip
                 dark = sum(_seconds(each) for each in fatal)
-                alone = len({each.workload.key for each in scene.loads}) == 1
+                alone = len({each.workload.key for each in timeline.loads}) == 1
                 if not load.length or not alone or len(fatal) != 1:
                     continue
                 most = 1 - dark / load.length
@@ -76,17 +76,25 @@ def _wanted(expectation: m.ExpectMeasure) -> float | None:
     return None
 
 
-def _nobody_left(scene: Scene, strike: Strike) -> bool:
-    if strike.trouble.name not in _DEAD or not strike.certain or strike.trouble.every:
+def _nobody_left(timeline: StaticTimeline, timed_fault: TimedFault) -> bool:
+    if (
+        timed_fault.injection.name not in _DEAD
+        or not timed_fault.certain
+        or timed_fault.injection.every
+    ):
         return False
-    if len(strike.trouble.targets) != 1:
+    if len(timed_fault.injection.targets) != 1:
         return False
-    cluster = cluster_of(strike.trouble.targets[0], scene.known)
-    hit = least_hit(strike.trouble.targets[0], scene.known)
+    cluster = cluster_of(timed_fault.injection.targets[0], timeline.known)
+    hit = min_selected(timed_fault.injection.targets[0], timeline.known)
     if cluster is None or not cluster.counted or hit is None:
         return False
     return hit >= len(cluster.node_names)
 
 
-def _seconds(strike: Strike) -> float:
-    return strike.length if strike.length is not None and strike.start is not None else 0.0
+def _seconds(timed_fault: TimedFault) -> float:
+    return (
+        timed_fault.length
+        if timed_fault.length is not None and timed_fault.start is not None
+        else 0.0
+    )

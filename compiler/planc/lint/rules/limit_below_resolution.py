@@ -16,9 +16,9 @@ from collections.abc import Iterator
 
 from planc import model as m
 from planc.lint.rule import Finding, rule
-from planc.lint.scene import Scene
-from planc.lint.subject import Subject
-from planc.lint.values import number
+from planc.lint.rule_inputs import Subject
+from planc.lint.static_values import number
+from planc.lint.timeline import StaticTimeline
 from planc.vocabulary import BACKENDS
 
 SMALLEST_LATENCY = 0.001
@@ -48,17 +48,17 @@ _LESS = ("<", "<=")
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scene in plan.scenes:
-        for statement, expectation, _ in scene.expectations(m.ExpectMeasure):
+    for timeline in plan.timelines:
+        for statement, expectation, _ in timeline.expectations(m.ExpectMeasure):
             limit = number(expectation.value)
             if limit is None or limit <= 0 or expectation.form not in _LESS:
                 continue
-            if why := _measure(scene, expectation.measure, limit):
+            if why := _measure(timeline, expectation.measure, limit):
                 yield Finding(statement.span, why, help="use a limit that can be measured")
-        for timed_check in scene.judged:
+        for timed_check in timeline.checks:
             part = timed_check.part
             within = part.within if isinstance(part, m.Eventually | m.WaitUntil) else None
-            period = max(PERIODS.get(name, PERIOD_ELSEWHERE) for name in _backends(scene))
+            period = max(PERIODS.get(name, PERIOD_ELSEWHERE) for name in _backends(timeline))
             length = number(within)
             if length is not None and length < period and within is not None:
                 yield Finding(
@@ -69,9 +69,9 @@ def check(plan: Subject) -> Iterator[Finding]:
                 )
 
 
-def _measure(scene: Scene, measure: m.Measure, limit: float) -> str:
+def _measure(timeline: StaticTimeline, measure: m.Measure, limit: float) -> str:
     """Return why a limit is too small to measure, or "" if it is not."""
-    real = [name for name in _backends(scene) if name != "sim"]
+    real = [name for name in _backends(timeline) if name != "sim"]
     if measure.name in ("latency", "send lag") and limit < SMALLEST_LATENCY and real:
         return (
             f"{limit * 1e6:g} us is below the measurement error on {', '.join(real)}, which is "
@@ -82,7 +82,7 @@ def _measure(scene: Scene, measure: m.Measure, limit: float) -> str:
             f"downtime counts only outages longer than {SMALLEST_DOWNTIME:g} s, so this limit "
             "allows none"
         )
-    rates = [load.rate for load in scene.loads]
+    rates = [load.rate for load in timeline.loads]
     if measure.name == "recovery" and rates and None not in rates:
         between = 1 / max(sum(rate or 0.0 for rate in rates), 1e-9)
         if limit < between:
@@ -92,7 +92,7 @@ def _measure(scene: Scene, measure: m.Measure, limit: float) -> str:
     return ""
 
 
-def _backends(scene: Scene) -> list[str]:
-    skipped = {name for name, _ in scene.scenario.skip_on}
-    wanted = scene.scenario.only_on or tuple(BACKENDS)
+def _backends(timeline: StaticTimeline) -> list[str]:
+    skipped = {name for name, _ in timeline.scenario.skip_on}
+    wanted = timeline.scenario.only_on or tuple(BACKENDS)
     return [name for name in wanted if name not in skipped] or ["sim"]

@@ -13,8 +13,8 @@ from collections.abc import Iterator
 
 from planc import model as m
 from planc.lint.rule import Finding, rule
-from planc.lint.scene import Scene
-from planc.lint.subject import Subject
+from planc.lint.rule_inputs import Subject
+from planc.lint.timeline import StaticTimeline
 
 
 @rule(
@@ -34,11 +34,11 @@ from planc.lint.subject import Subject
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scene in plan.scenes:
-        for _, expectation, _ in scene.expectations(m.ExpectMeasure):
+    for timeline in plan.timelines:
+        for _, expectation, _ in timeline.expectations(m.ExpectMeasure):
             measure = expectation.measure
             needed = _needed(measure.stat)
-            found = _operations(scene, measure) if needed else None
+            found = _operations(timeline, measure) if needed else None
             if needed and found is not None and found < needed:
                 yield Finding(
                     measure.span,
@@ -59,10 +59,10 @@ def _needed(stat: str | None) -> int | None:
     return round(100 / (100 - share)) if 50 <= share < 100 else None
 
 
-def _operations(scene: Scene, measure: m.Measure) -> float | None:
+def _operations(timeline: StaticTimeline, measure: m.Measure) -> float | None:
     """Return an upper bound on the number of operations in a measure, or None if it is unknown."""
     total = 0.0
-    for load in scene.loads:
+    for load in timeline.loads:
         if measure.workload is not None and load.workload.key != measure.workload.key:
             continue
         share = load.mix.get(measure.of, 0.0) if measure.of else 1.0
@@ -70,7 +70,7 @@ def _operations(scene: Scene, measure: m.Measure) -> float | None:
         if count is None:
             return None
         if measure.window is not None and measure.window.form == "during faults":
-            seconds = _troubled(scene, load.block)
+            seconds = _troubled(timeline, load.block)
             if seconds is None or load.rate is None:
                 return None
             count = min(count, load.rate * seconds)
@@ -78,16 +78,16 @@ def _operations(scene: Scene, measure: m.Measure) -> float | None:
     return total
 
 
-def _troubled(scene: Scene, block: object) -> float | None:
+def _troubled(timeline: StaticTimeline, block: object) -> float | None:
     """Return an upper bound on the seconds of a block during which a fault is active.
 
     One second is added for each fault, because an operation that starts shortly before it may
     overlap it.
     """
     total = 0.0
-    for strike in scene.troubles:
-        if strike.block is block:
-            if strike.start is None or strike.end is None:
+    for timed_fault in timeline.faults:
+        if timed_fault.block is block:
+            if timed_fault.start is None or timed_fault.end is None:
                 return None
-            total += strike.end - strike.start + 1
+            total += timed_fault.end - timed_fault.start + 1
     return total

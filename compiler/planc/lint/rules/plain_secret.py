@@ -17,9 +17,9 @@ import re
 from collections import Counter
 from collections.abc import Iterator
 
-from planc.analysis.usage import parts
+from planc.analysis.dependencies import parts
 from planc.lint.rule import Finding, rule
-from planc.lint.subject import File
+from planc.lint.rule_inputs import File
 from planc.syntax import nodes as n
 
 _FORMS = {

@@ -10,8 +10,8 @@ from collections.abc import Iterator
 
 from planc import model as m
 from planc.lint.rule import Finding, rule
-from planc.lint.subject import Subject
-from planc.lint.values import number
+from planc.lint.rule_inputs import Subject
+from planc.lint.static_values import number
 
 
 @rule(
@@ -45,8 +45,8 @@ from planc.lint.values import number
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scene in plan.scenes:
-        for load in scene.loads:
+    for timeline in plan.timelines:
+        for load in timeline.loads:
             ramp, length = load.workload.rate, load.block.length
             over = number(ramp.over) if ramp else None
             given = isinstance(load.block.part, m.Run) and load.block.part.rate is not None

@@ -12,9 +12,9 @@ from collections.abc import Iterator
 
 from planc import model as m
 from planc.lint.rule import Finding, rule
-from planc.lint.scene import Load
-from planc.lint.subject import Subject
-from planc.lint.values import number
+from planc.lint.rule_inputs import Subject
+from planc.lint.static_values import number
+from planc.lint.timeline import Load
 
 
 @rule(
@@ -58,9 +58,9 @@ from planc.lint.values import number
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scene in plan.scenes:
-        for load in scene.loads:
-            cluster = scene.known.get(load.workload.cluster.key)
+    for timeline in plan.timelines:
+        for load in timeline.loads:
+            cluster = timeline.known.get(load.workload.cluster.key)
             most = _most(load, cluster) if isinstance(cluster, m.Cluster) else None
             if most is not None and load.rate is not None and load.rate > most:
                 where = load.block.part.rate if isinstance(load.block.part, m.Run) else None

@@ -15,9 +15,9 @@ from collections.abc import Iterator
 from planc import model as m
 from planc.diagnostics import Related
 from planc.lint.rule import Finding, rule
-from planc.lint.scene import Load, Scene
-from planc.lint.subject import Subject
-from planc_vocabulary import Meaning, read_meaning
+from planc.lint.rule_inputs import Subject
+from planc.lint.timeline import Load, StaticTimeline
+from planc_vocabulary import Meaning, parse_meaning
 
 _PURE = ("read", "contains")
 _JUDGED = frozenset({
@@ -63,21 +63,23 @@ _JUDGED = frozenset({
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scene in plan.scenes:
-        if scene.has_escape or any(isinstance(call, m.ClientCall) for _, call in scene.calls):
+    for timeline in plan.timelines:
+        if timeline.calls_user_code or any(
+            isinstance(call, m.ClientCall) for _, call in timeline.calls
+        ):
             continue
-        for statement, expectation, _ in scene.expectations(m.ExpectHistory):
+        for statement, expectation, _ in timeline.expectations(m.ExpectHistory):
             if expectation.property in _JUDGED and not expectation.negated:
-                groups = _judged(scene, expectation)
+                groups = _judged(timeline, expectation)
                 loads = [load for group in groups for load in group]
                 if all(_see_nothing(group) for group in groups) and _reads(loads):
                     yield _finding(statement, loads)
 
 
-def _judged(scene: Scene, expectation: m.ExpectHistory) -> list[list[Load]]:
+def _judged(timeline: StaticTimeline, expectation: m.ExpectHistory) -> list[list[Load]]:
     """Return the workloads that the expectation covers, grouped by shared keys."""
     sharing: dict[str, list[Load]] = {}
-    for load in scene.loads:
+    for load in timeline.loads:
         keys = load.workload.keys
         sharing.setdefault((keys and keys.name) or load.workload.name, []).append(load)
     of = expectation.workload
@@ -105,7 +107,7 @@ def _see_nothing(loads: list[Load]) -> bool:
 def _meanings(load: Load) -> list[Meaning]:
     """Return the semantics of the operations in a workload's mix."""
     named = [load.client.operation(n) for n, share in load.mix.items() if share > 0 and load.client]
-    return [read_meaning(each.means) for each in named if each]
+    return [parse_meaning(each.means) for each in named if each]
 
 
 def _reads(loads: list[Load]) -> bool:

@@ -12,9 +12,9 @@ from collections.abc import Iterator
 from planc import model as m
 from planc.diagnostics import Related
 from planc.lint.rule import Finding, rule
-from planc.lint.scene import Scene, Strike
-from planc.lint.subject import Subject
-from planc.lint.values import number
+from planc.lint.rule_inputs import Subject
+from planc.lint.static_values import number
+from planc.lint.timeline import StaticTimeline, TimedFault
 
 
 @rule(
@@ -38,34 +38,34 @@ from planc.lint.values import number
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scene in plan.scenes:
-        for statement, expectation, _ in scene.expectations(m.ExpectMeasure):
+    for timeline in plan.timelines:
+        for statement, expectation, _ in timeline.expectations(m.ExpectMeasure):
             limit = number(expectation.value)
             if expectation.measure.name != "recovery" or expectation.form not in ("<", "<="):
                 continue
             window = expectation.measure.window
             if window is not None and window.form == "between":
                 continue  # Only the faults between the marks count, and those may be earlier ones.
-            for strike in scene.troubles:
-                left = _left(scene, strike)
+            for timed_fault in timeline.faults:
+                left = _left(timeline, timed_fault)
                 if limit is not None and left is not None and left < limit:
                     yield Finding(
                         statement.span,
                         f"the workload ends {left:g}s after the last fault, so a recovery of "
                         f"{limit:g}s cannot be observed",
                         help="make the run longer, or inject the fault earlier",
-                        related=(Related(strike.place.span, "this fault"),),
+                        related=(Related(timed_fault.place.span, "this fault"),),
                     )
                     break
 
 
-def _left(scene: Scene, strike: Strike) -> float | None:
+def _left(timeline: StaticTimeline, timed_fault: TimedFault) -> float | None:
     """Return how long the workload continues after a fault begins, or None if that is unknown."""
-    if strike.start is None or not strike.certain or not strike.block.loads:
+    if timed_fault.start is None or not timed_fault.certain or not timed_fault.block.loads:
         return None
-    if any(load.block.order > strike.block.order for load in scene.loads):
+    if any(load.block.order > timed_fault.block.order for load in timeline.loads):
         return None
-    lengths = [load.length for load in strike.block.loads]
+    lengths = [load.length for load in timed_fault.block.loads]
     if None in lengths:
         return None
-    return max(each or 0.0 for each in lengths) - strike.start
+    return max(each or 0.0 for each in lengths) - timed_fault.start

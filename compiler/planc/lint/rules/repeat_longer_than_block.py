@@ -10,8 +10,8 @@ from collections.abc import Iterator
 
 from planc import model as m
 from planc.lint.rule import Finding, rule
-from planc.lint.subject import Subject
-from planc.lint.values import lowest
+from planc.lint.rule_inputs import Subject
+from planc.lint.static_values import lowest
 
 
 @rule(
@@ -39,8 +39,8 @@ from planc.lint.values import lowest
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scene in plan.scenes:
-        for _, block, part in scene.steps:
+    for timeline in plan.timelines:
+        for _, block, part in timeline.steps:
             if not isinstance(part, m.RepeatEvery) or block.length is None or not plan.own(part):
                 continue
             every = lowest(part.every)

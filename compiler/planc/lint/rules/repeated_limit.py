@@ -12,10 +12,10 @@ from typing import Any
 
 from planc import model as m
 from planc.diagnostics import Edit, Related
-from planc.lint.names import said
+from planc.lint.name_usage import used_names
 from planc.lint.rule import Finding, rule
-from planc.lint.subject import File, Subject
-from planc.lint.values import shape
+from planc.lint.rule_inputs import File, Subject
+from planc.lint.static_values import shape
 from planc.syntax import nodes as n
 
 FROM = 4
@@ -73,8 +73,8 @@ FROM = 4
 )
 def check(plan: Subject) -> Iterator[Finding]:
     groups: dict[Any, list[tuple[str, m.Measure, m.Constant]]] = {}
-    for scene in plan.scenes:
-        for _, expectation, _ in scene.expectations(m.ExpectMeasure):
+    for timeline in plan.timelines:
+        for _, expectation, _ in timeline.expectations(m.ExpectMeasure):
             value = expectation.value
             if not isinstance(value, m.Constant) or not value.written or not plan.own(value):
                 continue
@@ -84,7 +84,7 @@ def check(plan: Subject) -> Iterator[Finding]:
             if measure.metric is not None:
                 continue
             key = (measure.name, measure.stat, measure.of, expectation.form, shape(value))
-            groups.setdefault(key, []).append((scene.scenario.name, measure, value))
+            groups.setdefault(key, []).append((timeline.scenario.name, measure, value))
     for found in groups.values():
         if len({name for name, _, _ in found}) >= FROM:
             yield _finding(plan.file, found)
@@ -108,7 +108,7 @@ def _finding(file: File, found: list[tuple[str, m.Measure, m.Constant]]) -> Find
 def _new_name(file: File, measure: m.Measure) -> str:
     words = [measure.stat or "", measure.name, "limit"]
     base = "_".join(word for word in words if word).replace(" ", "_").replace(".", "_")
-    taken = said(file.tree.declarations) | {
+    taken = used_names(file.tree.declarations) | {
         each.name.id for each in file.tree.declarations if isinstance(each, n.Let)
     }
     name, count = base, 1

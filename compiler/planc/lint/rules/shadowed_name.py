@@ -9,10 +9,10 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from planc.analysis.usage import parts
+from planc.analysis.dependencies import parts
 from planc.diagnostics import Related
 from planc.lint.rule import Finding, rule
-from planc.lint.subject import Subject
+from planc.lint.rule_inputs import Subject
 from planc.source import Span
 from planc.syntax import nodes as n
 

@@ -13,9 +13,9 @@ from collections.abc import Iterator
 
 from planc import model as m
 from planc.lint.rule import Finding, rule
-from planc.lint.scene import Scene
-from planc.lint.subject import Subject
-from planc.lint.values import number
+from planc.lint.rule_inputs import Subject
+from planc.lint.static_values import number
+from planc.lint.timeline import StaticTimeline
 
 _PAUSE = 0.5
 """The shortest outage that counts, in seconds."""
@@ -38,13 +38,13 @@ _PAUSE = 0.5
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scene in plan.scenes:
-        for statement, expectation, _ in scene.expectations(m.ExpectMeasure):
-            if why := _time(scene, expectation):
+    for timeline in plan.timelines:
+        for statement, expectation, _ in timeline.expectations(m.ExpectMeasure):
+            if why := _time(timeline, expectation):
                 help = "run longer, or require 100%"
                 yield Finding(statement.span, why, help=help)
             allowed = _allowed(expectation)
-            count = _operations(scene, expectation.measure) if allowed else None
+            count = _operations(timeline, expectation.measure) if allowed else None
             if allowed and count and allowed * count < 1:
                 yield Finding(
                     statement.span,
@@ -54,12 +54,12 @@ def check(plan: Subject) -> Iterator[Finding]:
                 )
 
 
-def _time(scene: Scene, expectation: m.ExpectMeasure) -> str:
+def _time(timeline: StaticTimeline, expectation: m.ExpectMeasure) -> str:
     """Return why a share of time allows no outage at all, or "" if it allows one."""
     limit, name = number(expectation.value), expectation.measure.name
     if name != "availability over time" or expectation.form not in (">", ">=") or limit is None:
         return ""
-    lengths = [load.length for load in scene.loads]
+    lengths = [load.length for load in timeline.loads]
     if limit >= 1 or not lengths or None in lengths:
         return ""
     total = sum(length or 0.0 for length in lengths)
@@ -80,10 +80,10 @@ def _allowed(expectation: m.ExpectMeasure) -> float | None:
     return None
 
 
-def _operations(scene: Scene, measure: m.Measure) -> float | None:
+def _operations(timeline: StaticTimeline, measure: m.Measure) -> float | None:
     """Return an upper bound on the number of operations in a measure."""
     total = 0.0
-    for load in scene.loads:
+    for load in timeline.loads:
         if measure.workload is not None and load.workload.key != measure.workload.key:
             continue
         if load.operations is None:

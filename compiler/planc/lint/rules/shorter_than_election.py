@@ -14,9 +14,9 @@ from collections.abc import Iterator
 
 from planc import model as m
 from planc.lint.rule import Finding, rule
-from planc.lint.scene import Scene, Strike
-from planc.lint.subject import Subject
-from planc.lint.values import number
+from planc.lint.rule_inputs import Subject
+from planc.lint.static_values import number
+from planc.lint.timeline import StaticTimeline, TimedFault
 
 _OPTION = re.compile(r"--election-timeout[= ](\d+)")
 _OF_LEADER = ("leader", "leaders")
@@ -45,14 +45,14 @@ _SILENCING = ("partition", "partition_one_way", "isolate")
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scene in plan.scenes:
-        election = _election(scene)
+    for timeline in plan.timelines:
+        election = _election(timeline)
         if election is None:
             continue
-        for strike in scene.troubles:
-            if _silences_leader(strike):
-                yield from _fault(strike, election)
-        for timed_check in scene.judged:
+        for timed_fault in timeline.faults:
+            if _silences_leader(timed_fault):
+                yield from _fault(timed_fault, election)
+        for timed_check in timeline.checks:
             part = timed_check.part
             if isinstance(part, m.Eventually | m.WaitUntil):
                 within = number(part.within)
@@ -60,13 +60,19 @@ def check(plan: Subject) -> Iterator[Finding]:
                     yield _finding(part, f"the scenario waits {within:g}s for a leader", election)
 
 
-def _fault(strike: Strike, election: float) -> Iterator[Finding]:
-    length = strike.block.length
-    if strike.length is not None and strike.length < election:
-        yield _finding(strike.place, f"the leader is unreachable for {strike.length:g}s", election)
-    elif length is not None and strike.start is not None and length - strike.start < election:
-        left = length - strike.start
-        yield _finding(strike.place, f"the run ends {left:g}s after the fault", election)
+def _fault(timed_fault: TimedFault, election: float) -> Iterator[Finding]:
+    length = timed_fault.block.length
+    if timed_fault.length is not None and timed_fault.length < election:
+        yield _finding(
+            timed_fault.place, f"the leader is unreachable for {timed_fault.length:g}s", election
+        )
+    elif (
+        length is not None
+        and timed_fault.start is not None
+        and length - timed_fault.start < election
+    ):
+        left = length - timed_fault.start
+        yield _finding(timed_fault.place, f"the run ends {left:g}s after the fault", election)
 
 
 def _finding(part: m.Item, what: str, election: float) -> Finding:
@@ -77,20 +83,20 @@ def _finding(part: m.Item, what: str, election: float) -> Finding:
     )
 
 
-def _silences_leader(strike: Strike) -> bool:
-    if strike.trouble.name not in _SILENCING:
+def _silences_leader(timed_fault: TimedFault) -> bool:
+    if timed_fault.injection.name not in _SILENCING:
         return False
-    return any(_speaks_of_leader(target) for target in strike.trouble.targets)
+    return any(_speaks_of_leader(target) for target in timed_fault.injection.targets)
 
 
 def _speaks_of_leader(part: m.Condition) -> bool:
     return any(isinstance(each, m.Apply) and each.function in _OF_LEADER for each in m.walk(part))
 
 
-def _election(scene: Scene) -> float | None:
+def _election(timeline: StaticTimeline) -> float | None:
     """Return the election timeout of a scenario's only cluster, in seconds."""
-    clusters = scene.clusters()
-    services = scene.services()
+    clusters = timeline.clusters()
+    services = timeline.services()
     if len(clusters) != 1 or not services:
         return None
     said = {name: value for service in services for name, value in service.params}

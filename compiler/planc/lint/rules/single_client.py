@@ -12,9 +12,9 @@ from collections.abc import Iterator
 from planc import model as m
 from planc.diagnostics import Related
 from planc.lint.rule import Finding, rule
-from planc.lint.scene import Scene
-from planc.lint.subject import Subject
-from planc.lint.values import number
+from planc.lint.rule_inputs import Subject
+from planc.lint.static_values import number
+from planc.lint.timeline import StaticTimeline
 
 _CONCURRENT = frozenset({
     "linearizable", "sequential", "serializable", "strict-serializable", "snapshot-isolated",
@@ -46,10 +46,10 @@ _CONCURRENT = frozenset({
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scene in plan.scenes:
-        for statement, expectation, _ in scene.expectations(m.ExpectHistory):
-            if expectation.property in _CONCURRENT and _alone(scene, expectation):
-                load = scene.loads[0]
+    for timeline in plan.timelines:
+        for statement, expectation, _ in timeline.expectations(m.ExpectHistory):
+            if expectation.property in _CONCURRENT and _alone(timeline, expectation):
+                load = timeline.loads[0]
                 where = load.workload.clients or load.workload
                 yield Finding(
                     statement.span,
@@ -60,11 +60,11 @@ def check(plan: Subject) -> Iterator[Finding]:
                 )
 
 
-def _alone(scene: Scene, expectation: m.ExpectHistory) -> bool:
-    if scene.calls:
+def _alone(timeline: StaticTimeline, expectation: m.ExpectHistory) -> bool:
+    if timeline.calls:
         return False
     of = expectation.workload
-    loads = [load for load in scene.loads if of is None or load.workload.key == of.key]
+    loads = [load for load in timeline.loads if of is None or load.workload.key == of.key]
     if len(loads) != 1:
         return False
     clients = loads[0].workload.clients

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from planc.lint.rule import Finding, rule
-from planc.lint.subject import File
+from planc.lint.rule_inputs import File
 from planc.syntax import nodes as n
 
 

@@ -11,8 +11,8 @@ from collections.abc import Iterator
 
 from planc import model as m
 from planc.lint.rule import Finding, rule
-from planc.lint.subject import Subject
-from planc.lint.values import number
+from planc.lint.rule_inputs import Subject
+from planc.lint.static_values import number
 from planc.source import Span
 from planc.syntax import nodes as n
 
@@ -57,7 +57,7 @@ def _length(part: m.Statement) -> float:
     match part:
         case m.Run(until=until) if until is not None:
             return 0.0
-        case m.Run() | m.Over() | m.Wait() | m.Stays() | m.Trouble():
+        case m.Run() | m.Over() | m.Wait() | m.Stays() | m.FaultInjection():
             return number(part.duration) or 0.0
         case m.RepeatTimes(times=times, body=body):
             return (number(times) or 0.0) * sum(map(_length, body))

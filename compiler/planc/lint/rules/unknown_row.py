@@ -11,7 +11,7 @@ from collections.abc import Iterator
 
 from planc.diagnostics import did_you_mean
 from planc.lint.rule import Finding, rule
-from planc.lint.subject import Subject
+from planc.lint.rule_inputs import Subject
 from planc.syntax import nodes as n
 
 

@@ -18,7 +18,7 @@ from pathlib import Path, PurePosixPath
 
 from planc import model as m
 from planc.lint.rule import Finding, rule
-from planc.lint.subject import Subject
+from planc.lint.rule_inputs import Subject
 from planc.source import Span
 
 LARGEST = 1024 * 1024
@@ -67,8 +67,8 @@ def check(plan: Subject) -> Iterator[Finding]:
 
 
 def _references(plan: Subject) -> Iterator[tuple[str, Span]]:
-    for scene in plan.plan.scenarios:
-        for part in m.walk(scene):
+    for timeline in plan.plan.scenarios:
+        for part in m.walk(timeline):
             if isinstance(part, m.PythonCall):
                 yield part.reference, part.span
             elif isinstance(part, m.ExpectHistory) and ":" in (part.model or ""):

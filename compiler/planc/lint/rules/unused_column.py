@@ -9,9 +9,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from planc.lint.names import said
+from planc.lint.name_usage import used_names
 from planc.lint.rule import Finding, rule
-from planc.lint.subject import File
+from planc.lint.rule_inputs import File
 from planc.syntax import nodes as n
 
 
@@ -37,10 +37,10 @@ def check(file: File) -> Iterator[Finding]:
     for node in file.tree.declarations:
         if not isinstance(node, n.Scenario):
             continue
-        read = said([each for each in node.body if not isinstance(each, n.Cases)])
-        later = said([loop.values for loop in node.loops])
+        read = used_names([each for each in node.body if not isinstance(each, n.Cases)])
+        later = used_names([loop.values for loop in node.loops])
         tables = [each for each in node.body if isinstance(each, n.Cases)]
-        titles = said([node.title])
+        titles = used_names([node.title])
         names = [(loop.name, "the loop variable") for loop in node.loops]
         for table in tables:
             told = titles if read.intersection(column.id for column in table.columns) else set()

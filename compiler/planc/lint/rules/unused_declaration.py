@@ -10,9 +10,9 @@ from collections import Counter
 from collections.abc import Iterator
 
 from planc.diagnostics import Edit
-from planc.lint.names import said, without
+from planc.lint.name_usage import deletion_span, used_names
 from planc.lint.rule import Finding, rule
-from planc.lint.subject import Subject
+from planc.lint.rule_inputs import Subject
 from planc.syntax import nodes as n
 
 _Named = (
@@ -51,8 +51,10 @@ _Named = (
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    implied = {key for scene in plan.plan.scenarios for key in (*scene.clusters, *scene.mocks)}
-    uses = [said([node]) for node in plan.file.tree.declarations]
+    implied = {
+        key for timeline in plan.plan.scenarios for key in (*timeline.clusters, *timeline.mocks)
+    }
+    uses = [used_names([node]) for node in plan.file.tree.declarations]
     users = Counter(name for names in uses for name in names)
     for node, own in zip(plan.file.tree.declarations, uses, strict=True):
         if not isinstance(node, _Named) or f"{plan.plan.path}#{node.name.id}" in implied:
@@ -63,5 +65,5 @@ def check(plan: Subject) -> Iterator[Finding]:
                 node.name.span,
                 f"nothing uses the {kind} `{node.name.id}`",
                 help="remove it",
-                fix=(Edit(without(plan.file, node.span, comments=True), ""),),
+                fix=(Edit(deletion_span(plan.file, node.span, comments=True), ""),),
             )

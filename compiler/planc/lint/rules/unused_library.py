@@ -10,9 +10,9 @@ from collections.abc import Iterator
 
 from planc import model as m
 from planc.diagnostics import Edit
-from planc.lint.names import said, without
+from planc.lint.name_usage import deletion_span, used_names
 from planc.lint.rule import Finding, rule
-from planc.lint.subject import File, Subject
+from planc.lint.rule_inputs import File, Subject
 from planc.syntax import nodes as n
 
 
@@ -44,7 +44,9 @@ from planc.syntax import nodes as n
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    names = said([each for each in plan.file.tree.declarations if not isinstance(each, n.Use)])
+    names = used_names(
+        [each for each in plan.file.tree.declarations if not isinstance(each, n.Use)]
+    )
     needed = {key.partition("#")[0] for key in _keys(plan.plan)}
     for node in plan.file.tree.declarations:
         if not isinstance(node, n.Use):
@@ -58,13 +60,13 @@ def check(plan: Subject) -> Iterator[Finding]:
                 node.span,
                 f"nothing from `{library.path}` is used",
                 help="remove the line",
-                fix=(Edit(without(plan.file, node.span), ""),),
+                fix=(Edit(deletion_span(plan.file, node.span), ""),),
             )
 
 
 def _keys(plan: m.Plan) -> Iterator[str]:
-    for scene in plan.scenarios:
-        yield from (*scene.clusters, *scene.mocks)
+    for timeline in plan.scenarios:
+        yield from (*timeline.clusters, *timeline.mocks)
     for each in (*plan.declarations, *plan.scenarios):
         yield from m.references(each) if each.span.path == plan.path else ()
 

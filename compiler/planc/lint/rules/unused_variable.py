@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from planc.analysis.usage import parts
-from planc.lint.names import said
+from planc.analysis.dependencies import parts
+from planc.lint.name_usage import used_names
 from planc.lint.rule import Finding, rule
-from planc.lint.subject import File
+from planc.lint.rule_inputs import File
 from planc.syntax import nodes as n
 
 
@@ -35,12 +35,12 @@ from planc.syntax import nodes as n
 def check(file: File) -> Iterator[Finding]:
     for node in file.tree.declarations:
         if isinstance(node, n.FaultDeclaration):
-            read = said(node.body)
+            read = used_names(node.body)
             for name in node.parameters:
                 if name.id not in read:
                     yield _finding(name, "the parameter")
         if isinstance(node, n.Scenario | n.FaultDeclaration):
-            read = said([node])
+            read = used_names([node])
             for part in parts(node.body):
                 if isinstance(part, n.Let) and part.name.id not in read:
                     yield _finding(part.name, "the value")

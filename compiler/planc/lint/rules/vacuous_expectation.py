@@ -11,8 +11,8 @@ from collections.abc import Iterator
 
 from planc import model as m
 from planc.lint.rule import Finding, rule
-from planc.lint.subject import Subject
-from planc.lint.values import number
+from planc.lint.rule_inputs import Subject
+from planc.lint.static_values import number
 
 _SHARES = ("availability", "availability over time", "error rate", "share")
 _NEVER_NEGATIVE = ("latency", "throughput", "throughput in bytes", "goodput", *_SHARES,
@@ -38,11 +38,11 @@ _NEVER_FALL = ("increase", "rate")
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scene in plan.scenes:
-        for statement, expectation, _ in scene.expectations(m.ExpectMeasure):
+    for timeline in plan.timelines:
+        for statement, expectation, _ in timeline.expectations(m.ExpectMeasure):
             if why := _measure(expectation):
                 yield _finding(statement, why)
-        for timed_check in scene.judged:
+        for timed_check in timeline.checks:
             condition = _condition(timed_check.part)
             if condition is not None and (why := _count(condition)):
                 yield _finding(timed_check.part, why)
@@ -66,9 +66,9 @@ def _measure(expectation: m.ExpectMeasure) -> str:
 def _condition(part: m.Statement) -> m.Expression | None:
     match part:
         case m.Always(condition=found) | m.Eventually(condition=found) | m.Stays(condition=found):
-            return found.has if isinstance(found, m.Ending) else found
+            return found.has if isinstance(found, m.CallOutcome) else found
         case m.Expect(expectation=m.ExpectCondition(condition=found)):
-            return found.has if isinstance(found, m.Ending) else found
+            return found.has if isinstance(found, m.CallOutcome) else found
     return None
 
 

@@ -13,7 +13,7 @@ from planc.atomic_write import write_atomically
 from planc.escaping import markdown_text, xml_text
 from planc.mutation.controls.results import Pair, Result, Results, ScenarioControls
 from planc_vocabulary.controls.catalog import CONTROLS
-from planc_vocabulary.formats import CONTROL_MATRIX
+from planc_vocabulary.format_versions import CONTROL_MATRIX
 
 
 def write(results: Results, folder: Path) -> list[Path]:

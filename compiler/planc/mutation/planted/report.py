@@ -11,7 +11,7 @@ from typing import Any
 from planc.atomic_write import write_atomically
 from planc.escaping import markdown_text, xml_text
 from planc.mutation.planted.matrix import HEALTHY, Cell, Matrix, Row, proven_by
-from planc_vocabulary.formats import MATRIX
+from planc_vocabulary.format_versions import MATRIX
 
 
 def write(matrix: Matrix, folder: Path) -> list[Path]:

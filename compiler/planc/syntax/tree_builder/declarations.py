@@ -8,9 +8,9 @@ from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.tree_builder.base import Children
 from planc.syntax.tree_builder.statements import Statements
-from planc.vocabulary.brought import brought
-from planc.vocabulary.words import CLIENT_PROTOCOLS, DISTRIBUTIONS
-from planc_vocabulary.certificates import SHOWN, VERSIONS
+from planc.vocabulary.keywords import CLIENT_PROTOCOLS, DISTRIBUTIONS
+from planc.vocabulary.plugins import plugin_names
+from planc_vocabulary.certificates import CLIENT_CERTIFICATES, VERSIONS
 from planc_vocabulary.protocols import GROUP
 
 
@@ -177,7 +177,9 @@ class Declarations(Statements):
 
     def client(self, span: Span, children: Children) -> n.Client:
         name, protocol, reference, port, *body = children
-        if protocol.id not in CLIENT_PROTOCOLS and protocol.id not in (others := brought(GROUP)):
+        if protocol.id not in CLIENT_PROTOCOLS and protocol.id not in (
+            others := plugin_names(GROUP)
+        ):
             self.known_word(protocol, (*CLIENT_PROTOCOLS, *others), "protocol")
         return n.Client(span, name, protocol.id, reference, port, tuple(body))
 
@@ -186,7 +188,7 @@ class Declarations(Statements):
         if version is not None:
             self.known_word(n.Name(span, str(version)), VERSIONS, "version of TLS")
         if certificate is not None:
-            self.known_word(certificate, tuple(SHOWN), "way to show a certificate")
+            self.known_word(certificate, tuple(CLIENT_CERTIFICATES), "way to show a certificate")
         return n.ClientTls(span, version and str(version), name, certificate and certificate.id)
 
     def client_token(self, span: Span, children: Children) -> n.ClientToken:

@@ -10,7 +10,7 @@ from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.string_scanner import scan_string, unescape
 from planc.syntax.tree_builder.base import BuilderBase, Children, plain_text
-from planc.vocabulary.units import LIKELY_MEANT, UNITS
+from planc.vocabulary.units import UNIT_MISSPELLINGS, UNITS
 
 
 class Expressions(BuilderBase):
@@ -59,7 +59,7 @@ class Expressions(BuilderBase):
         return n.Quantity(span, float(number) if "." in number else int(number), unit)
 
     def _unknown_unit(self, span: Span, number: str, unit: str) -> str:
-        suggestion = LIKELY_MEANT.get(unit) or LIKELY_MEANT.get(unit.lower())
+        suggestion = UNIT_MISSPELLINGS.get(unit) or UNIT_MISSPELLINGS.get(unit.lower())
         if suggestion is None and unit.lower() in UNITS:
             suggestion = unit.lower()
         help = (

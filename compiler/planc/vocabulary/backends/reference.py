@@ -51,9 +51,9 @@ def render() -> str:
     columns = [(_title(name, rung), rung) for name, rung in _rungs()]
     lines = [_HEAD, _row(["ability", "statements", *(title for title, _ in columns)])]
     lines.append(_row(["---"] * (len(columns) + 2)))
-    for ability in CAPABILITIES:
-        fits = [_MARKS[rung.ways[ability].fit] for _, rung in columns]
-        lines.append(_row([f"`{ability}`", _statements(ability), *fits]))
+    for capability in CAPABILITIES:
+        fits = [_MARKS[rung.ways[capability].fit] for _, rung in columns]
+        lines.append(_row([f"`{capability}`", _statements(capability), *fits]))
     lines.append(_SIGNS)
     lines += [
         _row([f"`{a}`", sign.counted or "-", sign.but]) for a, sign in EFFECT_COUNTERS.items()
@@ -64,7 +64,7 @@ def render() -> str:
             lines += ["| mode | mechanism | requirement |", "| --- | --- | --- |"]
             lines += [_row([f"`{r.name}`", r.title, r.needs]) for r in backend.rungs]
             lines.append("")
-        lines += [line for ability in CAPABILITIES for line in _means(ability, backend.rungs)]
+        lines += [line for capability in CAPABILITIES for line in _means(capability, backend.rungs)]
     return "\n".join(lines) + "\n"
 
 
@@ -76,19 +76,21 @@ def _title(backend: str, rung: Mode) -> str:
     return backend if rung.name == backend else f"{backend}: {rung.name}"
 
 
-def _statements(ability: str) -> str:
-    forms = [word.form.replace("|", "\\|") for word in FAULTS.values() if word.ability == ability]
-    return "; ".join(f"`{form}`" for form in forms) or BESIDE_FAULTS[ability]
+def _statements(capability: str) -> str:
+    forms = [
+        word.form.replace("|", "\\|") for word in FAULTS.values() if word.capability == capability
+    ]
+    return "; ".join(f"`{form}`" for form in forms) or BESIDE_FAULTS[capability]
 
 
-def _means(ability: str, rungs: tuple[Mode, ...]) -> list[str]:
+def _means(capability: str, rungs: tuple[Mode, ...]) -> list[str]:
     """Return one line for each group of adjacent modes that have the same support."""
-    groups = [(way, [*alike]) for way, alike in groupby(rungs, lambda rung: rung.ways[ability])]
+    groups = [(way, [*alike]) for way, alike in groupby(rungs, lambda rung: rung.ways[capability])]
     if len(groups) == 1:
         way = groups[0][0]
-        return [f"- `{ability}`, {way.fit}: {way.means}"]
+        return [f"- `{capability}`, {way.fit}: {way.means}"]
     return [
-        f"- `{ability}` in {', '.join(rung.name for rung in alike)}, {way.fit}: {way.means}"
+        f"- `{capability}` in {', '.join(rung.name for rung in alike)}, {way.fit}: {way.means}"
         for way, alike in groups
     ]
 

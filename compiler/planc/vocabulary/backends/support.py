@@ -19,9 +19,9 @@ Fidelity = Literal["exact", "approximate", "not possible"]
 CAPABILITIES = (
     "crash", "stop", "restart", "pause", "signal", "probe",
     *dict.fromkeys(
-        word.ability
+        word.capability
         for word in FAULTS.values()
-        if word.category != "node" and word.ability != HOOKS
+        if word.category != "node" and word.capability != HOOKS
     ),
     "ipv6", "multicast", "retransmit",
 )  # fmt: skip

@@ -15,7 +15,7 @@ import shutil
 import sys
 from pathlib import Path
 
-from planc_vocabulary import installed
+from planc_vocabulary import program_lookup
 
 
 def find_binary(name: str, wheel: str | None = None, path: str | None = None) -> Path | None:
@@ -28,12 +28,12 @@ def find_binary(name: str, wheel: str | None = None, path: str | None = None) ->
     carried = in_wheel(name, wheel) if wheel else None
     if carried is not None:
         return carried
-    return installed.on_path(name, path)
+    return program_lookup.on_path(name, path)
 
 
 def in_wheel(name: str, wheel: str) -> Path | None:
     """Return the program that an installed wheel carries, if it does."""
-    if (found := installed.in_wheel(name, wheel)) is None:
+    if (found := program_lookup.in_wheel(name, wheel)) is None:
         return None
     program, version = found
     if os.access(program, os.X_OK):

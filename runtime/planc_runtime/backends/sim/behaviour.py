@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from planc_runtime.errors import CannotRun
-from planc_vocabulary.simulator import CURRENT, VERSIONS
+from planc_vocabulary.simulator_versions import CURRENT, VERSIONS
 
 
 @dataclass(frozen=True, slots=True)

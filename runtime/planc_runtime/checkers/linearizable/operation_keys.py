@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Hashable
 
 from planc_runtime.history import Operation
-from planc_vocabulary import VERBS, verb_called
+from planc_vocabulary import VERBS, canonical_verb
 
 _TAKEN = frozenset({"value", "old", "new"})
 _VALUES = {
@@ -24,7 +24,7 @@ def key_of(operation: Operation) -> Hashable:
     if means is not None:
         several = means.key is None or "target" in means.roles
         return None if several else repr(operation.args[means.key or 0])
-    values = _VALUES.get(verb_called(operation.f))
+    values = _VALUES.get(canonical_verb(operation.f))
     if operation.f == "final_read":
         values = 0
     named = values is not None and len(operation.args) > values

@@ -10,7 +10,7 @@ from typing import Any
 
 from planc_runtime.history import Operation
 from planc_vocabulary import VERBS
-from planc_vocabulary.meanings import VALUES
+from planc_vocabulary.operation_semantics import VALUES
 
 
 def payload(operation: Operation) -> int:

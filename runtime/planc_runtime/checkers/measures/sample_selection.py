@@ -12,7 +12,7 @@ from statistics import median
 from planc_runtime.history import Intervals, Operation, Outcome, Timeline
 from planc_runtime.history.http_not_found import is_assumed_absent
 from planc_runtime.history.operation import REDIRECTS
-from planc_vocabulary import verb_called
+from planc_vocabulary import canonical_verb
 
 GRACE = 0.5
 """Seconds without service that do not yet count as downtime."""
@@ -84,7 +84,7 @@ def _doubtful(kind: Sequence[Operation], faults: Intervals, any_success: bool) -
         return []
     last = streaks[-1][1]
     if len(streaks) == 1:
-        verb = verb_called(last[0].f) if last[0].means is None else last[0].means.verb
+        verb = canonical_verb(last[0].f) if last[0].means is None else last[0].means.verb
         if not any(o.outcome is Outcome.FAIL for o in last):
             # A form answers every change with a redirect, and a sparse store every read with 404.
             return last if verb == "read" and not any_success else []

@@ -9,7 +9,7 @@ from planc_runtime.errors import CannotRun, NotSupported, PlancError, StepFailed
 from planc_runtime.plan.expr import describe, value_of
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing
-from planc_vocabulary.hosts import HOST_HELP, HOST_NAME
+from planc_vocabulary.host_names import HOST_HELP, HOST_NAME
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage

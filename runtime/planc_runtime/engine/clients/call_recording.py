@@ -18,7 +18,7 @@ from planc_runtime.history.operation import Operation as Recorded
 from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.library_loader import declared
 from planc_runtime.workloads.arguments import told
-from planc_vocabulary.operations import VERBS
+from planc_vocabulary.operation_verbs import VERBS
 
 if TYPE_CHECKING:
     from planc_runtime.engine.nodes.node import ClusterNode

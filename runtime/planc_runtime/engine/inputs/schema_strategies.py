@@ -23,7 +23,7 @@ from planc_runtime.engine.inputs.scalar_strategies import (
     strings,
 )
 from planc_runtime.plan.schema import Schema, identity, of_item, of_property
-from planc_vocabulary.schemas import NOTHING, ONLY_IN, TYPES, Shape, listed
+from planc_vocabulary.schemas import NOTHING, ONLY_IN, TYPES, Shape, as_type_list
 
 _MANY = 5
 """The maximum length of a list whose schema sets no limit."""
@@ -259,7 +259,7 @@ class _StrategyBuilder:
 
 def _types(way: Shapes) -> list[str]:
     """Return the types that the schemas accept, inferred from their keywords if they name none."""
-    named = [listed(each) for each in keyword_values(way, "type")]
+    named = [as_type_list(each) for each in keyword_values(way, "type")]
     if not named:
         spoken = [kind for kind, words in _KEYWORDS.items() if keyword_values(way, *words.split())]
         return spoken or list(reversed(TYPES))

@@ -17,7 +17,7 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.value_text import as_text, show
-from planc_vocabulary.meanings import GENERATED_ROLES
+from planc_vocabulary.operation_semantics import GENERATED_ROLES
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage

@@ -16,7 +16,7 @@ from planc_runtime.plan.entities import Client, Operation, Workload
 from planc_runtime.plan.library_loader import declared
 from planc_runtime.plan.scenario_requirements import names_in, strings_in
 from planc_runtime.workloads.spec import LoadSpec, Reservation
-from planc_vocabulary.simulator import FIRST
+from planc_vocabulary.simulator_versions import FIRST
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage

@@ -77,7 +77,7 @@ class UnexpectedExits:
 def _can_kill(trouble: ActiveFault, now: float) -> bool:
     record = trouble.record
     word = FAULTS[trouble.kind]
-    if not word.deadly or record.hold is InjectionStatus.SKIPPED:
+    if not word.may_kill or record.hold is InjectionStatus.SKIPPED:
         return False
     # An instantaneous fault, such as file damage, can kill the node whenever it next reads the
     # file.

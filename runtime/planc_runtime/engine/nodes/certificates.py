@@ -12,7 +12,7 @@ from planc_runtime.clients.tls.terms import Terms
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.expr import ErrorExpr
-from planc_vocabulary.certificates import FILES, SHOWN
+from planc_vocabulary.certificates import CLIENT_CERTIFICATES, FILES
 
 if TYPE_CHECKING:
     from planc_runtime.clients.tls.authority import Authority
@@ -92,7 +92,7 @@ class Certificates:
             folder = self._stage.folder.absolute() / FOLDER / str(len(self._terms) + 1)
             texts = self._texts(name, ()) if shows else {"ca": self._authority.certificate}
             write(folder, {FILES[word]: text for word, text in texts.items()})
-            cert = str(folder / FILES[SHOWN[shows]]) if shows else None
+            cert = str(folder / FILES[CLIENT_CERTIFICATES[shows]]) if shows else None
             secret = str(folder / FILES["key"]) if shows else None
             self._terms[key] = Terms(str(folder / FILES["ca"]), cert, secret, version)
         return self._terms[key]

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.errors import CannotRun, NotInstalled
 from planc_runtime.interfaces.backend import HasImages
 from planc_runtime.plan.entities import BinaryNeed, ModuleNeed, Service
-from planc_vocabulary import installed
+from planc_vocabulary import program_lookup
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -105,7 +105,7 @@ def _flat(needs: Sequence[Any]) -> Iterator[BinaryNeed | ModuleNeed]:
 
 def _is_installed(need: BinaryNeed | ModuleNeed, folder: Path, root: Path) -> bool:
     if isinstance(need, ModuleNeed):
-        return installed.find_module(need.name, (folder, root)) is not None
+        return program_lookup.find_module(need.name, (folder, root)) is not None
     return _find(need, folder, root) is not None
 
 
@@ -115,7 +115,7 @@ def _find(need: BinaryNeed, folder: Path, root: Path) -> Path | None:
     if need.wheel is not None and (carried := in_wheel(need.name, need.wheel)):
         return carried
     if need.path is not None and (
-        own := installed.in_project(need.name, need.path, (folder, root))
+        own := program_lookup.in_project(need.name, need.path, (folder, root))
     ):
         return own
     if need.package is not None or (need.wheel is None and need.path is None):

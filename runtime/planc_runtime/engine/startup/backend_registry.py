@@ -8,7 +8,7 @@ from importlib.metadata import EntryPoint, entry_points
 from planc_runtime.backends.legacy import adapt
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import Backend
-from planc_vocabulary.platforms import WAY_OUT, lacking
+from planc_vocabulary.platform_support import REMEDY, unsupported_reason
 
 GROUP = "planc.backends"
 BUILT_IN = {
@@ -21,8 +21,8 @@ BUILT_IN = {
 
 def find_backend(name: str) -> Backend:
     """Return the backend with this name. Raises CannotRun if there is none."""
-    if lack := lacking(name):
-        raise CannotRun(lack, help=WAY_OUT)
+    if lack := unsupported_reason(name):
+        raise CannotRun(lack, help=REMEDY)
     if name in BUILT_IN:
         module, _, attribute = BUILT_IN[name].partition(":")
         made: Backend = getattr(import_module(module), attribute)()

@@ -18,7 +18,7 @@ from math import nan
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from planc_vocabulary.formats import BASELINE, TooNew, require_known
+from planc_vocabulary.format_versions import BASELINE, UnsupportedVersion, require_known
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -79,7 +79,7 @@ class BaselineStore:
                 return Runs()
             values = tuple(tuple(float(each) for each in run) for run in data["values"])
             return Runs(float(data["length"]), values) if all(values) else Runs()
-        except TooNew as newer:
+        except UnsupportedVersion as newer:
             self._not_kept = f": {newer}"
             return Runs()
         except (OSError, ValueError, KeyError, TypeError):

@@ -11,7 +11,7 @@ from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.text_conversion import head_lines
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
-from planc_vocabulary.quoting import quoted
+from planc_vocabulary.text_sanitizer import sanitize
 
 SHOWN = 30
 """The maximum number of lines of evidence."""
@@ -29,13 +29,13 @@ class ScenarioFailed(Exception):
 def headline(summary: ScenarioSummary) -> str:
     """Return a one-line summary with the location and text of the first failure."""
     for expectation in _not_passed(summary):
-        return quoted(f"{expectation.line}: {expectation.text} ({expectation.measured})")
-    return quoted(_reason(summary))
+        return sanitize(f"{expectation.line}: {expectation.text} ({expectation.measured})")
+    return sanitize(_reason(summary))
 
 
 def render(summary: ScenarioSummary) -> str:
     """Return the full message of a scenario that did not pass."""
-    return quoted("\n".join(_lines(summary)))
+    return sanitize("\n".join(_lines(summary)))
 
 
 def _lines(summary: ScenarioSummary) -> Iterator[str]:

@@ -37,8 +37,8 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.expectations import AcknowledgedWrites, HistoryIs
-from planc_vocabulary.simulator import CURRENT
-from planc_vocabulary.windows import IN_A_WINDOW
+from planc_vocabulary.simulator_versions import CURRENT
+from planc_vocabulary.windowed_properties import WINDOWED_PROPERTIES
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -93,7 +93,7 @@ async def _of_the_run(wanted: HistoryIs, stage: Stage) -> Verdict:
 
 async def _of_a_window(wanted: HistoryIs, window: Window, stage: Stage) -> Verdict:
     prop, whole = wanted.prop, _history(wanted, stage)
-    if prop not in IN_A_WINDOW:
+    if prop not in WINDOWED_PROPERTIES:
         return Verdict(Result.INCONCLUSIVE, f"{prop} needs the whole run", prop)
     # Calls before and after the load belong to a window as well.
     timeline = replace(stage.timeline(), start=0.0, end=stage.world.now())

@@ -15,7 +15,7 @@ from typing import Any
 
 from planc_runtime.history.importers.edn import EdnSet
 from planc_runtime.history.operation import Operation, Outcome
-from planc_vocabulary import Meaning, verb_called
+from planc_vocabulary import Meaning, canonical_verb
 
 DRAIN = "drain"
 _NOTHING = (None, "exhausted", "empty")
@@ -52,7 +52,7 @@ def _elements(drain: Operation) -> list[Any]:
 
 
 def _queue(operation: Operation) -> str:
-    payloads = verb_called(operation.f) == "enqueue"
+    payloads = canonical_verb(operation.f) == "enqueue"
     return repr(operation.args[: len(operation.args) - payloads])
 
 
@@ -60,7 +60,7 @@ def _unseen(operations: Sequence[Operation]) -> Counter[str]:
     """Return for each queue how many elements may have gone in and were never seen again."""
     inside: dict[str, Counter[str]] = defaultdict(Counter)
     for each in operations:
-        verb = verb_called(each.f)
+        verb = canonical_verb(each.f)
         if verb == "enqueue" and each.args and each.outcome is not Outcome.FAIL:
             inside[_queue(each)][repr(each.args[-1])] += 1
         elif verb in ("dequeue", DRAIN) and isinstance(each.value, list):

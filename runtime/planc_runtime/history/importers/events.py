@@ -18,7 +18,7 @@ from planc_runtime.history.importers.drains import with_drains_expanded
 from planc_runtime.history.importers.edn import text_of
 from planc_runtime.history.importers.value_decoding import Encoding, infer_encoding
 from planc_runtime.history.operation import Operation, Outcome
-from planc_vocabulary import VERBS, verb_called
+from planc_vocabulary import VERBS, canonical_verb
 
 _ENDINGS = {"ok": Outcome.OK, "fail": Outcome.FAIL, "info": Outcome.UNKNOWN}
 TYPES = ("invoke", *_ENDINGS)
@@ -42,7 +42,7 @@ class Import:
 def name_of(f: str) -> str:
     """Return the name of an operation; `compare-and-set` is Clojure's spelling of a known one."""
     plain = f.replace("-", "_")
-    return plain if plain == "final_read" or verb_called(plain) in VERBS else f
+    return plain if plain == "final_read" or canonical_verb(plain) in VERBS else f
 
 
 @dataclass(slots=True)

@@ -9,7 +9,7 @@ from typing import Any
 from planc_runtime.history.importers.drains import DRAIN
 from planc_runtime.history.importers.value_decoding import is_transaction
 from planc_runtime.history.operation import Operation, Outcome
-from planc_vocabulary import VERBS, verb_called
+from planc_vocabulary import VERBS, canonical_verb
 
 GENERATE = "generate"
 """The operation of Jepsen's unique-ids workload."""
@@ -28,7 +28,7 @@ _NAMED = 5
 
 def unknown_names(operations: Iterable[Operation]) -> Counter[str]:
     """Count the operations whose name means nothing to the checkers."""
-    return Counter(each.f for each in operations if verb_called(each.f) not in _KNOWN)
+    return Counter(each.f for each in operations if canonical_verb(each.f) not in _KNOWN)
 
 
 def unsupported(operations: Sequence[Operation]) -> str | None:
@@ -54,7 +54,7 @@ def unsupported(operations: Sequence[Operation]) -> str | None:
 
 def _step_names(operation: Operation) -> Iterator[str]:
     """Yield the names of the steps in a transaction, or in an operation of the kafka workload."""
-    if verb_called(operation.f) not in ("txn", "enqueue", "dequeue"):
+    if canonical_verb(operation.f) not in ("txn", "enqueue", "dequeue"):
         return
     for value in (*operation.args[-1:], operation.value):
         for step in value if isinstance(value, list) else ():
@@ -64,7 +64,7 @@ def _step_names(operation: Operation) -> Iterator[str]:
 
 def _is_well_formed(operation: Operation) -> bool:
     args = operation.args
-    match verb_called(operation.f):
+    match canonical_verb(operation.f):
         case "txn":
             parts = (*args, operation.value)
             return len(args) <= 1 and all(not part or is_transaction(part) for part in parts)
@@ -76,9 +76,11 @@ def _is_well_formed(operation: Operation) -> bool:
 
 
 def _reads_all_writes(operations: Sequence[Operation]) -> bool:
-    if {verb_called(each.f) for each in operations} != {"read", "write"}:
+    if {canonical_verb(each.f) for each in operations} != {"read", "write"}:
         return False
-    written = [each.args[-1] for each in operations if verb_called(each.f) == "write" and each.args]
+    written = [
+        each.args[-1] for each in operations if canonical_verb(each.f) == "write" and each.args
+    ]
     read = [each.value for each in operations if each.value is not None]
     collections = bool(read) and all(isinstance(value, list) for value in read)
     return collections and not any(isinstance(value, list) for value in written)

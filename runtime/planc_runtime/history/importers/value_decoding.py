@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.history.importers.edn import EdnSet, text_of
-from planc_vocabulary import VERBS, verb_called
+from planc_vocabulary import VERBS, canonical_verb
 
 if TYPE_CHECKING:
     from planc_runtime.history.importers.events import Event
@@ -68,7 +68,7 @@ class Encoding:
         return self._decode(event.f, key, asked, found)
 
     def _decode(self, f: str, key: tuple[Any, ...], asked: Any, found: Any) -> DecodedOperation:
-        verb = verb_called(f)
+        verb = canonical_verb(f)
         if asked is None and verb not in _RETURNS and verb in VERBS:
             asked = found  # The client chose the value, and recorded it with the completion.
         if verb in _COUNTS or (f == "add" and self.counts):
@@ -107,7 +107,9 @@ def infer_encoding(
 ) -> Encoding:
     """Infer a history's conventions. Raises ValueError if they are ambiguous."""
     events = [event for pair in pairs for event in pair if event is not None]
-    found = [each.value for each in events if each.type == "ok" and verb_called(each.f) == "read"]
+    found = [
+        each.value for each in events if each.type == "ok" and canonical_verb(each.f) == "read"
+    ]
     if keyed is None:
         keyed = _keyed([invoked for invoked, _ in pairs if invoked is not None])
         if keyed and not all(value is None or _is_pair(value) for value in found):
@@ -121,7 +123,7 @@ def infer_encoding(
     names = {event.f for event in events}
     numbers = any(type(value) in (int, float) for value in values(found))
     counts = bool(names & _COUNTS) or ("add" in names and numbers)
-    messages = values(event.value for event in events if verb_called(event.f) == "enqueue")
+    messages = values(event.value for event in events if canonical_verb(event.f) == "enqueue")
     lists = any(isinstance(each, list) and not _has_steps(each) for each in messages)
     return Encoding(keyed, counts, lists)
 
@@ -137,7 +139,7 @@ def _is_pair(value: Any) -> bool:
 
 def _keyed(invoked: Iterable[Event]) -> bool:
     """Return whether all values are pairs of a key and a value."""
-    values = [(verb_called(event.f), event.value) for event in invoked]
+    values = [(canonical_verb(event.f), event.value) for event in invoked]
     if not values or not all(_is_pair(value) for _, value in values):
         return False
     if all(is_transaction(value) or _has_steps(value) for _, value in values):

@@ -15,7 +15,7 @@ from planc_runtime.backends.sim.node import SimNode
 from planc_runtime.backends.sim.world import SimWorld
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Launch, NodeInfo, StopPolicy
-from planc_vocabulary.simulator import CURRENT
+from planc_vocabulary.simulator_versions import CURRENT
 
 T = TypeVar("T")
 

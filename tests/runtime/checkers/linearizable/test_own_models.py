@@ -7,7 +7,7 @@ from typing import Any
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.history import Operation, Result, Verdict
-from planc_vocabulary import read_meaning
+from planc_vocabulary import parse_meaning
 from support.histories import history, op
 
 
@@ -25,7 +25,7 @@ def room(guest: Any, operation: Any) -> Any:
 
 
 def enter(number: int, room_: str, guest: str) -> Operation:
-    means = read_meaning("enter(key, value)")
+    means = parse_meaning("enter(key, value)")
     return op(number, "enter", room_, guest, at=(number, number + 0.5), means=means)
 
 
@@ -37,7 +37,7 @@ def test_two_keys_are_two_objects() -> None:
 
 
 def test_the_key_is_where_the_meaning_says() -> None:
-    means = read_meaning("enter(value, key)")
+    means = parse_meaning("enter(value, key)")
     entered = [op(n, "enter", "ann", f"room {n}", at=(n, n + 0.5), means=means) for n in (1, 2)]
 
     def swapped(guest: Any, operation: Any) -> Any:

@@ -1,0 +1,56 @@
+"""Resolver for conditions on the outcome of a call, such as `call kv.read("a") has value == 1`."""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.analysis.calls import EXEC_RESULT, EXEC_TYPES, HTTP_RESULT, HTTP_TYPES, CallResolver
+from planc.analysis.operators import condition
+from planc.analysis.scope import Local, Scope
+from planc.syntax import nodes as n
+from planc_vocabulary import get_protocol
+
+_OUTCOME_FIELDS = ("outcome", "error")
+
+
+def resolve_condition(
+    calls: CallResolver, node: n.Expr | n.CallOutcome, scope: Scope, what: str
+) -> m.Condition:
+    """Resolve an awaited or expected condition, which is an expression or a call outcome."""
+    if not isinstance(node, n.CallOutcome):
+        return condition(calls.of, node, scope, what)
+    made = calls.call(node.call, scope)
+    if made is None:
+        return calls.of.anything(node.span)
+    if isinstance(made, m.ExecCall) and node.form == "late":
+        calls.problems.report(
+            "never-late",
+            node.span,
+            "a command cannot time out, because planc waits until it exits",
+            help='put the timeout in the command: exec "timeout 2 COMMAND" on NODE fails',
+        )
+    has = None
+    if node.has is not None:
+        has = condition(
+            calls.of,
+            node.has,
+            scope.inner(_response_fields(calls, made)),
+            "the condition after `has`",
+        )
+    return m.CallOutcome(span=node.span, call=made, form=node.form, has=has)
+
+
+def _response_fields(calls: CallResolver, made: m.Call) -> dict[str, Local]:
+    """Return the fields of a call's response."""
+    types: dict[str, str] = {}
+    names: tuple[str, ...] = ()
+    match made:
+        case m.HttpCall():
+            names, types = (*HTTP_RESULT, "code"), HTTP_TYPES
+        case m.ExecCall():
+            names, types = EXEC_RESULT, EXEC_TYPES
+        case m.ClientCall():
+            client = calls.of.names.model(made.client.key)
+            words = get_protocol(client.over).answer if isinstance(client, m.Client) else ()
+            value = () if calls.returns_nothing(made) else ("value",)
+            names = (*value, *_OUTCOME_FIELDS, *words)
+    return {name: Local("word", types.get(name, "any")) for name in names}

@@ -1,0 +1,134 @@
+"""Sink for the diagnostics of semantic analysis, which collects all of them in one pass.
+
+A check reports a diagnostic by its permanent name, such as `unknown-name`. The code and the
+explanation come from the tables in `planc.diagnostics`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from functools import cache
+from itertools import islice
+
+from planc.diagnostics import Diagnostic, Diagnostics, Edit, Related, Severity, all_codes, spelling
+from planc.source.span import Span
+
+
+@cache
+def _numbers() -> dict[str, str]:
+    return {code.name: code.code for code in all_codes().values()}
+
+
+MAX_DIAGNOSTICS = 1000
+_MAX_WITH_SUGGESTIONS = 100
+"""The number of diagnostics after which expensive suggestions are no longer computed."""
+_CANDIDATES = 1000
+"""The maximum number of known names with which an unknown name is compared."""
+_CAUSED_BY_FOREIGN_SYNTAX = (
+    "not-a-condition", "missing-unit", "one-sided-partition", "not-comparable", "not-nodes",
+    "wrong-type",
+)  # fmt: skip
+"""Diagnostics other than `unknown-*` that foreign syntax can cause when it happens to parse."""
+ForeignSyntaxExplainer = Callable[[Span], Diagnostic | None]
+
+
+class DiagnosticSink:
+    """The diagnostics found so far. `report` never stops the analysis."""
+
+    def __init__(self, said_otherwise: ForeignSyntaxExplainer = lambda span: None) -> None:
+        self._found: list[Diagnostic] = []
+        self._said_otherwise = said_otherwise
+        self._explained: set[tuple[str, int]] = set()
+        """The lines that already have a diagnostic which explains the whole line."""
+        self.open_declarations = 0
+        """The current depth of nested declaration analysis."""
+
+    def report(
+        self,
+        name: str,
+        span: Span,
+        message: str,
+        *,
+        label: str = "",
+        help: str = "",
+        first: Span | None = None,
+        fix: tuple[Edit, ...] = (),
+        severity: Severity = Severity.ERROR,
+    ) -> None:
+        """Add a diagnostic. `first` is the location of an earlier declaration of the same thing."""
+        related = (Related(first, "first declared here"),) if first else ()
+        code = _numbers()[name]
+        if self._full(span) or (span.path, span.line) in self._explained:
+            return
+        if severity is Severity.ERROR and self._from_elsewhere(name, span):
+            return
+        self._found.append(
+            Diagnostic(
+                code, message, span, label, help, related=related, fix=fix, severity=severity
+            )
+        )
+
+    def _from_elsewhere(self, name: str, span: Span) -> bool:
+        """Report the whole line if it is written in another language's syntax, and return whether
+        it is.
+        """
+        if (
+            not (name.startswith("unknown-") or name in _CAUSED_BY_FOREIGN_SYNTAX)
+            or self.many > _MAX_WITH_SUGGESTIONS
+        ):
+            return False
+        told = self._said_otherwise(span)
+        if told is not None:
+            self._explained.add((span.path, span.line))
+            self._found.append(told)
+        return told is not None
+
+    def _full(self, span: Span) -> bool:
+        """Return whether the limit on diagnostics is exceeded, and report that once."""
+        if len(self._found) == MAX_DIAGNOSTICS:
+            message = f"there are more than {MAX_DIAGNOSTICS} errors; the others are not shown"
+            self._found.append(Diagnostic(_numbers()["too-many-errors"], message, span))
+        return len(self._found) > MAX_DIAGNOSTICS
+
+    def unknown(
+        self,
+        name: str,
+        span: Span,
+        message: str,
+        word: str,
+        known: Iterable[str],
+        help: str = "",
+        also: Iterable[str] = (),
+    ) -> None:
+        """Report a word that is not in `known`, and suggest the closest match in `known` or
+        `also`.
+        """
+        listable = list(islice(known, _CANDIDATES if self.many <= _MAX_WITH_SUGGESTIONS else 8))
+        candidates = [each for each in (*listable, *also) if each != word]
+        meant = spelling(word, candidates)
+        fix = (Edit(span, meant),) if meant and span.end - span.start == len(word) else ()
+        listed = ", ".join(f"`{each}`" for each in listable[:8])
+        guess = f"did you mean `{meant}`?" if meant else help or (listed and f"available: {listed}")
+        self.report(name, span, message, help=guess, fix=fix)
+
+    @property
+    def many(self) -> int:
+        """The number of diagnostics so far."""
+        return len(self._found)
+
+    def has_errors(self, paths: Iterable[str]) -> bool:
+        """Return whether an error was found in one of these files."""
+        wanted = set(paths)
+        return len(self._found) > MAX_DIAGNOSTICS or any(
+            each.severity is Severity.ERROR and each.span.path in wanted for each in self._found
+        )
+
+    def add(self, diagnostics: Iterable[Diagnostic]) -> None:
+        """Add the parser's diagnostics. Lines with a syntax error get no further diagnostics."""
+        for each in diagnostics:
+            self._found.append(each)
+            if each.severity is Severity.ERROR:
+                self._explained.add((each.span.path, each.span.line))
+
+    def all(self) -> Diagnostics:
+        return Diagnostics(self._found)

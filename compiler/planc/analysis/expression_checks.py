@@ -1,0 +1,172 @@
+"""Checks of an expression against the type, range or constness that its context requires."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+
+from planc import model as m
+from planc.analysis import numbers
+from planc.analysis.diagnostic_sink import DiagnosticSink
+from planc.analysis.scope import Scope
+from planc.analysis.types import EXAMPLES, describe_type, fits, replace, with_unit
+from planc.source.span import Span
+from planc.syntax import nodes as n
+from planc_vocabulary.limits import BY_TYPE
+
+
+class ExpressionChecks(ABC):
+    """Resolves an expression and checks it against its context.
+
+    An invalid expression is reported once. It is replaced with a value of type `any`, which is
+    valid everywhere and therefore causes no further diagnostics.
+    """
+
+    def __init__(self, problems: DiagnosticSink) -> None:
+        self.problems = problems
+
+    @abstractmethod
+    def analyse(self, node: n.Expr, scope: Scope) -> m.Expression:
+        """Resolve an expression and infer its type."""
+
+    def anything(self, span: Span) -> m.Constant:
+        """Return the placeholder for an invalid expression."""
+        return m.Constant(span=span, type="any", value=None)
+
+    def typed(
+        self, node: n.Expr, scope: Scope, want: str, what: str, *, small: bool = False
+    ) -> m.Expression:
+        """Resolve an expression that must have the type `want`. `what` names it in messages.
+
+        `small` means that a number without a unit is probably in milliseconds.
+        """
+        found = self.analyse(node, scope)
+        if not fits(found.type, want):
+            self.mismatch(node, found.type, want, what, small=small)
+            return self.anything(node.span)
+        return found
+
+    def like(self, node: n.Expr, scope: Scope, model: m.Expression, what: str) -> m.Expression:
+        """Resolve an expression that replaces `model` and must therefore have its type."""
+        want = "any" if model.type == "none" else model.type
+        return self.typed(node, scope, want, what)
+
+    def mismatch(
+        self, node: n.Expr, got: str, want: str, what: str, *, small: bool = False
+    ) -> None:
+        proposed = with_unit(node, want, small=small)
+        if proposed:
+            help = f"did you mean `{proposed}`?"
+            name = "missing-unit"
+        else:
+            help = f"for example, `{EXAMPLES[want]}`" if want in EXAMPLES else ""
+            name = "wrong-type"
+        fix = replace(node.span, proposed)
+        message = f"{what} must be {describe_type(want)}, but this is {describe_type(got)}"
+        self.problems.report(name, node.span, message, help=help, fix=fix)
+
+    def constant(self, node: n.Expr, scope: Scope, want: str, what: str) -> m.Scalar:
+        """Return the value of an expression that must be constant, or None if it is invalid."""
+        found = self.typed(node, scope, want, what)
+        if numbers.known(found):
+            return numbers.value_of(found)
+        self.problems.report(
+            "not-constant",
+            node.span,
+            f"{what} must be known at compile time",
+            label="this is known only at run time",
+        )
+        return None
+
+    def number(
+        self,
+        node: n.Expr,
+        scope: Scope,
+        want: str,
+        what: str,
+        *,
+        least: float | None = None,
+        positive: bool = False,
+        most: float | None = None,
+    ) -> float | None:
+        """Return a constant number, and check its range."""
+        value = self.constant(node, scope, want, what)
+        if not isinstance(value, int | float) or isinstance(value, bool):
+            return None
+        self.in_range(value, node.span, want, what, least=least, positive=positive, most=most)
+        if (limit := BY_TYPE.get(want)) and (message := limit.violation(value)):
+            self.problems.report("limit-exceeded", node.span, message, help=limit.fix)
+        return value
+
+    def amount(
+        self,
+        node: n.Expr,
+        scope: Scope,
+        want: str,
+        what: str,
+        *,
+        least: float | None = None,
+        positive: bool = False,
+        most: float | None = None,
+    ) -> m.Expression:
+        """Resolve a number that need not be constant. Check its range if its value is known."""
+        found = self.typed(node, scope, want, what)
+        for end in _ends(found):
+            value = numbers.number_of(end)
+            if value is not None:
+                self.in_range(
+                    value, node.span, want, what, least=least, positive=positive, most=most
+                )
+        return found
+
+    def in_range(
+        self,
+        value: float,
+        span: Span,
+        want: str,
+        what: str,
+        *,
+        least: float | None,
+        positive: bool,
+        most: float | None,
+    ) -> None:
+        if want == "percent":
+            least, most = (0 if least is None else least), (1 if most is None else most)
+            if not least <= value <= most:
+                limits = f"{least:.0%} and {most:.0%}"
+                self.problems.report(
+                    "percent-out-of-range", span, f"{what} must be between {limits}"
+                )
+        elif positive and value <= 0:
+            self.problems.report("not-positive", span, f"{what} must be greater than zero")
+        elif least is not None and value < least:
+            self.problems.report("out-of-range", span, f"{what} must be at least {least:g}")
+        elif most is not None and value > most:
+            self.problems.report("out-of-range", span, f"{what} must be at most {most:g}")
+
+    def text(self, node: n.Expr, scope: Scope, what: str) -> m.Expression:
+        return self.typed(node, scope, "text", what)
+
+    def plain(self, node: n.Expr, what: str) -> str:
+        """Return a string literal that must not contain interpolations."""
+        if isinstance(node, n.Text):
+            if all(isinstance(part, str) for part in node.parts):
+                return "".join(part for part in node.parts if isinstance(part, str))
+            self.problems.report(
+                "interpolation-not-allowed",
+                node.span,
+                f"{what} cannot contain interpolations",
+                help="write `{{` and `}}` for braces",
+            )
+            return ""
+        self.problems.report("wrong-type", node.span, f"{what} must be a quoted string")
+        return ""
+
+
+def _ends(expression: m.Expression) -> tuple[m.Expression, ...]:
+    """Return the values of an amount that are checked against its range."""
+    match expression:
+        case m.Interval(low=low, high=high):
+            return (low, high)
+        case m.Spread(center=center):
+            return (center,)
+    return (expression,)

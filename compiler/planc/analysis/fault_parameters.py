@@ -1,0 +1,50 @@
+"""Type inference for the parameters of declared faults.
+
+A parameter has no declared type. It must be nodes if the fault crashes it, and a duration if the
+fault uses it as one. A parameter with no such use accepts any type.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from planc import model as m
+from planc.vocabulary import FAULTS
+
+
+def parameter_types(fault: m.FaultDeclaration) -> dict[str, str]:
+    """Return the required type of each parameter that has one."""
+    found: dict[str, str] = {}
+    for item in m.walk(fault):
+        for expression, want in _needs(item):
+            for end in _inside(expression):
+                if isinstance(end, m.Reference) and end.means == "parameter":
+                    found.setdefault(end.name, want)
+    return found
+
+
+def _needs(item: object) -> Iterator[tuple[m.Expression, str]]:
+    """Yield the expressions of a statement, each with its required type."""
+    match item:
+        case m.FaultInjection():
+            yield from ((target, "nodes") for target in item.targets)
+            amount = FAULTS[item.name].amount
+            if item.amount is not None and amount is not None:
+                yield item.amount, amount
+            yield from ((each, "duration") for each in (item.duration, item.every) if each)
+        case m.Links():
+            yield from ((each, "nodes") for each in (item.a, item.b) if each)
+        case m.RepeatEvery():
+            yield item.every, "duration"
+
+
+def _inside(expression: m.Expression) -> tuple[m.Expression, ...]:
+    """Return the subexpressions that determine the type: `target` in `any 1 of target`."""
+    match expression:
+        case m.Apply(arguments=(*_, last)) if expression.type == "nodes":
+            return _inside(last)
+        case m.Interval(low=low, high=high):
+            return (low, high)
+        case m.Spread(center=center, spread=spread):
+            return (center, spread)
+    return (expression,)

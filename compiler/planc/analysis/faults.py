@@ -1,0 +1,308 @@
+"""Resolver for injections of built-in faults and invocations of declared faults."""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.analysis import numbers
+from planc.analysis.dependencies import dependencies_of, has_sides, parts
+from planc.analysis.expressions import ExpressionResolver
+from planc.analysis.fault_parameters import parameter_types
+from planc.analysis.scope import Scope
+from planc.analysis.statement_context import StatementContext
+from planc.analysis.types import fits
+from planc.syntax import nodes as n
+from planc.vocabulary import FAULTS, FaultDefinition
+from planc_vocabulary.faults import SENDABLE_SIGNALS
+
+FOR_GOOD = "good"
+"""`for good` makes a fault outlast its block, unless the plan has a duration named `good`."""
+_WORDS_OF_SIGNALS = {
+    "KILL": "crash", "TERM": "stop", "INT": "stop", "QUIT": "stop", "STOP": "pause",
+    "TSTP": "pause", "CONT": "resume",
+}  # fmt: skip
+"""The signals for which the language has a dedicated fault."""
+
+
+class FaultResolver:
+    def __init__(self, of: ExpressionResolver) -> None:
+        self.of = of
+        self.problems = of.problems
+
+    def injection(self, node: n.Fault, scope: Scope) -> m.FaultInjection:
+        """Resolve the injection of a built-in fault."""
+        word = FAULTS[node.kind]
+        scope = scope.with_sides() if has_sides(node) else scope
+        resolve = self.end if word.category == "link" and node.kind != "bridge" else self.nodes
+        targets = tuple(resolve(target, scope) for target in node.targets)
+        self.check_sides(node, targets)
+        self.check_hooks(node, word, targets)
+        pattern = node.pattern
+        return m.FaultInjection(
+            span=node.span,
+            name=node.kind,
+            targets=targets,
+            links=self.links(node.links, scope) if node.links else None,
+            amount=self.amount(node, word, scope),
+            pattern=self.of.text(pattern, scope, "the file pattern") if pattern else None,
+            duration=self.duration(node, word, scope),
+            every=self.every(node, targets, scope),
+            capability=None if word.capability == "hooks" else word.capability,
+        )
+
+    def links(self, node: n.Links, scope: Scope) -> m.Links:
+        a = self.end(node.a, scope)
+        b = self.end(node.b, scope) if node.b else None
+        return m.Links(span=node.span, form=node.form, a=a, b=b)
+
+    def nodes(self, node: n.Expr, scope: Scope) -> m.Expression:
+        return self.of.functions.nodes(node, scope)
+
+    def end(self, node: n.Expr, scope: Scope) -> m.Expression:
+        """Resolve a link endpoint, which is a set of nodes or a mock."""
+        symbol = scope.file.find(node.id) if isinstance(node, n.Name) else None
+        if symbol is not None and symbol.kind == "mock" and scope.find(symbol.name) is None:
+            return self.of.names.reference(symbol, node.span)
+        return self.nodes(node, scope)
+
+    # --- amounts and durations
+    # ----------------------------------------------------------------------
+
+    def amount(self, node: n.Fault, word: FaultDefinition, scope: Scope) -> m.Expression | None:
+        if node.amount is None or word.amount is None:
+            return None
+        if word.amount == "signal":
+            return self.signal(node.amount)
+        what = f"the amount of `{word.form}`"
+        if isinstance(node.amount, n.Spread) and not word.spread:
+            message = f"`{word.form}` does not accept `+/-`"
+            self.problems.report("needless-spread", node.amount.span, message)
+        if word.negative:
+            least = -1.0 if word.amount == "percent" else None
+            return self.of.amount(node.amount, scope, word.amount, what, least=least)
+        found = self.of.amount(node.amount, scope, word.amount, what, positive=True)
+        if numbers.number_of(found) == 0 and word.amount == "percent":
+            self.problems.report(
+                "fault-of-nothing", node.amount.span, f"{what} is zero, so the fault has no effect"
+            )
+        return found
+
+    def signal(self, node: n.Expr) -> m.Expression:
+        """Resolve a signal name such as HUP or SIGHUP."""
+        written = "".join(map(str, node.parts)) if isinstance(node, n.Text) else ""
+        name = written.upper().removeprefix("SIG")
+        if name in _WORDS_OF_SIGNALS:
+            self.problems.report(
+                "unknown-choice",
+                node.span,
+                f"`send` is for signals that leave a node running normally, and {name} has its "
+                "own fault",
+                help=f"write `{_WORDS_OF_SIGNALS[name]} T`",
+            )
+        elif name not in SENDABLE_SIGNALS:
+            self.problems.unknown(
+                "unknown-choice",
+                node.span,
+                f"there is no signal `{written}` to send",
+                name,
+                SENDABLE_SIGNALS,
+            )
+        return m.Constant(span=node.span, type="text", value=name)
+
+    def duration(self, node: n.Fault, word: FaultDefinition, scope: Scope) -> m.Expression | None:
+        if node.duration is None:
+            return None
+        if not word.lasts:
+            self.problems.report(
+                "cannot-last",
+                node.duration.span,
+                f"`{word.form}` is instantaneous and cannot have a duration",
+                help="remove `for`",
+            )
+        if self.is_for_good(node.duration, scope):
+            if node.kind == "restart":
+                message = (
+                    "a restart ends when the node is running again, so it cannot last `for good`"
+                )
+                self.problems.report(
+                    "cannot-last", node.duration.span, message, help="write `stop T for good`"
+                )
+            return m.Apply(span=node.duration.span, type="duration", function="for_good")
+        return self.of.amount(
+            node.duration, scope, "duration", "the duration of a fault", positive=True
+        )
+
+    def is_for_good(self, node: n.Expr, scope: Scope) -> bool:
+        if not isinstance(node, n.Name) or node.id != FOR_GOOD:
+            return False
+        if (local := scope.find(FOR_GOOD)) is not None:
+            return not fits(local.type, "duration")
+        symbol = scope.file.find(FOR_GOOD)
+        model = symbol.model if symbol is not None and symbol.kind == "let" else None
+        return not (isinstance(model, m.Let) and fits(model.value.type, "duration"))
+
+    def every(
+        self, node: n.Fault, targets: tuple[m.Expression, ...], scope: Scope
+    ) -> m.Expression | None:
+        if node.every is None:
+            return None
+        first = targets[0] if targets else None
+        if not (isinstance(first, m.Apply) and first.function == "each"):
+            self.problems.report(
+                "every-without-each",
+                node.every.span,
+                "`every` is the interval between nodes, so it needs `each of`",
+                help=f"write `{node.kind} each of CLUSTER every 2s`",
+            )
+        return self.of.amount(node.every, scope, "duration", "`every`", positive=True)
+
+    # --- targets
+    # ------------------------------------------------------------------------------------
+
+    def check_sides(self, node: n.Fault, targets: tuple[m.Expression, ...]) -> None:
+        """Check that `others` is one of several sides, and that no node is on two sides."""
+        others = [target for target in targets if _is_others(target)]
+        if others and (len(others) > 1 or len(targets) == 1):
+            self.problems.report(
+                "others-alone",
+                others[-1].span,
+                "`others` must be exactly one of several sides",
+            )
+        if not node.kind.startswith("partition"):
+            return
+        if len(targets) == 1 and not others:
+            self.problems.report(
+                "one-sided-partition",
+                node.span,
+                "a partition needs at least two sides",
+                help="write `partition A | others`, or `partition A | B`; `isolate A` also "
+                "disconnects nodes from clients",
+            )
+        seen: dict[tuple[str, str], m.NodeReference] = {}
+        for target in targets:
+            for reference in _named(target):
+                place = (reference.cluster.key, reference.name)
+                if place in seen:
+                    self.problems.report(
+                        "node-on-two-sides",
+                        reference.span,
+                        f"`{reference.name}` is on two sides of the partition",
+                        first=seen[place].span,
+                    )
+                seen.setdefault(place, reference)
+
+    def check_hooks(
+        self, node: n.Fault, word: FaultDefinition, targets: tuple[m.Expression, ...]
+    ) -> None:
+        """Check that the service has a hook for a byzantine fault, which it must implement
+        itself.
+        """
+        if word.capability != "hooks":
+            return
+        for target in targets:
+            services = self.of.names.services(target)
+            offered = {hook.name for service in services for hook in service.hooks}
+            if services and word.kind not in offered:
+                self.problems.report(
+                    "no-such-hook",
+                    target.span,
+                    f"the service `{services[0].name}` has no hook `{word.kind}`, which "
+                    f"`{word.form}` needs",
+                    help=f"declare it in the service: hook {word.kind} ...",
+                )
+
+    # --- declared faults ------------------------------------------------------------------------
+
+    def use(self, node: n.FaultCall, scope: Scope, place: StatementContext) -> m.FaultUse | None:
+        """Resolve the invocation of a declared fault."""
+        symbol = self.of.names.symbol(node.name, scope, "fault")
+        if symbol is not None and len(node.arguments) > 1 and _may_have_sides(symbol.node):
+            scope = scope.with_sides()
+        arguments = tuple(self.of.analyse(each, scope) for each in node.arguments)
+        if symbol is None:
+            return None
+        if symbol.kind != "fault":
+            self.problems.report(
+                "wrong-kind", node.name.span, f"`{symbol.name}` is a {symbol.kind}, not a fault"
+            )
+            return None
+        model = symbol.model
+        if not isinstance(model, m.FaultDeclaration):
+            return None
+        self.check_arity(node, model)
+        self.check_arguments(node, arguments, model)
+        made = m.FaultUse(
+            span=node.span,
+            key=symbol.key,
+            name=symbol.name,
+            parameters=model.parameters,
+            arguments=arguments,
+        )
+        if node.duration is not None:
+            self.problems.report(
+                "declared-fault-for",
+                node.duration.span,
+                f"`{symbol.name}` is a declared fault, which sets its own duration",
+                help=self.without_for(made, place),
+            )
+        return made
+
+    def without_for(self, use: m.FaultUse, place: StatementContext) -> str:
+        """Return the fix for a `for` after a declared fault."""
+        if not self.repeats(use):
+            return "remove `for` here, and add it to the statements in the fault"
+        if place.ends:
+            return "remove `for`: the fault repeats until the enclosing `run` or `over` ends"
+        return (
+            "remove `for`, and put the fault inside `over D { }`: it repeats until that block ends"
+        )
+
+    def repeats(self, use: m.FaultUse) -> bool:
+        """Return whether a declared fault repeats until the enclosing block ends."""
+        declared = [
+            self.of.names.model(use.key),
+            *dependencies_of([use.key], self.of.names.registry),
+        ]
+        items = (item for each in declared for item in m.walk(each))
+        return any(isinstance(item, m.RepeatEvery) for item in items)
+
+    def check_arity(self, node: n.FaultCall, model: m.FaultDeclaration) -> None:
+        wanted, given = len(model.parameters), len(node.arguments)
+        if wanted != given:
+            listed = ", ".join(model.parameters)
+            self.problems.report(
+                "wrong-arity",
+                node.span,
+                f"`{model.name}` takes {wanted} argument{'s' * (wanted != 1)}, not {given}",
+                help=f"write {model.name}({listed})",
+            )
+
+    def check_arguments(
+        self, node: n.FaultCall, arguments: tuple[m.Expression, ...], model: m.FaultDeclaration
+    ) -> None:
+        """Check the arguments of a declared fault against its inferred parameter types."""
+        wanted = parameter_types(model)
+        for name, written, given in zip(model.parameters, node.arguments, arguments, strict=False):
+            want = wanted.get(name, "any")
+            if not fits(given.type, want):
+                what = f"the parameter `{name}` of `{model.name}`"
+                self.of.mismatch(written, given.type, want, what)
+
+
+def _may_have_sides(declaration: n.Node) -> bool:
+    return any(
+        isinstance(part, n.FaultCall) or (isinstance(part, n.Fault) and has_sides(part))
+        for part in parts(declaration)
+    )
+
+
+def _is_others(target: m.Expression) -> bool:
+    return isinstance(target, m.Apply) and target.function == "others"
+
+
+def _named(target: m.Expression) -> list[m.NodeReference]:
+    match target:
+        case m.NodeReference():
+            return [target]
+        case m.Apply(function="group", arguments=arguments):
+            return [each for each in arguments if isinstance(each, m.NodeReference)]
+    return []

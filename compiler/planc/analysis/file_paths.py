@@ -1,0 +1,102 @@
+"""Resolution of the file paths in a plan, such as that of `use "path"`.
+
+Plans are compiled on hosts that do not trust their authors. A path therefore must not leave the
+project, whether it is absolute, contains `..`, or follows a symbolic link.
+"""
+
+from __future__ import annotations
+
+import os
+import posixpath
+import re
+from dataclasses import dataclass
+from pathlib import Path
+
+from planc.diagnostics import spelling
+
+_DRIVE = re.compile(r"[A-Za-z]:|\\\\|~")
+
+
+@dataclass(frozen=True, slots=True)
+class ResolvedPath:
+    """The project file that a path refers to."""
+
+    path: str
+    """Its real path, relative to the project root, with forward slashes."""
+    tried: tuple[str, ...] = ()
+    """The paths that were tried. The last one matched, and may be a symbolic link."""
+
+
+@dataclass(frozen=True, slots=True)
+class PathError:
+    """The diagnostic for a path that cannot be resolved."""
+
+    problem: str
+    message: str
+    help: str = ""
+    tried: tuple[str, ...] = ()
+
+
+def resolve(root: Path, user: str, text: str) -> ResolvedPath | PathError:
+    """Resolve the path `text` relative to the file `user`, and then relative to `root`."""
+    if posixpath.isabs(text) or _DRIVE.match(text):
+        return PathError(
+            "absolute-use",
+            "a path after `use` must be relative",
+            "write it relative to this file or to the project root",
+        )
+    if not text or "\0" in text or text.endswith("/"):
+        return PathError("missing-library", "this is not a file path")
+    tried: list[str] = []
+    for base in dict.fromkeys((posixpath.dirname(user), "")):
+        place = posixpath.normpath(posixpath.join(base, text))
+        if place == ".." or place.startswith("../"):
+            return PathError(
+                "use-outside-project",
+                f"`{text}` is outside the project",
+                "a plan can use only files under the project root",
+            )
+        found = _look(root, place)
+        if isinstance(found, PathError):
+            return found
+        if found is not None:
+            return ResolvedPath(found, (*tried, place))
+        tried.append(place)
+    return PathError(
+        "missing-library", f"there is no file `{text}`", _suggestion(root, tried), tuple(tried)
+    )
+
+
+def _look(root: Path, place: str) -> str | PathError | None:
+    """Return the real path of `place`, or None if there is no such file."""
+    try:
+        path = root / place
+        if not path.is_file():
+            return None
+        real = os.path.relpath(os.path.realpath(path), os.path.realpath(root))
+    except (OSError, ValueError):
+        return None
+    if real.startswith(".."):
+        return PathError(
+            "link-outside-project",
+            f"`{place}` is a symbolic link to a file outside the project",
+            "copy the file into the project",
+        )
+    return Path(real).as_posix()
+
+
+def _suggestion(root: Path, tried: list[str]) -> str:
+    """Suggest the most similar library in the directories that were searched."""
+    known: dict[str, str] = {}
+    for place in tried:
+        folder = root / posixpath.dirname(place)
+        for path in sorted(folder.glob("*.plan"))[:200] if folder.is_dir() else ():
+            known.setdefault(path.name, path.relative_to(root).as_posix())
+    wanted = posixpath.basename(tried[0])
+    meant = spelling(wanted, known) or spelling(wanted + ".plan", known)
+    if meant:
+        return (
+            f"did you mean `{known[meant]}`? (a path is relative to this file or to the "
+            "project root)"
+        )
+    return f"looked for {' and '.join(f'`{place}`' for place in tried)}"

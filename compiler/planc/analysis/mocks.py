@@ -1,0 +1,230 @@
+"""Resolver for `mock` declarations, which describe HTTP dependencies."""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.analysis.calls import CallResolver
+from planc.analysis.expressions import ExpressionResolver
+from planc.analysis.scope import Local, Scope
+from planc.analysis.settings_block import SettingsBlock
+from planc.analysis.symbols import Symbol
+from planc.source.span import Span
+from planc.syntax import nodes as n
+from planc.vocabulary import HTTP_METHODS
+
+_REQUEST_FIELDS = ("method", "path", "query", "headers", "text", "json")
+"""The request fields that a response can use. The plan's own names take precedence."""
+
+
+def mock(of: ExpressionResolver, symbol: Symbol) -> m.Mock:
+    """Resolve a mock, with its routes and their responses."""
+    node = symbol.node
+    assert isinstance(node, n.Mock)
+    body = SettingsBlock(of, f"the mock `{symbol.name}`", node.body)
+    scope = Scope(symbol.file, {}, incomplete=body.broken)
+    lines = body.every(n.MockRoute)
+    if not lines:
+        body.missing(
+            "no-routes", node.name.span, f"{body.what} has no routes", 'add `GET "/path" -> 200`'
+        )
+    port = body.setting("port")
+    number = of.number(port, scope, "number", "the port", least=1, most=65535) if port else None
+    return m.Mock(
+        span=node.span,
+        key=symbol.key,
+        name=symbol.name,
+        port=int(number) if number else None,
+        routes=tuple(_route(of, line, scope) for line in lines),
+    )
+
+
+def _route(of: ExpressionResolver, line: n.MockRoute, scope: Scope) -> m.MockRoute:
+    if line.method not in HTTP_METHODS:
+        of.problems.unknown(
+            "unknown-method",
+            line.span,
+            f"there is no HTTP method `{line.method}`",
+            line.method,
+            HTTP_METHODS,
+        )
+    path, names = _path(of, line.path)
+    if path and not path.startswith("/"):
+        of.problems.report(
+            "relative-path", line.path.span, "the path of a route must begin with `/`"
+        )
+    asked = {word: Local("word") for word in _REQUEST_FIELDS if scope.file.find(word) is None}
+    inside = scope.inner({**asked, **{name.id: Local("word", "text", name.span) for name in names}})
+    replies = tuple(_reply(of, reply, inside) for reply in line.replies)
+    chances = sum(reply.probability or 0.0 for reply in replies)
+    if chances > 1 + 1e-6:
+        of.problems.report(
+            "mix-not-whole",
+            line.span,
+            f"the probabilities of the responses add up to {chances * 100:g}%, which is more than "
+            "100%",
+        )
+    return m.MockRoute(
+        span=line.span,
+        method=line.method,
+        path=m.Constant(span=line.path.span, type="text", value=path),
+        replies=replies,
+    )
+
+
+def _path(of: ExpressionResolver, node: n.Text) -> tuple[str, list[n.Name]]:
+    """Return a route's path in the runtime's form, `/orders/:id`, and its parameters."""
+    pieces, names = [], []
+    for part in node.parts:
+        if isinstance(part, n.Name):
+            names.append(part)
+            pieces.append(f":{part.id}")
+        elif isinstance(part, str):
+            pieces.append(part)
+        else:
+            return of.plain(node, "the path of a route"), []
+    SettingsBlock(of, "the path", ()).unique(names, "the path has the parameter")
+    return "".join(pieces), names
+
+
+def _reply(of: ExpressionResolver, reply: n.MockReply, scope: Scope) -> m.MockReply:
+    chance, after, cut = reply.probability, reply.after, reply.cut
+    return m.MockReply(
+        span=reply.span,
+        probability=of.number(chance, scope, "percent", "a probability") if chance else None,
+        status=m.Constant(span=reply.status.span, type="nothing", value=None)
+        if isinstance(reply.status, n.NoneLiteral)
+        else of.amount(reply.status, scope, "number", "a status", least=100, most=599),
+        json_body=of.analyse(reply.json, scope) if reply.json else None,
+        text=of.text(reply.text, scope, "the body") if reply.text else None,
+        headers=CallResolver(of).headers(reply.headers, scope),
+        after=of.amount(after, scope, "duration", "the delay", least=0) if after else None,
+        cut=of.number(cut, scope, "percent", "the share of the body") if cut else None,
+    )
+
+
+def machine(of: ExpressionResolver, symbol: Symbol) -> m.StateMachine | None:
+    """Resolve a state machine. Return None if its subject or its client is unknown."""
+    assert isinstance(symbol.node, n.Machine)
+    return _Machine(of, symbol, symbol.node).model()
+
+
+class _Machine:
+    def __init__(self, of: ExpressionResolver, symbol: Symbol, node: n.Machine) -> None:
+        self.of = of
+        self.problems = of.problems
+        self.symbol = symbol
+        self.node = node
+        self.body = SettingsBlock(of, f"the state machine `{symbol.name}`", node.body)
+        self.scope = Scope(
+            symbol.file,
+            {"status": Local("word"), "node": Local("word")},
+            incomplete=self.body.broken,
+        )
+        self.lines = self.body.every(n.Transition)
+
+    def model(self) -> m.StateMachine | None:
+        kind = "cluster" if self.node.on_cluster else "service"
+        subject = self.of.names.declared(self.node.of, self.scope, kind)
+        client = self.client()
+        self.check_transitions()
+        state, initial = self.body.setting("state"), self.initial()
+        expression = self.of.analyse(state, self.scope) if state else None
+        if subject is None or client is None:
+            return None
+        return m.StateMachine(
+            span=self.node.span,
+            key=self.symbol.key,
+            name=self.symbol.name,
+            service=subject if kind == "service" else None,
+            cluster=subject if kind == "cluster" else None,
+            client=client,
+            state=expression,
+            initial=initial,
+            transitions=tuple(
+                m.Transition(
+                    span=line.span,
+                    sources=tuple(source.id for source in line.sources),
+                    target=line.target.id,
+                    event=line.event.id,
+                )
+                for line in self.lines
+            ),
+        )
+
+    def client(self) -> m.Reference | None:
+        node = self.body.setting("client")
+        if node is None:
+            self.body.missing(
+                "machine-without-client",
+                self.node.name.span,
+                f"{self.body.what} does not name the client that sends its events",
+                "add `client NAME`",
+            )
+        if not isinstance(node, n.Name | n.Attribute):
+            return None
+        reference = self.of.names.declared(node, self.scope, "client")
+        model = self.of.names.model(reference.key) if reference else None
+        if isinstance(model, m.Client):
+            for line in self.lines:
+                CallResolver(self.of).check_operation(model, line.event, None)
+                self.check_event(model, line.event)
+        return reference
+
+    def check_event(self, client: m.Client, event: n.Name) -> None:
+        """Check that an event's operation has at most one parameter, which receives the node's
+        name.
+        """
+        operation = client.operation(event.id)
+        many = len(operation.parameters) if operation else 0
+        if many > 1:
+            self.problems.report(
+                "wrong-arity",
+                event.span,
+                f"`{event.id}` takes {many} arguments, but an event passes only the name of its "
+                "node",
+                help=f"declare it in the client `{client.name}` with one parameter, or none: "
+                f"{event.id}(node)",
+            )
+
+    def states(self) -> dict[str, Span]:
+        found: dict[str, Span] = {}
+        for line in self.lines:
+            for state in (*line.sources, line.target):
+                found.setdefault(state.id, state.span)
+        return found
+
+    def initial(self) -> str | None:
+        node = self.body.setting("initial")
+        if not isinstance(node, n.Name):
+            return None
+        if node.id not in self.states():
+            self.problems.unknown(
+                "unknown-state",
+                node.span,
+                f"no transition names the state `{node.id}`",
+                node.id,
+                self.states(),
+            )
+        return node.id
+
+    def check_transitions(self) -> None:
+        """Check that there are transitions, and that they are deterministic."""
+        if not self.lines:
+            self.body.missing(
+                "no-transitions",
+                self.node.name.span,
+                f"{self.body.what} has no transitions",
+                "add `STATE -> STATE by EVENT`",
+            )
+        seen: dict[tuple[str, str], Span] = {}
+        for line in self.lines:
+            for source in line.sources:
+                step = (source.id, line.event.id)
+                if step in seen:
+                    self.problems.report(
+                        "ambiguous-transition",
+                        line.span,
+                        f"`{line.event.id}` has two transitions from `{source.id}`",
+                        first=seen[step],
+                    )
+                seen.setdefault(step, line.span)

@@ -1,0 +1,262 @@
+"""Resolution of names in expressions to local variables, nodes and declarations."""
+
+from __future__ import annotations
+
+import re
+from typing import TYPE_CHECKING
+
+from planc import model as m
+from planc.analysis import member_access, numbers
+from planc.analysis.diagnostic_sink import MAX_DIAGNOSTICS, DiagnosticSink
+from planc.analysis.scope import Scope
+from planc.analysis.symbols import FileSymbols, Symbol
+from planc.source.span import Span
+from planc.syntax import nodes as n
+from planc.vocabulary.expectations import MEASURES
+from planc_vocabulary.limits import CONSTANT_SIZE
+
+if TYPE_CHECKING:
+    from planc.analysis.expressions import ExpressionResolver
+
+_NODE_NAME = re.compile(r"n[1-9]\d*")
+_MEASURED = [word.name for word in MEASURES.values() if word.name.isidentifier()]
+"""Measure keywords, which are suggested for a misspelling such as `expect availabilty >= 99%`."""
+
+
+class NameResolver:
+    """Resolves names. `registry` holds the declarations of all files by key."""
+
+    def __init__(
+        self, of: ExpressionResolver, problems: DiagnosticSink, registry: dict[str, Symbol]
+    ) -> None:
+        self.of = of
+        self.problems = problems
+        self.registry = registry
+        self.unsure: set[str] = set()
+        """The name prefixes (`n` or a label) of node groups whose count is unknown."""
+        self.sizes: dict[str, int] = {}
+        """The size of each `let` of a file, by its key."""
+
+    def name(self, node: n.Name, scope: Scope) -> m.Expression:
+        local = scope.find(node.id)
+        if local is not None:
+            return m.Reference(span=node.span, type=local.type, name=node.id, means=local.means)
+        if owners := scope.owners(node.id):
+            return self.node(node, owners, scope)
+        symbol = scope.file.find(node.id)
+        if symbol is not None:
+            return self.reference(symbol, node.span)
+        if node.id == "history":
+            return m.Reference(span=node.span, type="history", name="history", means="history")
+        self.unknown_name(node, scope)
+        return self.of.anything(node.span)
+
+    def unknown_name(self, node: n.Name, scope: Scope, what: str = "name") -> None:
+        if scope.is_incomplete() or scope.file.incomplete or self.problems.many > MAX_DIAGNOSTICS:
+            return
+        if node.id.rstrip("0123456789") in self.unsure:
+            return
+        message = f"there is no {what} `{node.id}` here"
+        if owner := self.owner_of(node.id, scope):
+            help = f"qualify the node with its cluster: `{owner}.{node.id}`"
+            self.problems.report("unknown-name", node.span, message, help=help)
+            return
+        self.problems.unknown(
+            "unknown-name",
+            node.span,
+            message,
+            node.id,
+            (
+                each
+                for each in scope.known()
+                if not (scope.owners(each) and member_access.is_another_node(node.id, each))
+            ),
+            also=_MEASURED,
+            help="a bare node name is available only in scenarios that use its cluster"
+            if _NODE_NAME.fullmatch(node.id)
+            else "",
+        )
+
+    def owner_of(self, name: str, scope: Scope) -> str | None:
+        """Return the name of a cluster of the file that has a node with this name."""
+        for symbol in scope.file.clusters:
+            model = None if symbol.busy else symbol.model
+            if isinstance(model, m.Cluster) and name in model.node_names:
+                return symbol.name
+        return None
+
+    def size(self, value: m.Expression, scope: Scope) -> int:
+        """Return the size of a value in characters and items, and report one above the limit."""
+        size = 0
+        for part in m.walk(value):
+            size += 1
+            if isinstance(part, m.Reference):
+                local = None if part.key else scope.find(part.name)
+                size += local.size if local else self.sizes.get(part.key, 0)
+            elif isinstance(part, m.Constant | m.Template):
+                pieces = part.parts if isinstance(part, m.Template) else (part.value,)
+                size += sum(len(piece) for piece in pieces if isinstance(piece, str))
+        if message := CONSTANT_SIZE.violation(size):
+            self.problems.report("limit-exceeded", value.span, message, help=CONSTANT_SIZE.fix)
+            return 1
+        return size
+
+    def node(self, node: n.Name, owners: list[str], scope: Scope) -> m.Expression:
+        """Resolve a node name that is not qualified with its cluster."""
+        if len(owners) > 1:
+            names = [self.short(owner) for owner in owners]
+            listed = " and ".join(f"`{name}`" for name in names)
+            self.problems.report(
+                "ambiguous-node",
+                node.span,
+                f"{listed} each have a node `{node.id}`",
+                help=f"qualify it with a cluster: `{names[0]}.{node.id}`",
+            )
+        cluster = m.Reference(
+            span=node.span,
+            type="cluster",
+            name=self.short(owners[0]),
+            means="cluster",
+            key=owners[0],
+        )
+        return m.NodeReference(span=node.span, type="nodes", cluster=cluster, name=node.id)
+
+    def short(self, key: str) -> str:
+        symbol = self.registry.get(key)
+        return symbol.name if symbol else key.rpartition("#")[2]
+
+    def reference(self, symbol: Symbol, span: Span) -> m.Expression:
+        """Return a reference to a declaration. Its type is its kind, or the type of a `let`'s
+        value.
+        """
+        kind = symbol.kind
+        model = symbol.model
+        if kind == "fault":
+            self.problems.report(
+                "fault-as-value",
+                span,
+                f"`{symbol.name}` is a fault and cannot be used as a value",
+                help=f"invoke it as a statement: {symbol.name}(...)",
+            )
+            return self.of.anything(span)
+        if model is None:
+            return self.of.anything(span)
+        if isinstance(model, m.Let):
+            value = model.value
+            known = numbers.known(value)
+            return m.Reference(
+                span=span,
+                type=value.type,
+                name=symbol.name,
+                means="let",
+                key=symbol.key,
+                value=numbers.value_of(value) if known else None,
+                known=known,
+            )
+        return m.Reference(
+            span=span, type=kind, name=symbol.name, means=_MEANS[kind], key=symbol.key
+        )
+
+    def declared(self, node: n.Name | n.Attribute, scope: Scope, kind: str) -> m.Reference | None:
+        """Resolve a name or `alias.name` that must refer to a declaration of the given kind."""
+        symbol = self.symbol(node, scope, kind)
+        if symbol is None:
+            return None
+        if symbol.kind != kind:
+            self.problems.report(
+                "wrong-kind",
+                node.span,
+                f"`{symbol.name}` is a {symbol.kind}, not a {kind}",
+                help=_nearest_of_kind(scope.file, kind),
+            )
+            return None
+        return (
+            m.Reference(
+                span=node.span, type=kind, name=symbol.name, means=_MEANS[kind], key=symbol.key
+            )
+            if symbol.model is not None
+            else None
+        )
+
+    def symbol(self, node: n.Name | n.Attribute, scope: Scope, kind: str) -> Symbol | None:
+        if isinstance(node, n.Attribute):
+            return member_access.of_alias(self.of, node, scope, kind)
+        symbol = scope.file.find(node.id)
+        if symbol is None and not scope.file.incomplete and not scope.is_incomplete():
+            known = scope.file.of_kind(kind)
+            self.problems.unknown(
+                f"unknown-{kind}",
+                node.span,
+                f"there is no {kind} `{node.id}`",
+                node.id,
+                known,
+                help="" if known else f"no {kind} is declared here",
+            )
+        return symbol
+
+    # --- queries about declarations
+    # -----------------------------------------------------------------
+
+    def model(self, key: str) -> m.Declaration | None:
+        symbol = self.registry.get(key)
+        return symbol.model if symbol else None
+
+    def is_whole(self, key: str) -> bool:
+        """Return whether a declaration has no syntax errors, so that nothing in it was lost."""
+        symbol = self.registry.get(key)
+        body = getattr(symbol.node, "body", ()) if symbol else ()
+        return not any(isinstance(line, n.Broken) for line in body)
+
+    def cluster(self, expression: m.Expression | None) -> m.Cluster | None:
+        """Return the cluster if the expression is a plain reference to one."""
+        if isinstance(expression, m.Reference) and expression.means == "cluster":
+            found = self.model(expression.key)
+            return found if isinstance(found, m.Cluster) else None
+        return None
+
+    def services(self, target: m.Expression) -> list[m.Service]:
+        """Return the services of a target's nodes, or an empty list if they are not known."""
+        match target:
+            case m.NodeReference():
+                return self.service_of(target)
+            case m.Apply(function="group", arguments=arguments):
+                each = [self.services(argument) for argument in arguments]
+                return [service for found in each for service in found] if all(each) else []
+            case m.Apply(arguments=(*_, last)) if target.type == "nodes":
+                return self.services(last)
+        cluster = self.cluster(target)
+        keys = [member.service.key for member in cluster.members] if cluster else []
+        if not all(map(self.is_whole, keys)):
+            return []
+        found = [self.model(key) for key in keys]
+        return [service for service in found if isinstance(service, m.Service)]
+
+    def roles(self) -> set[str]:
+        """Return every role that a service declares."""
+        services = [each.node for each in self.registry.values()
+                    if isinstance(each.node, n.Service)]  # fmt: skip
+        return {item.name.id for service in services for item in service.body
+                if isinstance(item, n.Role)}  # fmt: skip
+
+    def service_of(self, node: m.NodeReference) -> list[m.Service]:
+        """Return the service that one node runs, if it is known."""
+        cluster = self.cluster(node.cluster)
+        if cluster is None or node.name not in cluster.node_names:
+            return []
+        key = cluster.node_services[cluster.node_names.index(node.name)]
+        found = self.model(key)
+        return [found] if isinstance(found, m.Service) and self.is_whole(key) else []
+
+    def may_be_node(self, name: str) -> bool:
+        return _NODE_NAME.fullmatch(name) is not None
+
+
+_MEANS: dict[str, m.ReferenceKind] = {
+    kind: kind
+    for kind in ("cluster", "client", "workload", "service", "mock", "machine", "schedule")
+}
+
+
+def _nearest_of_kind(file: FileSymbols, kind: str) -> str:
+    names = [f"`{name}`" for name in file.of_kind(kind)]
+    return f"{kind}s in this file: {', '.join(names)}" if names else f"no {kind} is declared here"

@@ -1,0 +1,184 @@
+"""Inference of each client operation's verb and of the roles of its parameters.
+
+Explicit roles take precedence, followed by unambiguous parameter names. Then the client as a whole
+decides: the only parameter of its `read`, or a parameter in the paths of several operations, is the
+key. The remaining parameters fill the verb's remaining roles in order.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field
+
+from planc import model as m
+from planc.syntax import nodes as n
+from planc_vocabulary import CERTAIN_KEYS, VALUES, VERBS, Meaning, canonical_verb, implied_role
+
+_CHOOSES = re.compile(r"\bwhere\b[^;]*=\s*$", re.IGNORECASE)
+_NUMBERS = frozenset({"amount", "sequence"})
+_OPTIONAL_ROLES = frozenset({"client", "sequence", "ttl", "token", "other"})
+"""The roles that an operation may have in addition to its required ones."""
+
+
+@dataclass(slots=True)
+class OperationShape:
+    """The facts about one operation from which its semantics are inferred."""
+
+    verb: str
+    parameters: tuple[str, ...]
+    said: tuple[str | None, ...]
+    """The explicit role of each parameter, or None."""
+    address: frozenset[str] = frozenset()
+    """The parameters in the request's path, or directly after a Redis command's name."""
+    content: frozenset[str] = frozenset()
+    """The parameters elsewhere in the request."""
+    roles: dict[str, str] = field(default_factory=dict)
+
+    @property
+    def needs(self) -> tuple[str, ...]:
+        verb = VERBS.get(self.verb)
+        return verb.roles if verb is not None else ()
+
+    @property
+    def open(self) -> list[str]:
+        """The parameters that have no role yet."""
+        return [name for name in self.parameters if name not in self.roles]
+
+
+def shape(line: n.Operation, action: m.Action | None) -> OperationShape:
+    """Collect an operation's explicit roles and the positions of its parameters in the request."""
+    address, content = _places(action)
+    return OperationShape(
+        canonical_verb(line.name.id if line.verb is None else line.verb.id),
+        tuple(each.id for each in line.parameters),
+        tuple(each.id if each is not None else None for each in line.roles),
+        address,
+        content,
+    )
+
+
+def infer_semantics(shapes: Sequence[OperationShape]) -> list[Meaning]:
+    """Infer the semantics of all operations of one client."""
+    for each in shapes:
+        pairs = zip(each.parameters, each.said, strict=True)
+        each.roles = {name: role for name, role in pairs if role is not None}
+    tiers = _keys(shapes)
+    for each in shapes:
+        _find_key(each, tiers)
+    elsewhere = {name for each in shapes for name, role in each.roles.items() if role == "key"}
+    for each in shapes:
+        _find_key(each, [frozenset(elsewhere)])
+        _find_others(each)
+    return [Meaning(s.verb, tuple(s.roles[name] for name in s.parameters)) for s in shapes]
+
+
+# --- the key ------------------------------------------------------------------------------------
+
+
+def _keys(shapes: Sequence[OperationShape]) -> list[frozenset[str]]:
+    """Return sets of parameter names that are candidates for the key, the most certain first."""
+    told = {name for each in shapes for name, role in each.roles.items() if role == "key"}
+    only = {
+        each.parameters[0]
+        for each in shapes
+        if each.verb in ("read", "delete") and len(each.parameters) == 1 and not each.roles
+    }
+    common = Counter(name for each in shapes for name in each.address)
+    shared = {name for name, times in common.items() if times > 1 and _may_be_key(name)}
+    named = {name for each in shapes for name in each.parameters if implied_role(name) == "key"}
+    return [frozenset(names) for names in (told, CERTAIN_KEYS, only, shared, named)]
+
+
+def _may_be_key(name: str) -> bool:
+    return implied_role(name) in (None, "key")
+
+
+def _among(names: Iterable[str], wanted: frozenset[str]) -> list[str]:
+    return [name for name in names if name in wanted]
+
+
+def _find_key(shape: OperationShape, tiers: Iterable[frozenset[str]]) -> None:
+    if "key" in shape.roles.values() or (shape.verb in VERBS and "key" not in shape.needs):
+        return
+    found = next((each for names in tiers if (each := _among(shape.open, names))), [])
+    if len(found) == 1 or (found and shape.verb in VERBS):
+        # Several candidates form one address. Enough parameters are left for the other roles.
+        parts = found[: len(shape.open) - len(shape.needs) + 1]
+        shape.roles.update(dict.fromkeys(parts, "part"))
+        shape.roles[found[0]] = "key"
+        return
+    named = [name for name in shape.open if implied_role(name) == "key"]
+    if len(shape.open) < 2 or (len(shape.needs) < 2 and not named):
+        return
+    in_path = [name for name in shape.open if name in shape.address - shape.content]
+    fitting = [name for name in shape.open if _may_be_key(name)] if shape.needs else named
+    likely = in_path if len(in_path) == 1 else fitting
+    if likely:
+        shape.roles[likely[0]] = "key"
+
+
+# --- other roles --------------------------------------------------------------------------------
+
+
+def _find_others(shape: OperationShape) -> None:
+    needed = [role for role in shape.needs if role != "key" and role not in shape.roles.values()]
+    for name in shape.open:
+        if (role := implied_role(name)) in needed and role is not None:
+            shape.roles[name] = role
+            needed.remove(role)
+    plain = [name for name in shape.open if implied_role(name) not in _OPTIONAL_ROLES]
+    if needed and needed[0] in VALUES and not plain:
+        plain = shape.open[:1]
+    for name in plain:
+        if needed:
+            role = needed.pop(0)
+            number = role == "value" and implied_role(name) in _NUMBERS
+            shape.roles[name] = "number" if number else role
+    for name in shape.open:
+        role = implied_role(name)
+        shape.roles[name] = "value" if role in (None, "key") else str(role)
+
+
+# --- positions of parameters --------------------------------------------------------------------
+
+
+def _places(action: m.Action | None) -> tuple[frozenset[str], frozenset[str]]:
+    match action:
+        case m.HttpCall(url=url):
+            path, query = _path(url)
+            rest = _named((action.headers, action.json_body, action.body))
+            return path, rest | query
+        case m.RedisCommand(words=words):
+            return _named(words[1:2]), _named(words[2:])
+        case m.SqlQuery(texts=texts):
+            return _compared(texts), frozenset()
+    return frozenset(), frozenset()
+
+
+def _compared(texts: Sequence[m.Expression]) -> frozenset[str]:
+    """Return the parameters that select rows, which follow `where ... =`."""
+    found: set[str] = set()
+    for text in texts:
+        before = ""
+        for part in text.parts if isinstance(text, m.Template) else ():
+            if isinstance(part, str):
+                before += part
+            elif _CHOOSES.search(before):
+                found |= _named(part)
+    return frozenset(found)
+
+
+def _path(url: m.Expression) -> tuple[frozenset[str], frozenset[str]]:
+    """Return the parameters in the path and those in the query string."""
+    if not isinstance(url, m.Template):
+        return _named(url), frozenset()
+    parts = url.parts
+    end = next((i for i, p in enumerate(parts) if isinstance(p, str) and "?" in p), len(parts))
+    return _named(parts[:end]), _named(parts[end:])
+
+
+def _named(part: object) -> frozenset[str]:
+    found = (each for each in m.walk(part) if isinstance(each, m.Reference))
+    return frozenset(each.name for each in found if each.means == "parameter")

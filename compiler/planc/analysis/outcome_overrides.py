@@ -1,0 +1,82 @@
+"""Warnings about a `fail on` or `unknown on` that no error of the client's protocol can match."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+
+from planc.analysis.diagnostic_sink import DiagnosticSink
+from planc.diagnostics import Severity, did_you_mean
+from planc.syntax import nodes as n
+from planc_vocabulary.sql_errors import SQLITE_CODES, Dialect, code_family, dialect_of
+
+_NETWORK = ("timeout", "connection lost", "connection refused")
+_SQLSTATE = re.compile(r"[0-9A-Z]{2}|[0-9A-Z]{5}")
+_FORMS = {
+    "redis": "name the first word of an error reply, such as `WRONGTYPE`",
+    "tcp": 'test the reply in the operation: `fails when reply == "NO"`',
+    "exec": "test the exit status in the operation: `fails when exit == 1`",
+    "python": "raise `Refused` in the method for a definite failure; other exceptions are unknown "
+    "outcomes",
+}
+_SQL_FORMS = {
+    Dialect.POSTGRES: "name an SQLSTATE such as `40P01`, or its class such as `40`",
+    Dialect.MYSQL: "name an error number such as `1213`, an SQLSTATE, or its class",
+    Dialect.SQLITE: "name a result code such as `SQLITE_BUSY`",
+    Dialect.OTHER: "name an SQLSTATE such as `40001`, its class, or an error number",
+}
+
+
+def check_overrides(
+    problems: DiagnosticSink, client: n.Client, fail: Sequence[n.Name], unknown: Sequence[n.Name]
+) -> None:
+    """Warn about each name that can never decide an outcome."""
+    for name in (*fail, *unknown):
+        if (found := _mismatch(client, name.id)) is not None:
+            source, help = found
+            _warn(problems, name, f"it is not an error of {source}", help)
+    broader = {name.id for name in unknown}
+    for name in fail if client.protocol == "sql" else ():
+        if (family := code_family(name.id)) in broader:
+            help = f"list the codes that are unknown one by one instead of `{family}`"
+            _warn(problems, name, f"`unknown on {family}` includes it and takes precedence", help)
+
+
+def _warn(problems: DiagnosticSink, name: n.Name, why: str, help: str) -> None:
+    message = f"`{name.id}` can never match: {why}"
+    problems.report(
+        "outcome-never-matches", name.span, message, help=help, severity=Severity.WARNING
+    )
+
+
+def _mismatch(client: n.Client, code: str) -> tuple[str, str] | None:
+    """Return the source that never reports this code and a fix, or None if the code can match."""
+    protocol = client.protocol
+    if code in _NETWORK and (protocol, code) != ("exec", "connection lost"):
+        return None
+    if protocol == "sql":
+        parts = client.reference.parts if client.reference else ()
+        dialect = dialect_of("".join(part for part in parts if isinstance(part, str)))
+        if _is_sql_code(dialect, code):
+            return None
+        guess = did_you_mean(code, sorted(SQLITE_CODES)) if dialect is Dialect.SQLITE else ""
+        source = "an SQL database" if dialect is Dialect.OTHER else dialect.value
+        return source, guess or _SQL_FORMS[dialect]
+    if protocol not in _FORMS or (protocol == "redis" and code[0].isalpha()):
+        return None
+    return f"a client over {protocol}", _FORMS[protocol]
+
+
+def _is_sql_code(dialect: Dialect, code: str) -> bool:
+    if code.startswith("SQLITE_"):
+        import sqlite3  # Few plans need it, and it slows down the start of the compiler.
+
+        known = (code_family(code) or code) in SQLITE_CODES and hasattr(sqlite3, code)
+        return known and dialect in (Dialect.SQLITE, Dialect.OTHER)
+    if dialect is Dialect.SQLITE:
+        return False
+    if _SQLSTATE.fullmatch(code):
+        return True
+    if dialect is Dialect.MYSQL:
+        return code.isdigit() and len(code) == 4
+    return dialect is Dialect.OTHER and code.isdigit()

@@ -1,0 +1,148 @@
+"""Resolver for the SQL parts of a client: its driver, connection arguments and queries."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+
+from planc import model as m
+from planc.analysis.calls import with_words
+from planc.analysis.dependencies import parts
+from planc.analysis.expressions import ExpressionResolver
+from planc.analysis.scope import Local, Scope
+from planc.analysis.settings_block import SettingsBlock
+from planc.analysis.tls import tls_words
+from planc.syntax import nodes as n
+from planc_vocabulary import PROTOCOLS, STEPS, canonical_verb
+
+_MODULE = re.compile(r"[A-Za-z_]\w*(\.[A-Za-z_]\w*)*", re.ASCII)
+_DRIVERS_SIGN = re.compile(r"%s|%\(\w+\)s|\$\d+|\?|(?<![:\w]):[A-Za-z]\w*")
+"""The placeholders that database drivers use for bound parameters."""
+_QUOTED = re.compile(r"'[^']*'")
+_NODE = Local("word", "any", fields=("name", "ip", "ip6", "port", "data"), what="field of the node")
+"""The fields of the target node that connection arguments can use."""
+
+
+def driver(body: SettingsBlock, node: n.Client) -> str | None:
+    """Return a reference to the `connect` function of a Python DB-API (PEP 249) driver."""
+    if node.reference is None:
+        body.missing(
+            "no-driver",
+            node.span,
+            "a client over SQL must name its driver",
+            'write `over sql "psycopg"`, or name another Python DB-API module',
+        )
+        return None
+    name = body.of.plain(node.reference, "the driver")
+    if name and not _MODULE.fullmatch(name):
+        body.problems.report(
+            "no-driver",
+            node.reference.span,
+            f"`{name[:60]}` is not the name of a driver",
+            help='write only the name of its module: `over sql "psycopg"`',
+        )
+    elif name and body.of.modules is not None:
+        package = name.partition(".")[0]
+        body.of.modules.check(name, node.reference.span, help=f"pip install {package}")
+    return f"{name}:connect"
+
+
+def connect(
+    body: SettingsBlock, node: n.Client, scope: Scope
+) -> tuple[tuple[str, m.Expression], ...]:
+    """Resolve the arguments of the driver's `connect` function."""
+    lines = body.settings("connect")
+    given = [each for line in lines for each in line.arguments if isinstance(each, n.Named)]
+    body.unique([each.name for each in given], "`connect` sets")
+    if not lines:
+        body.missing(
+            "no-connect",
+            node.name.span,
+            f"{body.what} has no `connect` setting",
+            "add the arguments of the driver's connect(): connect host node.ip, port node.port, "
+            'user "postgres"',
+        )
+    inner = scope.inner({"node": _NODE}).inner(tls_words(scope.file))
+    return tuple((each.name.id, body.of.analyse(each.value, inner)) for each in given)
+
+
+def isolation(body: SettingsBlock, scope: Scope) -> m.Expression | None:
+    node = body.setting("isolation")
+    if isinstance(node, n.Name) and scope.find(node.id) is None and node.id.isalpha():
+        return m.Constant(span=node.span, type="text", value=node.id)
+    return body.of.text(node, scope, "the isolation level") if node else None
+
+
+def query(of: ExpressionResolver, node: n.SqlQuery, scope: Scope) -> m.SqlQuery:
+    """Resolve a sequence of queries. Each can use the rows of the previous one."""
+    after = with_words(scope, PROTOCOLS["sql"].answer)
+    made = []
+    for place, text in enumerate(node.texts):
+        made.append(text_of(of, text, after if place else scope))
+    return m.SqlQuery(span=node.span, texts=tuple(made))
+
+
+def text_of(of: ExpressionResolver, node: n.Expr, scope: Scope) -> m.Expression:
+    """Resolve the text of one query."""
+    if isinstance(node, n.Text):
+        _check_quotes(of, node)
+    return of.text(node, scope, "a query")
+
+
+def check_parameters(of: ExpressionResolver, line: n.Operation) -> None:
+    """Report a driver-style placeholder in an operation that leaves a parameter unused."""
+    if not isinstance(line.action, n.SqlQuery):
+        return
+    texts = [each for each in line.action.texts if isinstance(each, n.Text)]
+    used = {part.id for part in parts(line.action) if isinstance(part, n.Name)}
+    unused = [each.id for each in line.parameters if each.id not in used]
+    for text in texts if unused else ():
+        written = "".join(part if isinstance(part, str) else " " for part in text.parts)
+        if sign := _DRIVERS_SIGN.search(_QUOTED.sub("", written)):
+            of.problems.report(
+                "drivers-sign",
+                text.span,
+                f"no value is bound to `{sign.group().strip()}`",
+                help=f"write the parameter in braces: {{{unused[0]}}}",
+            )
+
+
+def _check_quotes(of: ExpressionResolver, text: n.Text) -> None:
+    """Report a value inside SQL quotes, where the driver's placeholder would be literal text."""
+    quotes = 0
+    for part in text.parts:
+        if isinstance(part, str):
+            quotes += part.count("'")
+        elif quotes % 2:
+            of.problems.report(
+                "quoted-value",
+                part.span,
+                "the value is inside quotes, so SQL treats it as literal text",
+                help="remove the quotes: the driver sends values as bound parameters",
+            )
+
+
+def transaction(
+    body: SettingsBlock, node: n.SqlTransaction, lines: Sequence[n.Operation]
+) -> m.SqlTransaction:
+    """Resolve `transaction of read, append`, whose steps are queries of the same client."""
+    known = {line.name.id: line for line in lines if isinstance(line.action, n.SqlQuery)}
+    for name in node.operations:
+        line = known.get(name.id)
+        if line is None:
+            body.problems.unknown(
+                "unknown-operation",
+                name.span,
+                f"{body.what} has no query `{name.id}`",
+                name.id,
+                tuple(known),
+            )
+        elif canonical_verb(line.verb.id if line.verb else name.id) not in STEPS:
+            body.problems.report(
+                "strange-step",
+                name.span,
+                f"`{name.id}` is not a step that the transaction checkers understand",
+                help=f"declare the step as a read, an append or a write: `{name.id}(...) as "
+                "append query ...`",
+            )
+    return m.SqlTransaction(span=node.span, operations=tuple(each.id for each in node.operations))

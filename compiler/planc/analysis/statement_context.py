@@ -1,0 +1,115 @@
+"""Rules for the statements that are allowed in a scenario, a timeline or a block of actions."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from typing import Literal
+
+from planc.syntax import nodes as n
+
+Kind = Literal["scenario", "timeline", "action"]
+
+
+@dataclass(frozen=True, slots=True)
+class StatementContext:
+    kind: Kind
+    timed: bool = False
+    """Whether an enclosing block has an end, which `repeat every` requires."""
+    length: float | None = None
+    """The length of a timeline in seconds, if it is known."""
+    block: str = ""
+    """The name of the block in messages: run, over, at, together, the fault `x`."""
+
+    @property
+    def ends(self) -> bool:
+        """Whether the enclosing block has an end."""
+        return self.timed or self.kind == "timeline"
+
+    def action(self, block: str) -> StatementContext:
+        """Return the context inside a block of actions."""
+        return StatementContext("action", timed=self.ends, block=block)
+
+    def same(self) -> StatementContext:
+        """Return the context inside `for`, `when` or `repeat`."""
+        return replace(self, kind="action") if self.kind == "timeline" else self
+
+
+SCENARIO = StatementContext("scenario", block="scenario")
+
+_NEVER_INSIDE: tuple[tuple[type[n.Node], str], ...] = (
+    (n.Run, "run"),
+    (n.Over, "over"),
+    (n.Explore, "explore"),
+    (n.Play, "play"),
+)
+
+
+def misplaced(node: n.Node, place: StatementContext) -> tuple[str, str, str] | None:
+    """Return the diagnostic name, message and help if the statement is not allowed here."""
+    if place.kind == "scenario":
+        if isinstance(node, n.At):
+            return (
+                "at-outside-run",
+                ("`at` is relative to the start of a run, so it is not allowed here"),
+                _AT_HELP,
+            )
+        return _endless(node, place)
+    if place.kind == "timeline" and isinstance(node, n.Wait | n.WaitUntil):
+        message = (
+            f"cannot wait directly inside `{place.block}`, whose statements all start together"
+        )
+        return "misplaced-step", message, "schedule the statement instead: at 5s ..."
+    if isinstance(node, n.For) and node.largest:
+        message = f"`find largest` is not allowed inside `{place.block}`"
+        return (
+            "misplaced-step",
+            message,
+            ("put `run` inside the loop, so that each value has its own run"),
+        )
+    if isinstance(node, n.For) and node.generated:
+        message = f"`values {node.generated.form}` is not allowed inside `{place.block}`"
+        return "misplaced-step", message, f"put it before or after the {place.block} block"
+    if isinstance(node, n.Let):
+        return "misplaced-step", f"`let` is not allowed inside `{place.block}`", _let_help(node)
+    for kind, word in _NEVER_INSIDE:
+        if isinstance(node, kind):
+            help = _HELP.get(word, f"put it before or after the {place.block} block")
+            return "misplaced-step", f"`{word}` is not allowed inside `{place.block}`", help
+    if place.kind == "action" and isinstance(node, n.At):
+        return "at-outside-run", "`at` is not allowed inside another block of actions", _AT_HELP
+    if place.kind == "action" and isinstance(node, n.Always | n.Never):
+        word = "always" if isinstance(node, n.Always) else "never"
+        message = f"`{word}` is not allowed inside `{place.block}`"
+        return (
+            "always-outside-run",
+            message,
+            ("it applies to a whole run or scenario, so put it directly in one"),
+        )
+    return _endless(node, place)
+
+
+def _let_help(node: n.Let) -> str:
+    before = "define the value before the block"
+    match node.value:
+        case n.Call(function=n.Name(id="leader"), arguments=(cluster,)):
+            of = cluster.id if isinstance(cluster, n.Name) else "..."
+            loop = f"for {node.name.id} in leaders({of}) {{ ... }}"
+            return f"use `{loop}` to bind the current leader, or {before}"
+    return before
+
+
+def _endless(node: n.Node, place: StatementContext) -> tuple[str, str, str] | None:
+    return ENDLESS if isinstance(node, n.RepeatEvery) and not place.ends else None
+
+
+ENDLESS = (
+    "endless-repeat",
+    "`repeat every` would never end here",
+    "put it inside `run ... for D` or `over D`",
+)
+_AT_HELP = (
+    "put it directly inside `run ... { }` or `over D { }`; to pause between steps, use `wait D`"
+)
+_HELP = {
+    "run": "put it before or after the block; `run a, b for 5s` runs two workloads concurrently",
+}

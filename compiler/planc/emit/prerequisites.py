@@ -1,0 +1,56 @@
+"""Prerequisites of a scenario, which its decorator lists so that the runtime can check them
+early.
+"""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.emit.expressions import MEASURES
+from planc.vocabulary import MEASURES as WORDS
+
+
+def needs(plan: m.Plan, scenario: m.Scenario) -> tuple[str, ...]:
+    """Return the faults that a scenario injects and the measures that it samples from nodes."""
+    found: dict[str, None] = {}
+    for part in m.walk_scenario(plan, scenario):
+        match part:
+            case m.FaultInjection(name=name):
+                found[name] = None
+            case m.Measure(name=name) if WORDS[name].of_nodes:
+                found[MEASURES.get(name, name)] = None
+    return tuple(sorted(found))
+
+
+def user_code(plan: m.Plan, scenario: m.Scenario) -> tuple[str | m.Client, ...]:
+    """Return the Python functions and clients that a scenario may run, sorted by name."""
+    found: dict[str, str | m.Client] = {}
+    for part in (*m.walk_scenario(plan, scenario), *m.walk(_after_ready(plan, scenario))):
+        match part:
+            case m.PythonCall(reference=reference):
+                found[reference] = reference
+            case m.Reference(key=key) if key:
+                client = _client(plan, key)
+                if client is not None and client.python is not None:
+                    found[client.key] = client
+    return tuple(found.values())
+
+
+def _after_ready(plan: m.Plan, scenario: m.Scenario) -> tuple[m.AfterReady | None, ...]:
+    """Return the `after ready` steps of a scenario's file-level clusters and of all its
+    services.
+    """
+    clusters = [each for each in plan.declarations if each.key in scenario.clusters]
+    keys = {*scenario.clusters, *m.references((*clusters, *scenario.own_clusters))}
+    return tuple(
+        each.after_ready
+        for each in plan.declarations
+        if each.key in keys and isinstance(each, m.Service | m.Cluster)
+    )
+
+
+def _client(plan: m.Plan, key: str) -> m.Client | None:
+    """Return the client that a key refers to, directly or through a workload or state machine."""
+    declared = plan.find(key)
+    if isinstance(declared, m.Workload | m.StateMachine):
+        return _client(plan, declared.client.key)
+    return declared if isinstance(declared, m.Client) else None

@@ -1,0 +1,150 @@
+"""Allocation of valid, unique Python names that stay close to the names in a plan.
+
+A name changes only if Python or pytest would misinterpret it. This applies to keywords, builtins,
+the module's own names, and the prefixes that pytest collects: a fault named `test_chaos` must not
+become a test.
+"""
+
+from __future__ import annotations
+
+import builtins
+import keyword
+import re
+from collections.abc import Iterable
+
+from planc import model as m
+from planc.emit.unicode_identifiers import short_hash, words_of
+
+_TAKEN = frozenset(
+    {*keyword.kwlist, *keyword.softkwlist, *dir(builtins), "planc", "s", "run", "PLAN"}
+)
+_LOOKED_FOR = re.compile(r"(test|pytest|setup|teardown|load_tests|collect_ignore|_)", re.IGNORECASE)
+_LONGEST = 60
+
+
+def identifier(name: str) -> str:
+    """Convert a name in a plan to an ASCII Python identifier."""
+    plain = re.sub(r"\W", "_", name, flags=re.ASCII)[:_LONGEST] or "x"
+    if _LOOKED_FOR.match(plain) or plain[0].isdigit():
+        plain = f"plan_{plain.lstrip('_')}"
+    return f"{plain}_" if plain in _TAKEN else plain
+
+
+def name_of_test(title: str) -> str:
+    """Convert the literal part of a scenario's title to the name of its test."""
+    words = "_".join(words_of(title))
+    if len(words) > _LONGEST:
+        cut = words[:_LONGEST]
+        words = cut.rpartition("_")[0] or cut
+        words += "" if words.isascii() else f"_{short_hash(title)}"
+    if title.strip() and not words:
+        words = f"scenario_{short_hash(title)}"
+    return f"test_{words or 'scenario'}"
+
+
+class Names:
+    """A table that allocates each Python name once."""
+
+    def __init__(self, taken: Iterable[str] = ()) -> None:
+        self._taken: set[str] = set(taken)
+        self._given: dict[str, str] = {}
+        self._numbers: dict[str, int] = {}
+        """The last numeric suffix that was used for each requested name."""
+
+    def inside(self, keys: Iterable[str]) -> Names:
+        """Return the table for a function that uses the module-level names of `keys`.
+
+        The function must not shadow those names, but it may shadow any other.
+        """
+        found = (self._given[key] for key in keys if key in self._given)
+        return Names(name.partition(".")[0] for name in found)
+
+    def block(self) -> Names:
+        """Return the table for a nested block, which sees and must not shadow all outer names."""
+        inner = Names(self._taken)
+        inner._given = dict(self._given)
+        return inner
+
+    def give(self, key: str, wanted: str) -> str:
+        """Return the Python name for `key`, and allocate it on first use."""
+        if key not in self._given:
+            self._given[key] = self._free(wanted)
+        return self._given[key]
+
+    def bind(self, key: str, wanted: str) -> str:
+        """Allocate a new Python name for `key`, replacing its name in outer blocks."""
+        self._given.pop(key, None)
+        return self.give(key, wanted)
+
+    def inside_of(self, module: str, key: str, name: str) -> None:
+        """Record that a declaration is an attribute of a library's module."""
+        self._given[key] = f"{module}.{name}"
+
+    def find(self, key: str) -> str | None:
+        return self._given.get(key)
+
+    def _free(self, wanted: str) -> str:
+        name, number = wanted, self._numbers.get(wanted, 1)
+        while name in self._taken:
+            number += 1
+            name = f"{wanted.rstrip('_')}_{number}"
+        self._numbers[wanted] = number
+        self._taken.add(name)
+        return name
+
+
+def name_tests(names: Names, scenarios: Iterable[m.Scenario]) -> tuple[str, ...]:
+    """Name the tests of a plan in order. The declarations must be named already."""
+    return tuple(names.give(f"test {each.name}", _of_title(each.title)) for each in scenarios)
+
+
+def name_all(plan: m.Plan) -> tuple[Names, tuple[str, ...]]:
+    """Name all top-level definitions of a self-contained module."""
+    names = Names()
+    for declaration in plan.declarations:
+        names.give(declaration.key, identifier(declaration.name))
+    return names, name_tests(names, plan.scenarios)
+
+
+def name_with_libraries(
+    path: str, declarations: Iterable[m.AnyDeclaration], *, shared: bool
+) -> tuple[Names, dict[str, str]]:
+    """Name a file's own declarations, and name those of libraries as attributes.
+
+    `shared` means that the file is a library, whose names must be predictable to its users. The
+    second result maps the path of each library to its Python name.
+    """
+    names, libraries = Names(), {}
+    others = []
+    for declaration in declarations:
+        if declaration.span.path != path:
+            others.append(declaration)
+        else:
+            name = declaration.name
+            names.give(declaration.key, exported_name(name) if shared else identifier(name))
+    for declaration in others:
+        source = declaration.span.path
+        if source not in libraries:
+            stem = source.rpartition("/")[2].removesuffix(".plan")
+            libraries[source] = names.give(f"library {source}", identifier(stem))
+        names.inside_of(libraries[source], declaration.key, exported_name(declaration.name))
+    return names, libraries
+
+
+def exported_name(name: str) -> str:
+    """Return the name under which a library exports a declaration.
+
+    It depends only on the declaration's name. A name that had to be changed gets a hash suffix, so
+    that two names cannot collide.
+    """
+    plain = identifier(name)
+    return plain if plain == name else f"{plain.rstrip('_')}_{short_hash(name)}"
+
+
+def _of_title(title: m.Expression) -> str:
+    match title:
+        case m.Constant(value=str() as text):
+            return name_of_test(text)
+        case m.Template(parts=parts):
+            return name_of_test(" ".join(part for part in parts if isinstance(part, str)))
+    return name_of_test("")

@@ -1,0 +1,55 @@
+"""Helpers for the unused-name rules: the names that a tree uses, and spans for deleting code."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from planc.analysis.dependencies import parts
+from planc.lint.rule_inputs import File
+from planc.source import Span
+from planc.syntax import nodes as n
+
+_BINDERS = (n.Let, n.For, n.ForEach, n.Cluster)
+
+
+def used_names(nodes: Iterable[n.Node]) -> set[str]:
+    """Return the names that are used in these subtrees, excluding declarations.
+
+    A dotted name also counts as a use of its first part.
+    """
+    found: set[str] = set()
+    for node in nodes:
+        declared = set()
+        for part in parts(node):
+            if isinstance(part, _BINDERS):
+                declared.add(id(part.name))
+            elif isinstance(part, n.FaultDeclaration):
+                declared.update(map(id, (part.name, *part.parameters)))
+            elif isinstance(part, n.Cases):
+                declared.update(map(id, part.columns))
+            elif isinstance(part, n.HttpCall):
+                # A method may be a column's name.
+                found.add(part.method)
+        found.update(_names(node, declared))
+    return found
+
+
+def _names(node: n.Node, declared: set[int]) -> Iterator[str]:
+    for part in parts(node):
+        if isinstance(part, n.Name) and id(part) not in declared:
+            yield part.id
+            yield part.id.partition(".")[0]
+
+
+def deletion_span(file: File, span: Span, *, comments: bool = False) -> Span:
+    """Return the span that deletes a node: its whole lines, and a redundant blank line.
+
+    With `comments`, the span includes the comment lines directly above the node.
+    """
+    lines = file.whole_lines(span, comments=comments)
+    before = file.source.line(lines.line - 1).strip() if lines.line > 1 else ""
+    end = lines.end
+    text = file.source.text
+    if not before and text[end : end + 1] == "\n":
+        end += 1
+    return file.source.span(lines.start, end)

@@ -1,0 +1,81 @@
+"""Suppression of lint findings with `allow RULE "reason"`.
+
+An `allow` in a scenario applies to that scenario, and one at the top level applies to the whole
+file. `allow weaker` belongs to `planc diff` and is ignored here. Suppressed findings are never
+fixed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, field
+
+from planc.diagnostics import Diagnostic
+from planc.lint.rule_inputs import File
+from planc.source import Span
+from planc.syntax import nodes as n
+
+DIFF_RULE = "weaker"
+
+
+@dataclass
+class Suppression:
+    """One `allow`, and the number of findings that it suppressed."""
+
+    rule: str
+    reason: str
+    span: Span
+    name_span: Span
+    within: Span | None
+    """The span of its scenario, or None if it applies to the whole file."""
+    used: int = 0
+
+
+@dataclass
+class Suppressions:
+    """The suppressions in all linted files."""
+
+    said: list[Suppression] = field(default_factory=list)
+
+    @classmethod
+    def of(cls, files: Iterable[File]) -> Suppressions:
+        found = cls()
+        for file in files:
+            for node, within in _lines(file.tree):
+                if node.rule.id != DIFF_RULE:
+                    reason = "".join(part for part in node.reason.parts if isinstance(part, str))
+                    found.said.append(
+                        Suppression(node.rule.id, reason.strip(), node.span, node.rule.span, within)
+                    )
+        return found
+
+    def accept(self, diagnostic: Diagnostic) -> bool:
+        """Return whether a finding is suppressed, and count it for the innermost `allow`."""
+        fitting = [each for each in self.said if _applies(each, diagnostic)]
+        for each in sorted(fitting, key=lambda each: each.within is None)[:1]:
+            each.used += 1
+        return bool(fitting)
+
+
+def _lines(tree: n.File) -> Iterator[tuple[n.Allow, Span | None]]:
+    for node in tree.declarations:
+        if isinstance(node, n.Allow):
+            yield node, None
+        elif isinstance(node, n.Scenario):
+            yield from ((each, node.span) for each in node.body if isinstance(each, n.Allow))
+
+
+def _applies(said: Suppression, of: Diagnostic) -> bool:
+    if said.rule != of.code or said.span.path != of.span.path:
+        return False
+    return said.within is None or _inside(of.span, said.within)
+
+
+def _inside(span: Span, outer: Span) -> bool:
+    return outer.start <= span.start <= outer.end
+
+
+def unused(said: Sequence[Suppression], ran: Iterable[str]) -> list[Suppression]:
+    """Return the suppressions whose rule ran without producing a finding for them."""
+    rules = set(ran)
+    return [each for each in said if not each.used and each.rule in rules]

@@ -1,0 +1,53 @@
+"""Format versions of the files that users keep, so that later releases can read them.
+
+A file states its version in the field `version`, which defaults to 1. A reader accepts every
+version up to its own. It rejects a newer file with an error that names the file, instead of
+misreading it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+HISTORY = 2
+"""history.jsonl. Since version 2, an operation may have `means`."""
+PADDED = 3
+"""A line of history.jsonl with `padding`. Only such lines carry this version, so that earlier
+releases can read all other lines.
+"""
+EVENTS = 2
+"""events.jsonl."""
+SUMMARY = 2
+"""summary.json of a scenario. Since 2 expectations have a `power` and faults an `effect`."""
+RUN = 1
+"""run.json, and summary.json of a run and of a plan."""
+MATRIX = 2
+"""matrix.json."""
+CONTROL_MATRIX = 1
+"""matrix.json of `planc mutate --controls`."""
+TRENDS = 2
+"""trends.sqlite, as SQLite's `user_version`. A database of version 1 has the value 0."""
+BASELINE = 2
+"""A file in `.planc/baselines`."""
+MODULE = 2
+"""A generated module. Since version 2, operations declare their semantics. Since version 3, source
+marks are on the first line of a statement, and modules use `param`, `user_code` and unit functions.
+"""
+
+
+class UnsupportedVersion(ValueError):
+    """A file was written by a later release."""
+
+    def __init__(self, what: str, version: object, known: int) -> None:
+        super().__init__(
+            f"{what} was written by a newer planc: update planc (the file has version {version}, "
+            f"and this release reads versions up to {known})"
+        )
+
+
+def require_known(what: str, record: Any, known: int) -> None:
+    """Raise an error if the record's version is later than `known`."""
+    version = record.get("version", 1) if isinstance(record, Mapping) else 1
+    if not isinstance(version, int) or version > known:
+        raise UnsupportedVersion(what, version, known)

@@ -1,0 +1,53 @@
+"""What an operation means, as it is written, read and put into the order of the judges."""
+
+from __future__ import annotations
+
+import pytest
+
+from planc_vocabulary import ROLES, VERBS, Meaning, canonical_verb, infer_from_names, parse_meaning
+
+
+@pytest.mark.parametrize("verb", VERBS.values(), ids=str)
+def test_every_verb_is_read_as_it_is_written(verb: object) -> None:
+    meaning = Meaning(verb.name, verb.roles)
+    assert parse_meaning(str(meaning)) == meaning
+    assert meaning.in_order
+
+
+def test_what_a_word_of_the_clients_own_takes_has_to_be_told() -> None:
+    assert not Meaning("book", ("key", "value")).in_order
+
+
+def test_no_name_belongs_to_two_verbs_or_two_roles() -> None:
+    verbs = [name for verb in VERBS.values() for name in verb.names]
+    roles = [name for role in ROLES.values() for name in role.names]
+    assert len(set(verbs)) == len(verbs)
+    assert len(set(roles)) == len(roles)
+
+
+@pytest.mark.parametrize(
+    ("text", "order"),
+    [
+        ("write(value, key)", (1, 0)),
+        ("write(number, key)", (1, 0)),
+        ("cas(new, old, key)", (2, 1, 0)),
+        ("write(key, value, token)", (0, 1, 2)),
+        ("write(token, key, value)", (1, 2, 0)),
+        ("book(value, key)", (1, 0)),
+        ("read()", ()),
+    ],
+)
+def test_judges_get_the_key_first(text: str, order: tuple[int, ...]) -> None:
+    assert parse_meaning(text).order == order
+
+
+@pytest.mark.parametrize("text", ["", "write", "write(seat)", "write(key", "write(key,,value)"])
+def test_what_is_no_meaning_is_refused(text: str) -> None:
+    with pytest.raises(ValueError, match="not an operation signature"):
+        parse_meaning(text)
+
+
+def test_names_speak_where_nothing_else_does() -> None:
+    assert str(infer_from_names("put", ("id", "text"))) == "write(key, value)"
+    assert str(infer_from_names("book", ("seat",))) == "book(value)"
+    assert canonical_verb("final_read") == "final_read"
