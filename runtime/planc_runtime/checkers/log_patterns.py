@@ -96,8 +96,8 @@ def no_line_matches(
                     count += known
                     if match := matches(line.text):
                         (found if known else undated).append(line.around(match.start()))
-        except OSError as trouble:
-            unread.append(f"the log of {log.node} could not be read: {trouble.strerror or trouble}")
+        except OSError as error:
+            unread.append(f"the log of {log.node} could not be read: {error.strerror or error}")
     unread += [f"this line has no timestamp: {line.shown}" for line in undated[:_SHOWN]]
     return _verdict(found, unread, count, len(logs), wanted)
 

@@ -358,7 +358,7 @@ def test_the_near_linear_method_and_the_search_agree(seed: int) -> None:
     quick = check_unique_values("x", calls)
     assume(quick is not None)
     slow = search(model, calls, Budget())
-    assert (type(quick).__name__ == "Orderable") == (slow is None)
+    assert (type(quick).__name__ == "Linearizable") == (slow is None)
 
 
 def _counts_and_good(tell: Any, operations: list[Operation]) -> tuple[Any, Any]:
@@ -467,7 +467,7 @@ def test_the_near_linear_method_for_queues_and_the_search_agree(seed: int, lost:
     quick = check_unique_messages("q", calls)
     assume(quick is not None)
     slow = search(model, calls, Budget())
-    assert (type(quick).__name__ == "Orderable") == (slow is None)
+    assert (type(quick).__name__ == "Linearizable") == (slow is None)
 
 
 @settings(max_examples=100, deadline=None)

@@ -113,7 +113,7 @@ def _fatal_exception(node: ClusterNode, stage: Stage) -> LoggedException | None:
     """Return the exception at the end of a node's log, with its location in user code."""
     lines = [line for line in last_lines(node.placement.log, _OF_A_STACK) if line.strip()]
     found = list(exceptions_in(lines, stage.root))
-    return found[-1] if found and found[-1].said == lines[-1] else None
+    return found[-1] if found and found[-1].message == lines[-1] else None
 
 
 def _wrong_address(node: ClusterNode, request: object, stage: Stage) -> str:
