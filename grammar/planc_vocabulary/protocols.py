@@ -23,7 +23,7 @@ class Protocol:
     answer: tuple[str, ...]
     """The response fields that `returns`, `fails when` and `unknown when` can use."""
     wire: str = ""
-    """The transport class in `planc_runtime.clients`. It is empty for a plug-in."""
+    """The transport class as `module:Class`. It is empty for a plug-in."""
     needs_port: bool = False
     answers: bool = True
     """Whether the plan declares what an operation returns. Otherwise user code determines it."""
@@ -35,18 +35,18 @@ PROTOCOLS: dict[str, Protocol] = {
     protocol.name: protocol
     for protocol in (
         Protocol("http", "a request", 'read(k) GET "/{k}"', ("http",),
-                 ("json", "text", "headers", "code"), "http:HttpWire", needs_port=True),
+                 ("json", "text", "headers", "code"), "planc_runtime.clients.http:HttpWire", needs_port=True),
         Protocol("redis", "a command", 'read(k) command ["GET", k]', ("redis",),
-                 ("reply",), "redis:RedisWire", needs_port=True),
+                 ("reply",), "planc_runtime.clients.redis:RedisWire", needs_port=True),
         Protocol("tcp", "a line", 'read(k) line "GET {k}"', ("line",),
-                 ("reply",), "lines:LineWire", needs_port=True),
+                 ("reply",), "planc_runtime.clients.lines:LineWire", needs_port=True),
         Protocol("exec", "a command", 'read(k) run "get {k}"', ("exec",),
-                 ("output", "exit"), "programs:ProgramWire"),
+                 ("output", "exit"), "planc_runtime.clients.programs:ProgramWire"),
         Protocol("sql", "a query", 'read(k) query "select v from registers where k = {k}"',
-                 ("query", "transaction"), ("rows", "changed"), "sql:SqlWire",
+                 ("query", "transaction"), ("rows", "changed"), "planc_runtime.clients.sql:SqlWire",
                  settings=frozenset({"connect", "isolation"})),
         Protocol("python", "only a signature; the class has the method", "read(k)", ("",),
-                 (), "python:PythonWire", answers=False),
+                 (), "planc_runtime.clients.python:PythonWire", answers=False),
     )
 }  # fmt: skip
 

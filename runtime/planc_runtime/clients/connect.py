@@ -16,7 +16,7 @@ from planc_runtime.interfaces.client import Connection
 from planc_vocabulary import PROTOCOLS
 from planc_vocabulary.protocols import GROUP
 
-WIRES = {name: f"planc_runtime.clients.{each.wire}" for name, each in PROTOCOLS.items()}
+WIRES = {name: each.wire for name, each in PROTOCOLS.items()}
 """The built-in transport of each protocol. Plug-ins use the entry point group `planc.clients`."""
 
 

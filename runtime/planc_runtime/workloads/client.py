@@ -253,8 +253,8 @@ class Client:
             self._served(reply.value, reply.node)
             return
         run, now, ending = self._run, self._clock(), self._ending
-        if (told := Completion(outcome, reply.error, reply.node)) != ending:
-            ending = self._ending = told
+        if (latest := Completion(outcome, reply.error, reply.node)) != ending:
+            ending = self._ending = latest
         try:
             self._end(self._index, now, ending, reply.value)
             run.load.outcomes[outcome] += 1
