@@ -22,7 +22,7 @@ class Protocol:
     """The kinds of action that an operation can have. "" is an operation without an action."""
     answer: tuple[str, ...]
     """The response fields that `returns`, `fails when` and `unknown when` can use."""
-    wire: str = ""
+    transport: str = ""
     """The transport class as `module:Class`. It is empty for a plug-in."""
     needs_port: bool = False
     answers: bool = True
@@ -35,18 +35,18 @@ PROTOCOLS: dict[str, Protocol] = {
     protocol.name: protocol
     for protocol in (
         Protocol("http", "a request", 'read(k) GET "/{k}"', ("http",),
-                 ("json", "text", "headers", "code"), "planc_runtime.clients.http:HttpWire", needs_port=True),
+                 ("json", "text", "headers", "code"), "planc_runtime.clients.http:HttpTransport", needs_port=True),
         Protocol("redis", "a command", 'read(k) command ["GET", k]', ("redis",),
-                 ("reply",), "planc_runtime.clients.redis:RedisWire", needs_port=True),
+                 ("reply",), "planc_runtime.clients.redis:RedisTransport", needs_port=True),
         Protocol("tcp", "a line", 'read(k) line "GET {k}"', ("line",),
-                 ("reply",), "planc_runtime.clients.lines:LineWire", needs_port=True),
+                 ("reply",), "planc_runtime.clients.tcp_lines:LineTransport", needs_port=True),
         Protocol("exec", "a command", 'read(k) run "get {k}"', ("exec",),
-                 ("output", "exit"), "planc_runtime.clients.programs:ProgramWire"),
+                 ("output", "exit"), "planc_runtime.clients.subprocesses:CommandTransport"),
         Protocol("sql", "a query", 'read(k) query "select v from registers where k = {k}"',
-                 ("query", "transaction"), ("rows", "changed"), "planc_runtime.clients.sql:SqlWire",
+                 ("query", "transaction"), ("rows", "changed"), "planc_runtime.clients.sql:SqlTransport",
                  settings=frozenset({"connect", "isolation"})),
         Protocol("python", "only a signature; the class has the method", "read(k)", ("",),
-                 (), "planc_runtime.clients.python:PythonWire", answers=False),
+                 (), "planc_runtime.clients.python:PythonTransport", answers=False),
     )
 }  # fmt: skip
 

@@ -26,7 +26,7 @@ import sys
 from typing import Any
 
 from planc_runtime import run_direct
-from planc_runtime.backends.sim.compiled import COMPILED
+from planc_runtime.backends.sim.code_cache import CODE_CACHE
 from planc_runtime.backends.sim.stdlib_patching import install
 from planc_runtime.report.html import compile_templates
 
@@ -37,7 +37,7 @@ PRELOADED = (
     "planc_runtime.clients.connect",
     "planc_runtime.clients.http",
     "planc_runtime.backends.sim",
-    "planc_runtime.backends.sim.patches.patching",
+    "planc_runtime.backends.sim.patches.patcher",
     "planc_runtime.engine.options",
     "planc_runtime.engine.run",
     "planc_runtime.parent_watchdog",
@@ -161,7 +161,7 @@ def prepare() -> None:
     compile_templates()
     # What the simulator replaces is imported where it is replaced.
     with install():
-        COMPILED.share()
+        CODE_CACHE.share()
 
 
 def load_what_runs_want() -> None:
@@ -170,7 +170,7 @@ def load_what_runs_want() -> None:
     They are those that keep nothing a program could tell, so that a run finds them as a second
     scenario does.
     """
-    for name in COMPILED.wanted():
+    for name in CODE_CACHE.wanted():
         if name not in sys.modules:
             with contextlib.suppress(Exception):
                 importlib.import_module(name)

@@ -41,7 +41,7 @@ from planc_runtime.engine.clients.factory import _operation as bound
 from planc_runtime.history.history import History
 from planc_runtime.plan.entities import Operation
 from planc_runtime.plan.scope import Scope
-from planc_runtime.workloads import KeySpace, Load, LoadSpec, OperationShape, Ramp, drive
+from planc_runtime.workloads import KeySpace, LoadSpec, LoadStats, OperationShape, Ramp, drive
 
 CONNECTIONS = 32
 HOST = "127.0.0.1"
@@ -66,7 +66,7 @@ class Speed(NamedTuple):
 
 
 class Driven(NamedTuple):
-    load: Load
+    load: LoadStats
     history: History
     spent: float
     """Seconds of processor time."""

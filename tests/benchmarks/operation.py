@@ -23,7 +23,7 @@ from typing import Any, ClassVar
 from load import CONNECTIONS, HTTP, REDIS
 from tables import put
 
-from planc_runtime.clients import ClientSpec, Endpoint, connect, exchange
+from planc_runtime.clients import ClientSpec, Endpoint, connect, tcp_connection
 from planc_runtime.engine.clients.factory import _operation as bound
 from planc_runtime.history.history import History
 from planc_runtime.plan.entities import Operation
@@ -62,7 +62,7 @@ async def measure(over: str, operations: tuple[Operation, ...], count: int) -> t
     async def connected(make: Callable[[], Any], host: str, port: int | None) -> None:
         Answering(make(), over)
 
-    exchange.connect = connected
+    tcp_connection.connect = connected
     scope = Scope()
     client = ClientSpec("c", over, {each.name: bound(each, scope) for each in operations})
     shapes = {each.name: OperationShape(each.name, each.parameters) for each in operations}

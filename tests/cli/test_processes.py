@@ -7,7 +7,7 @@ import pytest
 
 from planc_runtime.history.columnar_buffer import Completion, Invocation
 from planc_runtime.history.history import History
-from planc_runtime.workloads.numbers import Numbers
+from planc_runtime.workloads.unique_counter import UniqueCounter
 
 PLAN = """
 plan "Shared loads"
@@ -119,7 +119,7 @@ def test_merged_ordinals_say_what_the_clock_says():
 
 
 def test_no_number_is_drawn_twice_however_they_are_lent():
-    chance, own, lent, drawn = random.Random(1), Numbers(), [], []
+    chance, own, lent, drawn = random.Random(1), UniqueCounter(), [], []
     for _ in range(3000):
         if chance.random() < 0.02:
             lent += own.lend(chance.randint(1, 3))

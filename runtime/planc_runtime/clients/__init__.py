@@ -12,7 +12,7 @@ from planc_runtime.clients.spec import (
     HttpRequest,
     Line,
     OperationSpec,
-    Words,
+    RedisCommand,
 )
 
 __all__ = [
@@ -22,6 +22,6 @@ __all__ = [
     "HttpRequest",
     "Line",
     "OperationSpec",
-    "Words",
+    "RedisCommand",
     "connect",
 ]

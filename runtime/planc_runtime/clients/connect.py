@@ -8,15 +8,15 @@ from collections.abc import Callable, Sequence
 from importlib.metadata import entry_points
 from typing import cast
 
-from planc_runtime.clients.route import Routed
+from planc_runtime.clients.routing import RoutedConnection
 from planc_runtime.clients.spec import ClientSpec, Endpoint
-from planc_runtime.clients.transport import Wire
+from planc_runtime.clients.transport import Transport
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Connection
 from planc_vocabulary import PROTOCOLS
 from planc_vocabulary.protocols import GROUP
 
-WIRES = {name: each.wire for name, each in PROTOCOLS.items()}
+TRANSPORTS = {name: each.transport for name, each in PROTOCOLS.items()}
 """The built-in transport of each protocol. Plug-ins use the entry point group `planc.clients`."""
 
 
@@ -32,14 +32,14 @@ def connect(
 
     Raises CannotRun if the protocol is unknown or its library is not installed.
     """
-    wire = (spec.wire or wire_class(spec.over))(spec)
-    connection = Routed(spec, endpoints, wire, clock=clock, rng=rng, start=start)
+    transport = (spec.transport or transport_class(spec.over))(spec)
+    connection = RoutedConnection(spec, endpoints, transport, clock=clock, rng=rng, start=start)
     return connection if spec.intercept is None else cast("Connection", spec.intercept(connection))
 
 
-def wire_class(over: str) -> Callable[[ClientSpec], Wire]:
-    if over in WIRES:
-        module, _, name = WIRES[over].partition(":")
+def transport_class(over: str) -> Callable[[ClientSpec], Transport]:
+    if over in TRANSPORTS:
+        module, _, name = TRANSPORTS[over].partition(":")
         try:
             return cast("Callable[[ClientSpec], Wire]", getattr(load(module), name))
         except ModuleNotFoundError as missing:
@@ -49,7 +49,9 @@ def wire_class(over: str) -> Callable[[ClientSpec], Wire]:
             ) from missing
     for point in entry_points(group=GROUP, name=over):
         return cast("Callable[[ClientSpec], Wire]", point.load())
-    raise CannotRun(f"unknown client protocol {over!r}", help=f"known: {', '.join(sorted(WIRES))}")
+    raise CannotRun(
+        f"unknown client protocol {over!r}", help=f"known: {', '.join(sorted(TRANSPORTS))}"
+    )
 
 
 def load(module: str) -> object:

@@ -15,7 +15,7 @@ class NotSent(Exception):
         """The error that the history records. Plans match both as `connection refused`."""
 
 
-class NoAnswer(Exception):
+class NoResponse(Exception):
     """The request may have arrived, but its result is unknown."""
 
     word = "connection lost"

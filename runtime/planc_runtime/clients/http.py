@@ -12,32 +12,38 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Any, cast
 
-from planc_runtime.clients.answers import Answer, Reader, plain_head
-from planc_runtime.clients.bodies import fields_of, lossy_fields, scan_json
-from planc_runtime.clients.errors import NoAnswer, NotSent
-from planc_runtime.clients.exchange import Exchange, Exchanges, place_of
+from planc_runtime.clients.errors import NoResponse, NotSent
+from planc_runtime.clients.http_body import fields_of, lossy_fields, scan_json
+from planc_runtime.clients.http_encoder import RequestEncoder
+from planc_runtime.clients.http_parser import HttpResponse, ResponseParser, parse_simple_head
+from planc_runtime.clients.http_redirects import (
+    MAX_REDIRECTS,
+    MISDIRECTED,
+    SEE_OTHER,
+    is_unsafe,
+    redirect_target,
+)
+from planc_runtime.clients.http_urls import is_url, split_url
 from planc_runtime.clients.outcome import (
     ACCEPTED,
     CALLED_FAILED,
-    PLANS_WORDS,
-    is_named,
-    judged,
-    of_answer,
-    of_status,
+    DECLARED_ERRORS,
+    build_reply,
+    is_declared,
+    outcome_of_response,
+    outcome_of_status,
 )
-from planc_runtime.clients.redirects import LOOK, MISDIRECTED, MOST, does_more_than_read, led_on
-from planc_runtime.clients.requests import Requests
 from planc_runtime.clients.spec import (
     Arguments,
     ClientSpec,
-    Compiled,
+    CompiledOperation,
     Endpoint,
     HttpRequest,
     OperationSpec,
     Scope,
-    Unusual,
+    SlowPathRequired,
 )
-from planc_runtime.clients.urls import is_url, located
+from planc_runtime.clients.tcp_connection import ConnectionPool, TcpConnection, host_port
 from planc_runtime.history.http_not_found import NOT_FOUND, READING_VERBS, can_be_absent
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -48,25 +54,25 @@ CONNECT_SHARE = 0.5
 _JSON = frozenset({"json"})
 _NEVER_SERVED = frozenset({401, 429, 502, 503, 504})
 """Statuses with which a service rejects a request without accessing its data."""
-_MOST = 1024
+_MAX_CACHED_HEADS = 1024
 """Maximum number of cached response heads. The Date header makes a new one every second."""
 
 
-class HttpWire:
+class HttpTransport:
     """HTTP transport of one logical client, with one connection per node."""
 
     def __init__(self, spec: ClientSpec) -> None:
         self._spec = spec
-        self._requests = Requests(spec.headers)
-        self._exchanges = Exchanges(Reader, spec.timeout * CONNECT_SHARE)
+        self._requests = RequestEncoder(spec.headers)
+        self._pool = ConnectionPool(ResponseParser, spec.timeout * CONNECT_SHARE)
         self._origin: Endpoint | None = None
         """The destination of the last request, if it had an absolute URL."""
         self._nodes: Sequence[Endpoint] = ()
-        self._made: tuple[OperationSpec, Scope, HttpRequest] | None = None
+        self._cached_request: tuple[OperationSpec, Scope, HttpRequest] | None = None
         """The most recent operation and arguments, with the request built from them."""
         self._heads: dict[bytes, int] = {}
         """The body length of each cached response head."""
-        self._first: Any = None
+        self._pending_result: Any = None
         """The response or error of a request that the fast path has already sent."""
         self.sent = False
         self.applied = False
@@ -81,19 +87,23 @@ class HttpWire:
             self.sent = done
             try:
                 answer = await self._send(endpoint, request)
-            except NotSent as problem:
+            except NotSent as error:
                 if done:
-                    raise NoAnswer(str(problem)) from problem
+                    raise NoResponse(str(error)) from error
                 raise
             fields = fields_of(answer)
-            outcome = of_answer(self._spec, operation, answer.status)
-            reply = self._judged(operation, outcome, scope, answer, fields)
-            if outcome is Outcome.OK or hops == MOST or self._decides(reply, answer.status):
+            outcome = outcome_of_response(self._spec, operation, answer.status)
+            reply = self._build_reply(operation, outcome, scope, answer, fields)
+            if (
+                outcome is Outcome.OK
+                or hops == MAX_REDIRECTS
+                or self._is_declared(reply, answer.status)
+            ):
                 break
-            ahead = led_on(request, answer.status, answer.headers, endpoint, self._nodes)
+            ahead = redirect_target(request, answer.status, answer.headers, endpoint, self._nodes)
             if ahead is None:
                 break
-            done = self.applied = done or (answer.status == LOOK and does_more_than_read(request))
+            done = self.applied = done or (answer.status == SEE_OTHER and is_unsafe(request))
             endpoint, request = ahead
         if done and reply.outcome is Outcome.FAIL:
             # The operation took effect before the follow-up request failed.
@@ -105,35 +115,39 @@ class HttpWire:
         """Return the request of an operation. It is built once and reused for retries on other
         nodes.
         """
-        if self._made is not None and self._made[0] is operation and self._made[1] is scope:
-            return self._made[2]
+        if (
+            self._cached_request is not None
+            and self._cached_request[0] is operation
+            and self._cached_request[1] is scope
+        ):
+            return self._cached_request[2]
         assert operation.build is not None
         request = operation.build(scope)
         assert isinstance(request, HttpRequest)
-        form = operation.form
-        if form is not None and set(form.varies) <= set(operation.parameters):
+        template = operation.template
+        if template is not None and set(template.varies) <= set(operation.parameters):
             # The request depends only on its arguments, so it can be cached.
-            self._made = operation, scope, request
+            self._cached_request = operation, scope, request
         return request
 
     def meet(self, nodes: Sequence[Endpoint]) -> None:
         """Record the nodes that a redirect may lead to."""
         self._nodes = nodes
 
-    def _decides(self, reply: Reply, status: int) -> bool:
+    def _is_declared(self, reply: Reply, status: int) -> bool:
         """Return whether the plan declares the outcome of this response."""
-        return reply.error in PLANS_WORDS or is_named(self._spec, status)
+        return reply.error in DECLARED_ERRORS or is_declared(self._spec, status)
 
-    def ready(self, endpoint: Endpoint) -> Exchange | None:
+    def ready(self, endpoint: Endpoint) -> TcpConnection | None:
         """See `FastPathTransport`."""
-        return self._exchanges.ready(endpoint)
+        return self._pool.ready(endpoint)
 
-    def compiled(self, operation: OperationSpec) -> Compiled | None:
+    def compiled(self, operation: OperationSpec) -> CompiledOperation | None:
         """See `FastPathTransport`."""
-        if operation.form is None:
+        if operation.template is None:
             return None
-        requests = self._requests.compiled(operation.form, operation.parameters)
-        return None if requests is None else Compiled(requests, self._value(operation))
+        requests = self._requests.compiled(operation.template, operation.parameters)
+        return None if requests is None else CompiledOperation(requests, self._value(operation))
 
     def _value(self, operation: OperationSpec) -> Callable[[bytes, Arguments], Any]:
         """Return a function that extracts the value from a complete, simple, successful
@@ -144,7 +158,7 @@ class HttpWire:
             operation.used_names,
             operation.parameters,
         )
-        brings = operation.brings or returns
+        fast_returns = operation.fast_returns or returns
         conditions = operation.conditions
         heads, scan = self._heads, scan_json
         is_data = operation.verb in READING_VERBS
@@ -154,82 +168,84 @@ class HttpWire:
         def of_nothing(data: bytes, args: Arguments) -> None:
             nonlocal begin
             if (length := heads.get(data[:begin])) is None:
-                begin, length = self._learn(data)
+                begin, length = self._cache_head(data)
             if len(data) != begin + length:
-                raise Unusual
+                raise SlowPathRequired
 
         def of_json(data: bytes, args: Arguments) -> Any:
             nonlocal begin
             if (length := heads.get(data[:begin])) is None:
-                begin, length = self._learn(data)
+                begin, length = self._cache_head(data)
             text = data[begin:].decode()
             value, end = scan(text, 0)
             if end != len(text) or len(data) != begin + length:
-                raise Unusual
-            return brings({"json": value})  # type: ignore[misc]
+                raise SlowPathRequired
+            return fast_returns({"json": value})  # type: ignore[misc]
 
         def of_any(data: bytes, args: Arguments) -> Any:
             of_nothing(data, args)
-            head = plain_head(data[:begin])
+            head = parse_simple_head(data[:begin])
             assert head is not None
-            answer = Answer(head.status, head.headers, data[begin:])
+            answer = HttpResponse(head.status, head.headers, data[begin:])
             fields = fields_of(answer, used_names)
             if returns is not None and lossy_fields(answer, fields, is_data=is_data):
-                raise Unusual
+                raise SlowPathRequired
             names = {**fields, **dict(zip(parameters, args, strict=True))}
             for holds in conditions:
                 if holds(names):
-                    raise Unusual
+                    raise SlowPathRequired
             return None if returns is None else returns(names)
 
         if conditions or (returns is not None and (used_names != _JSON or "json" in parameters)):
             return of_any
         return of_nothing if returns is None else of_json
 
-    def _learn(self, data: bytes) -> tuple[int, int]:
+    def _cache_head(self, data: bytes) -> tuple[int, int]:
         """Return the offset and length of a response's body. Raises SlowPathRequired.
 
         The head is cached if it is successful, has a length and keeps the connection open.
         """
         begin = data.find(b"\r\n\r\n") + 4
-        head = plain_head(data[:begin]) if begin > 3 else None
+        head = parse_simple_head(data[:begin]) if begin > 3 else None
         if (
             head is None
             or head.length is None
-            or not head.stays
+            or not head.keep_alive
             or "content-encoding" in head.headers
         ):
-            raise Unusual
-        unconfirmed = head.status == ACCEPTED and not is_named(self._spec, ACCEPTED)
-        if unconfirmed or of_status(self._spec, head.status) is not Outcome.OK:
-            raise Unusual
-        if len(self._heads) >= _MOST:
+            raise SlowPathRequired
+        unconfirmed = head.status == ACCEPTED and not is_declared(self._spec, ACCEPTED)
+        if unconfirmed or outcome_of_status(self._spec, head.status) is not Outcome.OK:
+            raise SlowPathRequired
+        if len(self._heads) >= _MAX_CACHED_HEADS:
             self._heads.clear()
         self._heads[data[:begin]] = head.length
         return begin, head.length
 
-    def usual(self, answer: Answer, operation: OperationSpec, scope: Scope) -> Reply | None:
+    def interpret(
+        self, answer: HttpResponse, operation: OperationSpec, scope: Scope
+    ) -> Reply | None:
         """See `FastPathTransport`. A possible redirect needs the slow path."""
         status = answer.status
         if 300 <= status < 400 or status in MISDIRECTED:
             return None
-        outcome = of_answer(self._spec, operation, status)
+        outcome = outcome_of_response(self._spec, operation, status)
         fields = fields_of(answer, operation.used_names)
-        return self._judged(operation, outcome, scope, answer, fields)
+        return self._build_reply(operation, outcome, scope, answer, fields)
 
-    def _judged(
+    def _build_reply(
         self,
         operation: OperationSpec,
         outcome: Outcome,
         scope: Scope,
-        answer: Answer,
+        answer: HttpResponse,
         fields: dict[str, Any],
     ) -> Reply:
         lossy = {}
         if operation.returns is not None:
             lossy = lossy_fields(answer, fields, is_data=operation.verb in READING_VERBS)
         returned = {**fields, **lossy, **scope} if lossy else None
-        reply = judged(operation, outcome, {**fields, **scope}, fields, returned)
+        reply = build_reply(operation, outcome, {**fields, **scope}, fields, returned)
         if reply.outcome is Outcome.FAIL:
             reply.error = self._failure(operation, scope, answer.status, reply.error)
         return reply
@@ -256,34 +272,34 @@ class HttpWire:
             return f"{error}, which the client does not call absent"
         return f"{error} to {method}" if is_write and method else error
 
-    def resume(self, told: Answer | Exception) -> None:
+    def resume(self, result: HttpResponse | Exception) -> None:
         """See `FastPathTransport`."""
-        self._first = told
+        self._pending_result = result
 
     async def drop(self, endpoint: Endpoint) -> None:
-        self._exchanges.drop(endpoint)
+        self._pool.drop(endpoint)
         if self._origin is not None:
-            self._exchanges.drop(self._origin)
+            self._pool.drop(self._origin)
 
     async def close(self) -> None:
-        self._exchanges.close()
+        self._pool.close()
 
-    async def _send(self, endpoint: Endpoint, request: HttpRequest) -> Answer:
+    async def _send(self, endpoint: Endpoint, request: HttpRequest) -> HttpResponse:
         """Return the response to a request. Raises NotSent or NoAnswer."""
-        if (told := self._first) is not None:
-            self._first, self.sent = None, True
-            if isinstance(told, Exception):
-                raise told
-            return cast("Answer", told)
-        host, self._origin = place_of(endpoint.address, endpoint.port), None
+        if (result := self._pending_result) is not None:
+            self._pending_result, self.sent = None, True
+            if isinstance(result, Exception):
+                raise result
+            return cast("Answer", result)
+        host, self._origin = host_port(endpoint.address, endpoint.port), None
         if is_url(request.path):
-            endpoint, host, request = located(request, endpoint.tls)
+            endpoint, host, request = split_url(request, endpoint.tls)
             self._origin = endpoint
-        data = self._requests.encoded(host, request)
-        exchange = await self._exchanges.to(endpoint, endpoint.port)
-        cast("Reader", exchange.reader).expect(request.method)
+        data = self._requests.encode(host, request)
+        connection = await self._pool.to(endpoint, endpoint.port)
+        cast("Reader", connection.reader).expect(request.method)
         self.sent = True
-        answer = cast("Answer", await exchange.ask(data))
+        answer = cast("Answer", await connection.ask(data))
         if self._requests.closes(host, request):
-            self._exchanges.drop(endpoint)
+            self._pool.drop(endpoint)
         return answer

@@ -17,7 +17,7 @@ from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_vocabulary.operation_verbs import VERBS
 
 CALLED_UNKNOWN, CALLED_FAILED = "the plan calls it unknown", "the plan calls it failed"
-PLANS_WORDS = frozenset({CALLED_UNKNOWN, CALLED_FAILED})
+DECLARED_ERRORS = frozenset({CALLED_UNKNOWN, CALLED_FAILED})
 ACCEPTED, NOT_MODIFIED = 202, 304
 REPEATS = frozenset({307, 308})
 """Statuses that ask for the same request at another location."""
@@ -26,8 +26,8 @@ REJECTIONS = REPEATS | {
 }  # fmt: skip
 """The statuses that prove that a request had no effect. Gateways use 408, 424 and 499 for upstream
 calls that were cancelled or failed after they had been sent, so those are not listed."""
-_LAST_WORDS = 200
-_SAYS_NOTHING: Mapping[str, Any] = {
+_MAX_STDERR_CHARS = 200
+_NEUTRAL_FIELDS: Mapping[str, Any] = {
     "status": 200,
     "code": 200,
     "headers": {},
@@ -40,7 +40,7 @@ _SAYS_NOTHING: Mapping[str, Any] = {
 """The fields of a successful response that carries no information."""
 
 
-def of_trouble(spec: ClientSpec, word: str, *, sent: bool) -> Reply:
+def reply_for_error(spec: ClientSpec, word: str, *, sent: bool) -> Reply:
     """Return the reply for "timeout", "connection lost" or "connection refused".
 
     The plan's `fail on` can declare a lost connection a failure, for a protocol that responds
@@ -53,7 +53,7 @@ def of_trouble(spec: ClientSpec, word: str, *, sent: bool) -> Reply:
     return Reply(Outcome.FAIL, error=word)
 
 
-def of_status(spec: ClientSpec, status: int) -> Outcome:
+def outcome_of_status(spec: ClientSpec, status: int) -> Outcome:
     """Return the outcome that the plan declares for an HTTP status, or else the default."""
     if (declared := _declared(spec, status)) is not None:
         return declared
@@ -62,24 +62,24 @@ def of_status(spec: ClientSpec, status: int) -> Outcome:
     return Outcome.FAIL if status in REJECTIONS else Outcome.UNKNOWN
 
 
-def of_answer(spec: ClientSpec, operation: OperationSpec, status: int) -> Outcome:
+def outcome_of_response(spec: ClientSpec, operation: OperationSpec, status: int) -> Outcome:
     """Return the outcome of an HTTP status in response to an operation.
 
     A status that `returns` tests by number is ok, unless the client declares another outcome.
     """
     if (declared := _declared(spec, status)) is not None:
         return declared
-    if status in operation.answers:
+    if status in operation.value_statuses:
         return Outcome.OK
     if status == ACCEPTED and operation.verb in VERBS and operation.verb != "enqueue":
         # The work may happen later or never. An enqueue guarantees only acceptance.
         return Outcome.UNKNOWN
     if status == NOT_MODIFIED and operation.verb not in VERBS and operation.returns is None:
         return Outcome.OK
-    return of_status(spec, status)
+    return outcome_of_status(spec, status)
 
 
-def is_named(spec: ClientSpec, status: int) -> bool:
+def is_declared(spec: ClientSpec, status: int) -> bool:
     """Return whether the plan declares the outcome of a status."""
     return _declared(spec, status) is not None
 
@@ -96,7 +96,7 @@ def _declared(spec: ClientSpec, status: int) -> Outcome | None:
     return None
 
 
-def judged(
+def build_reply(
     operation: OperationSpec,
     outcome: Outcome,
     scope: Mapping[str, Any],
@@ -119,18 +119,18 @@ def judged(
         if (
             fails
             and fails(scope)
-            and (outcome is not Outcome.UNKNOWN or _told(fails, scope, fields))
+            and (outcome is not Outcome.UNKNOWN or _has_evidence(fails, scope, fields))
         ):
             return Reply(Outcome.FAIL, error=CALLED_FAILED, fields=fields)
         if outcome is not Outcome.OK:
             value = _receipt(operation, scope) if fields.get("status") == ACCEPTED else None
-            return Reply(outcome, value, _refusal(fields), fields=fields)
+            return Reply(outcome, value, _error_text(fields), fields=fields)
         value = operation.returns(returned or scope) if operation.returns else None
-    except (KeyError, IndexError, TypeError, ValueError, LookupError) as problem:
+    except (KeyError, IndexError, TypeError, ValueError, LookupError) as error:
         if outcome is not Outcome.OK:
             # Conditions are written for good responses. An error keeps its own meaning.
-            return Reply(outcome, error=_refusal(fields), fields=fields)
-        return Reply(Outcome.UNKNOWN, error=f"cannot read the answer: {problem}", fields=fields)
+            return Reply(outcome, error=_error_text(fields), fields=fields)
+        return Reply(Outcome.UNKNOWN, error=f"cannot read the answer: {error}", fields=fields)
     return Reply(Outcome.OK, value=value, fields=fields)
 
 
@@ -140,7 +140,9 @@ def _absent(operation: OperationSpec, outcome: Outcome, fields: dict[str, Any]) 
     assert condition is not None
     try:
         # An error page also lacks the value, so it counts only if it has positive evidence.
-        if not condition(fields) or not (outcome is Outcome.OK or _told(condition, fields, fields)):
+        if not condition(fields) or not (
+            outcome is Outcome.OK or _has_evidence(condition, fields, fields)
+        ):
             return None
     except (LookupError, TypeError, ValueError):
         return None
@@ -158,20 +160,20 @@ def _receipt(operation: OperationSpec, scope: Mapping[str, Any]) -> Any:
         return None
 
 
-def _refusal(fields: Mapping[str, Any]) -> str:
+def _error_text(fields: Mapping[str, Any]) -> str:
     """Return a server's status, or a program's exit code with its last line of error output."""
     if "exit" not in fields:
         return str(fields.get("status", "refused"))
-    said = fields.get("errors", "").strip().rpartition("\n")[2][:_LAST_WORDS]
-    return f"exit {fields['exit']}" + (f": {said}" if said else "")
+    message = fields.get("errors", "").strip().rpartition("\n")[2][:_MAX_STDERR_CHARS]
+    return f"exit {fields['exit']}" + (f": {message}" if message else "")
 
 
-def _told(
+def _has_evidence(
     condition: Callable[[Scope], bool], scope: Mapping[str, Any], fields: Mapping[str, Any]
 ) -> bool:
     """Return whether a condition holds because of a response's content, not its omissions."""
-    seen = (name for name in _SAYS_NOTHING if name in fields and scope[name] is fields[name])
+    seen = (name for name in _NEUTRAL_FIELDS if name in fields and scope[name] is fields[name])
     try:
-        return not condition({**scope, **{name: _SAYS_NOTHING[name] for name in seen}})
+        return not condition({**scope, **{name: _NEUTRAL_FIELDS[name] for name in seen}})
     except (KeyError, IndexError, TypeError, ValueError, LookupError):
         return True

@@ -24,19 +24,19 @@ from concurrent.futures import Executor
 from contextvars import copy_context
 from typing import Any
 
-from planc_runtime.clients.blame import place_of, told
 from planc_runtime.clients.errors import NotSent
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
+from planc_runtime.clients.user_errors import describe_exception, user_code_location
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 
-_CLOSING = 1.0
+_CLOSE_TIMEOUT = 1.0
 """Seconds that a client's instances have to close after the workload ends."""
-_MISTAKES = (NameError, ImportError, SyntaxError)
+_PROGRAMMING_ERRORS = (NameError, ImportError, SyntaxError)
 """Exceptions that indicate a bug in the constructor rather than a network failure."""
 
-Threads = Callable[[], Executor | None]
+ExecutorFactory = Callable[[], Executor | None]
 """Creates the executor for one instance's blocking methods. None selects the loop's default."""
 
 
@@ -44,108 +44,108 @@ class Refused(Exception):
     """Raised by a Python client to report that the operation definitely did not happen."""
 
 
-class Unmade(NotSent):
+class ConstructorFailed(NotSent):
     """The client's constructor raised, so no request was sent."""
 
-    def __init__(self, trouble: Exception) -> None:
-        super().__init__(str(trouble))
-        if not isinstance(trouble, ConnectionRefusedError):
-            self.word = f"no client: {told(trouble)}"
+    def __init__(self, error: Exception) -> None:
+        super().__init__(str(error))
+        if not isinstance(error, ConnectionRefusedError):
+            self.word = f"no client: {describe_exception(error)}"
 
 
-class PythonWire:
+class PythonTransport:
     """Calls the methods of a user's class. `on_error` receives errors that no operation awaits."""
 
     def __init__(
         self,
         spec: ClientSpec,
-        threads: Threads = lambda: None,
-        troubles: Callable[[str], None] = lambda said: None,
+        threads: ExecutorFactory = lambda: None,
+        on_error: Callable[[str], None] = lambda message: None,
     ) -> None:
         self._spec = spec
         self._threads = threads
-        self._troubles = troubles
-        self._objects: dict[str, _Object] = {}
-        self._leaving: set[asyncio.Task[None]] = set()
+        self._on_error = on_error
+        self._instances: dict[str, _Instance] = {}
+        self._closing: set[asyncio.Task[None]] = set()
         self.sent = True
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
-        made = await self._object(endpoint)
+        made = await self._instance(endpoint)
         try:
             arguments = [scope[name] for name in operation.parameters]
             return Reply(Outcome.OK, value=await made.call(operation.name, arguments))
-        except ConnectionRefusedError as problem:
-            raise NotSent(str(problem)) from problem
+        except ConnectionRefusedError as error:
+            raise NotSent(str(error)) from error
         except Refused as refusal:
             return Reply(Outcome.FAIL, error=str(refusal) or "refused")
         except TimeoutError:
             raise
-        except Exception as problem:
-            if is_called_wrongly(problem):
-                raise self._unfit(problem) from None
+        except Exception as error:
+            if is_signature_mismatch(error):
+                raise self._unusable(error) from None
             # The instance may be broken, so the next operation gets a new one.
             await self.drop(endpoint)
-            return Reply(Outcome.UNKNOWN, error=told(problem))
+            return Reply(Outcome.UNKNOWN, error=describe_exception(error))
 
     async def prepare(self, endpoint: Endpoint) -> None:
         """Create the instance for a node in advance. A failure is retried on first use."""
-        with contextlib.suppress(Unmade):
-            await self._object(endpoint)
+        with contextlib.suppress(ConstructorFailed):
+            await self._instance(endpoint)
 
     async def drop(self, endpoint: Endpoint) -> None:
         """Discard an instance. It is closed in the background, because closing may be slow."""
-        if (made := self._objects.pop(endpoint.node, None)) is not None:
-            self._leave(made)
+        if (made := self._instances.pop(endpoint.node, None)) is not None:
+            self._close_later(made)
 
     async def close(self) -> None:
-        for made in self._objects.values():
-            self._leave(made)
-        self._objects.clear()
-        if self._leaving:
-            _, late = await asyncio.wait(self._leaving, timeout=_CLOSING)
+        for made in self._instances.values():
+            self._close_later(made)
+        self._instances.clear()
+        if self._closing:
+            _, late = await asyncio.wait(self._closing, timeout=_CLOSE_TIMEOUT)
             for task in late:
                 task.cancel()
 
-    def _leave(self, made: _Object) -> None:
+    def _close_later(self, made: _Instance) -> None:
         """Close an instance in the background."""
-        leaving = asyncio.ensure_future(self._shut(made))
-        self._leaving.add(leaving)
-        leaving.add_done_callback(self._leaving.discard)
+        leaving = asyncio.ensure_future(self._close_instance(made))
+        self._closing.add(leaving)
+        leaving.add_done_callback(self._closing.discard)
 
-    async def _shut(self, made: _Object) -> None:
+    async def _close_instance(self, made: _Instance) -> None:
         """Close an instance. An exception is reported but does not affect any outcome."""
         try:
             await made.close()
-        except Exception as trouble:
-            self._troubles(f"client {self._spec.name}: close raised {told(trouble)}")
+        except Exception as error:
+            self._on_error(f"client {self._spec.name}: close raised {describe_exception(error)}")
 
-    def _unfit(self, mistake: Exception) -> CannotRun:
+    def _unusable(self, error: Exception) -> CannotRun:
         """Return the error for a bug in the client class, as opposed to a failure of the system."""
-        return CannotRun(f"client {self._spec.name!r} cannot be used: {told(mistake)}")
+        return CannotRun(f"client {self._spec.name!r} cannot be used: {describe_exception(error)}")
 
-    async def _object(self, endpoint: Endpoint) -> _Object:
+    async def _instance(self, endpoint: Endpoint) -> _Instance:
         """Return the instance for a node, creating it on first use.
 
         Raises ConstructorFailed or CannotRun.
         """
-        if endpoint.node not in self._objects:
+        if endpoint.node not in self._instances:
             assert self._spec.python is not None
-            made = _Object(self._spec.python, self._threads())
+            made = _Instance(self._spec.python, self._threads())
             try:
                 await made.make(endpoint)
             except asyncio.CancelledError:
-                self._leave(made)
+                self._close_later(made)
                 raise
-            except Exception as trouble:
+            except Exception as error:
                 made.end_thread()
-                if isinstance(trouble, _MISTAKES) or is_called_wrongly(trouble):
-                    raise self._unfit(trouble) from None
-                raise Unmade(trouble) from trouble
-            self._objects[endpoint.node] = made
-        return self._objects[endpoint.node]
+                if isinstance(error, _PROGRAMMING_ERRORS) or is_signature_mismatch(error):
+                    raise self._unusable(error) from None
+                raise ConstructorFailed(error) from error
+            self._instances[endpoint.node] = made
+        return self._instances[endpoint.node]
 
 
-class _Object:
+class _Instance:
     """One instance of the user's class and its thread. Calls are serialized."""
 
     def __init__(self, make: Callable[..., Any], thread: Executor | None) -> None:
@@ -153,10 +153,10 @@ class _Object:
         self._thread = thread
         self.made: Any = None
         """The user's object, or None until it is constructed."""
-        self._turn = asyncio.Lock()
+        self._lock = asyncio.Lock()
         self._call: asyncio.Future[Any] | None = None
         """The most recent blocking call. It keeps running after its caller is cancelled."""
-        self.blocks = blocks(make)
+        self.blocks = is_synchronous(make)
 
     async def make(self, endpoint: Endpoint) -> None:
         made = await self._in_thread(self._make, endpoint) if self.blocks else self._make(endpoint)
@@ -164,7 +164,7 @@ class _Object:
 
     async def call(self, name: str, arguments: Sequence[Any]) -> Any:
         method = getattr(self.made, name)
-        async with self._turn:
+        async with self._lock:
             if inspect.iscoroutinefunction(method):
                 return await method(*arguments)
             value = await self._in_thread(method, *arguments)
@@ -172,7 +172,7 @@ class _Object:
 
     async def close(self) -> None:
         """Close the instance after its running call has finished."""
-        async with self._turn:
+        async with self._lock:
             if self._call is not None and not self._call.done():
                 await asyncio.wait([self._call])
             if self.made is None and self._call is not None and not self._call.exception():
@@ -196,12 +196,12 @@ class _Object:
         return await asyncio.shield(self._call)
 
 
-def is_called_wrongly(trouble: Exception) -> bool:
+def is_signature_mismatch(error: Exception) -> bool:
     """Return whether a call did not match the signature, so that no user code ran."""
-    return isinstance(trouble, TypeError) and place_of(trouble) is None
+    return isinstance(error, TypeError) and user_code_location(error) is None
 
 
-def blocks(made: Any) -> bool:
+def is_synchronous(made: Any) -> bool:
     """Return whether a class has only synchronous methods."""
     if not isinstance(made, type):
         return False

@@ -10,40 +10,45 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any, cast
 
-from planc_runtime.clients.errors import NoAnswer, NotSent, Unsendable
-from planc_runtime.clients.exchange import Exchange, Exchanges, place_of
-from planc_runtime.clients.outcome import judged
+from planc_runtime.clients.errors import NoResponse, NotSent, Unsendable
+from planc_runtime.clients.outcome import build_reply
 from planc_runtime.clients.redis_errors import had_no_effect
+from planc_runtime.clients.redis_protocol import (
+    RedisReply,
+    ReplyParser,
+    encode_command,
+    parse_string_reply,
+)
 from planc_runtime.clients.redis_slots import PORT, SlotMap
-from planc_runtime.clients.replies import Replies, Said, command, plain_text
 from planc_runtime.clients.spec import (
     Arguments,
     ClientSpec,
-    Compiled,
+    CompiledOperation,
     Endpoint,
     OperationSpec,
+    RedisCommand,
     Scope,
-    Unusual,
-    Words,
+    SlowPathRequired,
 )
+from planc_runtime.clients.tcp_connection import ConnectionPool, TcpConnection, host_port
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 
 _Encoder = Callable[[Arguments], bytes | None]
 _REPLY = frozenset({"reply"})
-LEADS_ON = ("MOVED", "ASK", "TRYAGAIN", "READONLY", "CLUSTERDOWN")
+RETRYABLE = ("MOVED", "ASK", "TRYAGAIN", "READONLY", "CLUSTERDOWN")
 """Errors after which another node, or the same one a moment later, may serve the command."""
 _NOT_SERVING = ("LOADING ", "NOAUTH ", "WRONGPASS ", "ERR max number of clients reached")
 """Errors that concern the connection and not the command."""
-_MOST_REDIRECTS = 5
+_MAX_REDIRECTS = 5
 """Nodes that disagree about a slot redirect in a circle; the client then pauses and retries."""
 _MAP_SHARE = 0.1
 """The share of the timeout that one node may take to return the slot map."""
-_ASKING = command(("ASKING",))
-_CLUSTER_SLOTS = command(("CLUSTER", "SLOTS"))
+_ASKING = encode_command(("ASKING",))
+_CLUSTER_SLOTS = encode_command(("CLUSTER", "SLOTS"))
 
 
-class RedisWire:
+class RedisTransport:
     """Redis transport of one logical client, with one connection per node.
 
     Connecting is separate from sending, so a refused connection is a definite failure. A command is
@@ -53,8 +58,8 @@ class RedisWire:
     def __init__(self, spec: ClientSpec, *, cluster: bool = False) -> None:
         """With `cluster` the slot map is read before the first command, else after a MOVED."""
         self._spec = spec
-        self._exchanges = Exchanges(Replies, spec.timeout / 2)
-        self._first: Said | Exception | None = None
+        self._pool = ConnectionPool(ReplyParser, spec.timeout / 2)
+        self._pending_result: RedisReply | Exception | None = None
         """The reply or error of a command that the fast path has already sent."""
         self._slots = SlotMap()
         self._needs_map = cluster
@@ -68,55 +73,58 @@ class RedisWire:
         self._slots = SlotMap(nodes if len(nodes) > 1 else ())
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
-        first, self._first = self._first, None
+        first, self._pending_result = self._pending_result, None
         self.asked, self.sent = endpoint, first is not None
         if isinstance(first, Exception):
             raise first
         words = _words(operation, scope)
         try:
-            request = command(words)
-        except ValueError as problem:
-            raise Unsendable(str(problem)) from problem
+            request = encode_command(words)
+        except ValueError as error:
+            raise Unsendable(str(error)) from error
         if first is None:
             if self._needs_map:
                 await self._discover(endpoint)
             endpoint = self._slots.first(request, endpoint)
-        said = first or await self._send(endpoint, request)
+        response = first or await self._send(endpoint, request)
         down: set[str] = set()
-        for _ in range(_MOST_REDIRECTS + len(self._slots.nodes)):
-            if said.refusal is None or self._refused(words, said.refusal).outcome != Outcome.FAIL:
+        for _ in range(_MAX_REDIRECTS + len(self._slots.nodes)):
+            if (
+                response.error is None
+                or self._refused(words, response.error).outcome != Outcome.FAIL
+            ):
                 break
-            if (target := await self._redirected(said.refusal, endpoint, down)) is None:
+            if (target := await self._redirected(response.error, endpoint, down)) is None:
                 break
             endpoint = target
-            said = await self._send(endpoint, request, asking=said.refusal.startswith("ASK "))
-        if said.refusal is None:
-            fields = {"reply": said.value}
-            reply = judged(operation, Outcome.OK, {**fields, **scope}, fields)
+            response = await self._send(endpoint, request, asking=response.error.startswith("ASK "))
+        if response.error is None:
+            fields = {"reply": response.value}
+            reply = build_reply(operation, Outcome.OK, {**fields, **scope}, fields)
         else:
-            reply = self._refused(words, said.refusal)
-            if said.refusal.startswith(_NOT_SERVING) and reply.outcome is not Outcome.FAIL:
-                unserved = NoAnswer(said.refusal)
-                unserved.word = f"{unserved.word}: {said.refusal}"
+            reply = self._refused(words, response.error)
+            if response.error.startswith(_NOT_SERVING) and reply.outcome is not Outcome.FAIL:
+                unserved = NoResponse(response.error)
+                unserved.word = f"{unserved.word}: {response.error}"
                 raise unserved
         reply.node = endpoint.node
         return reply
 
-    async def _send(self, node: Endpoint, request: bytes, *, asking: bool = False) -> Said:
+    async def _send(self, node: Endpoint, request: bytes, *, asking: bool = False) -> RedisReply:
         """Return the reply to a command; raises NotSent, NoAnswer."""
         self.asked, self.sent = node, False
         try:
-            exchange = await self._exchanges.to(node, node.port or PORT)
+            connection = await self._pool.to(node, node.port or PORT)
             if asking:
-                await _ask_first(exchange)
-        except NotSent as problem:
+                await _send_asking(connection)
+        except NotSent as error:
             # No other node serves this slot, and waiting would hold up the healthy shards.
-            problem.lasting = problem.lasting or self._slots.owner(request) is node
+            error.lasting = error.lasting or self._slots.owner(request) is node
             raise
         self.sent = True
-        said = cast("Said", await exchange.ask(request))
+        response = cast("Said", await connection.ask(request))
         self._slots.suspects.discard(node.node)
-        return said
+        return response
 
     def _refused(self, words: Sequence[Any], error: str) -> Reply:
         """Classify an error reply. `unknown on` and `fail on` take precedence over the defaults."""
@@ -158,20 +166,20 @@ class RedisWire:
         self.asked = node
         try:
             async with asyncio.timeout(self._spec.timeout * _MAP_SHARE):
-                exchange = await self._exchanges.to(node, node.port or PORT)
-                said: Said = await exchange.ask(_CLUSTER_SLOTS)
-        except (TimeoutError, NotSent, NoAnswer):
+                connection = await self._pool.to(node, node.port or PORT)
+                response: RedisReply = await connection.ask(_CLUSTER_SLOTS)
+        except (TimeoutError, NotSent, NoResponse):
             await self.drop(node)
             return False
-        if (said.refusal or "").startswith(_NOT_SERVING):
+        if (response.error or "").startswith(_NOT_SERVING):
             return False
-        self._has_no_map = not self._slots.load(said.value, node) and not self._slots.owners
+        self._has_no_map = not self._slots.load(response.value, node) and not self._slots.owners
         return True
 
     def _requests(self, words: Callable[[Arguments], bytes], place: str) -> _Encoder:
         """Return an encoder for one node that declines the commands of other shards."""
         slots = self._slots
-        here = [each for each in slots.nodes if place_of(each.address, each.port or PORT) == place]
+        here = [each for each in slots.nodes if host_port(each.address, each.port or PORT) == place]
         if not here:
             return words
 
@@ -183,30 +191,30 @@ class RedisWire:
 
     # The following methods implement the fast path.
 
-    def ready(self, endpoint: Endpoint) -> Exchange | None:
+    def ready(self, endpoint: Endpoint) -> TcpConnection | None:
         """See `FastPathTransport`."""
-        return self._exchanges.ready(endpoint)
+        return self._pool.ready(endpoint)
 
-    def compiled(self, operation: OperationSpec) -> Compiled | None:
+    def compiled(self, operation: OperationSpec) -> CompiledOperation | None:
         """See `FastPathTransport`."""
         if (words := operation.words) is None:
             return None
         returns, parameters = operation.returns, operation.parameters
-        brings = operation.brings or returns
+        fast_returns = operation.fast_returns or returns
         conditions = operation.conditions
 
         def of_reply(data: bytes, args: Arguments) -> Any:
-            return brings({"reply": plain_text(data)})  # type: ignore[misc]
+            return fast_returns({"reply": parse_string_reply(data)})  # type: ignore[misc]
 
         def of_nothing(data: bytes, args: Arguments) -> None:
             if data != b"+OK\r\n":
-                plain_text(data)
+                parse_string_reply(data)
 
         def of_any(data: bytes, args: Arguments) -> Any:
-            names = {"reply": plain_text(data), **dict(zip(parameters, args, strict=True))}
+            names = {"reply": parse_string_reply(data), **dict(zip(parameters, args, strict=True))}
             for holds in conditions:
                 if holds(names):
-                    raise Unusual
+                    raise SlowPathRequired
             return None if returns is None else returns(names)
 
         plain = operation.used_names == _REPLY and "reply" not in parameters
@@ -214,41 +222,41 @@ class RedisWire:
             value: Callable[[bytes, Arguments], Any] = of_any
         else:
             value = of_nothing if returns is None else of_reply
-        return Compiled(partial(self._requests, words), value)
+        return CompiledOperation(partial(self._requests, words), value)
 
-    def usual(self, answer: Said, operation: OperationSpec, scope: Scope) -> Reply | None:
+    def interpret(self, answer: RedisReply, operation: OperationSpec, scope: Scope) -> Reply | None:
         """See `FastPathTransport`. An error that may redirect needs the slow path."""
-        if answer.refusal is not None:
-            if answer.refusal.startswith((*_NOT_SERVING, *LEADS_ON)):
+        if answer.error is not None:
+            if answer.error.startswith((*_NOT_SERVING, *RETRYABLE)):
                 return None
-            return self._refused(_words(operation, scope), answer.refusal)
+            return self._refused(_words(operation, scope), answer.error)
         fields: dict[str, Any] = {"reply": answer.value}
-        return judged(operation, Outcome.OK, {**fields, **scope}, fields)
+        return build_reply(operation, Outcome.OK, {**fields, **scope}, fields)
 
-    def resume(self, told: Said | Exception) -> None:
+    def resume(self, result: RedisReply | Exception) -> None:
         """See `FastPathTransport`."""
-        self._first = told
+        self._pending_result = result
 
     async def drop(self, endpoint: Endpoint) -> None:
         self._slots.suspect(endpoint)
-        self._exchanges.drop(endpoint)
+        self._pool.drop(endpoint)
 
     async def close(self) -> None:
-        self._exchanges.close()
+        self._pool.close()
 
 
 def _words(operation: OperationSpec, scope: Scope) -> tuple[Any, ...]:
     assert operation.build is not None
     request = operation.build(scope)
-    assert isinstance(request, Words)
+    assert isinstance(request, RedisCommand)
     return request.words
 
 
-async def _ask_first(exchange: Exchange) -> None:
+async def _send_asking(connection: TcpConnection) -> None:
     """Send ASKING; raises NotSent, because the command itself has not left yet."""
     try:
-        await exchange.ask(_ASKING)
-    except NoAnswer as problem:
-        raise NotSent(str(problem), silence=True) from problem
-    if not exchange.free:
+        await connection.ask(_ASKING)
+    except NoResponse as error:
+        raise NotSent(str(error), silence=True) from error
+    if not connection.idle:
         raise NotSent("the connection was closed after ASKING", silence=True)

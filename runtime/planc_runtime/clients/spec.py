@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from planc_runtime.clients.tls.terms import Terms
+from planc_runtime.clients.tls.config import TlsConfig
 from planc_vocabulary import Meaning, canonical_verb
 
 Scope = Mapping[str, Any]
@@ -27,7 +27,7 @@ class Endpoint:
     """Returns whether the node is seen as leader. None if the service has no leader role."""
     data: str | None = None
     """The node's data directory."""
-    tls: Terms | None = None
+    tls: TlsConfig | None = None
     """The TLS settings, or None if the port does not use TLS."""
 
     @property
@@ -48,7 +48,7 @@ class HttpRequest:
 
 
 @dataclass(frozen=True, slots=True)
-class Words:
+class RedisCommand:
     """A Redis command."""
 
     words: tuple[Any, ...]
@@ -70,7 +70,7 @@ class Queries:
 
 
 @dataclass(frozen=True, slots=True)
-class Steps:
+class TransactionSteps:
     """A transaction whose steps are calls of these operations."""
 
     operations: tuple[str, ...]
@@ -90,11 +90,11 @@ class Command:
     argv: tuple[str, ...]
 
 
-Request = HttpRequest | Words | Queries | Steps | Line | Command
+Request = HttpRequest | RedisCommand | Queries | TransactionSteps | Line | Command
 
 
 @dataclass(frozen=True, slots=True)
-class Form:
+class HttpTemplate:
     """A precompiled HTTP request in which only the path and the body depend on the arguments.
 
     Both functions may raise any exception for unusual arguments. The caller then falls back to
@@ -108,7 +108,7 @@ class Form:
     path: Callable[[Scope], str]
     body: Callable[[Arguments], bytes] | None
     """None if the requests have no body."""
-    begins: dict[str, dict[str, bytes | None]] = field(default_factory=dict)
+    prefixes: dict[str, dict[str, bytes | None]] = field(default_factory=dict)
     """Cache of the encoded bytes before the body, by host and by the path's one string argument."""
 
 
@@ -123,14 +123,14 @@ class OperationSpec:
     unknown_when: Callable[[Scope], bool] | None = None
     used_names: frozenset[str] | None = None
     """The response fields that the operation's expressions use. None means any field."""
-    form: Form | None = None
+    template: HttpTemplate | None = None
     """A faster equivalent of `build` for HTTP requests."""
     means: Meaning | None = None
     words: Callable[[Arguments], bytes] | None = None
     """A faster equivalent of `build` that encodes Redis commands. It may raise to fall back."""
-    answers: frozenset[int] = frozenset()
+    value_statuses: frozenset[int] = frozenset()
     """Statuses that `returns` tests by number. They count as ok and produce a value."""
-    brings: Callable[[Scope], Any] | None = None
+    fast_returns: Callable[[Scope], Any] | None = None
     """A faster equivalent of `returns`. It may raise to fall back."""
     absent_when: Callable[[Scope], bool] | None = None
 
@@ -146,7 +146,7 @@ class OperationSpec:
 
 
 @dataclass(frozen=True, slots=True)
-class Compiled:
+class CompiledOperation:
     """The fast path of an operation: a request encoder and a response decoder."""
 
     requests: Callable[[str], Callable[[Arguments], bytes | None]]
@@ -157,7 +157,7 @@ class Compiled:
     """
 
 
-class Unusual(Exception):
+class SlowPathRequired(Exception):
     """The fast path cannot handle this response."""
 
 
@@ -184,7 +184,7 @@ class ClientSpec:
     isolation: str | None = None
     python: Callable[..., Any] | None = None
     """The resolved class of a Python client. It is called with an Endpoint."""
-    wire: Callable[[ClientSpec], Any] | None = None
+    transport: Callable[[ClientSpec], Any] | None = None
     """A transport factory that overrides the default for `over`."""
     ok_on: frozenset[str] = frozenset()
     intercept: Callable[[Any], Any] | None = None

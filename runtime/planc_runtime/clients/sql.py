@@ -8,12 +8,9 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from typing import Any, NamedTuple
 
-from planc_runtime.clients.atomicity import Atomicity, shape_of
-from planc_runtime.clients.drivers import ISOLATION, Driver, Rows, Trouble
-from planc_runtime.clients.errors import NoAnswer, NotSent
-from planc_runtime.clients.outcome import judged
-from planc_runtime.clients.programs import target, tls_files
-from planc_runtime.clients.python import PythonWire
+from planc_runtime.clients.errors import NoResponse, NotSent
+from planc_runtime.clients.outcome import build_reply
+from planc_runtime.clients.python import PythonTransport
 from planc_runtime.clients.spec import (
     ClientSpec,
     Endpoint,
@@ -21,9 +18,12 @@ from planc_runtime.clients.spec import (
     Queries,
     Scope,
     Statement,
-    Steps,
+    TransactionSteps,
 )
-from planc_runtime.clients.transport import Wire
+from planc_runtime.clients.sql_atomicity import Atomicity, analyze_query
+from planc_runtime.clients.sql_driver import ISOLATION, Driver, Rows, SqlError
+from planc_runtime.clients.subprocesses import node_fields, tls_files
+from planc_runtime.clients.transport import Transport
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -41,7 +41,7 @@ _CALLS = {
         "rollback": (),
     }.items()
 }
-_SHOWN = 200
+_MAX_QUOTED = 200
 """Number of characters of an invalid query that an error message quotes."""
 _VERBS = {step: verb for verb, step in STEPS.items()}
 """Maps the name of a transaction step to its verb."""
@@ -69,21 +69,21 @@ class Job(NamedTuple):
     statements: Sequence[Callable[[Scope], Statement]]
 
 
-class Refused(Exception):
+class TransactionAborted(Exception):
     """The transaction was aborted. The reply gives the reason."""
 
     def __init__(self, reply: Reply) -> None:
         self.reply = reply
 
 
-class SqlWire:
+class SqlTransport:
     """Runs SQL operations. `driver_transport` reaches the `Driver`; by default it runs in a
     thread.
     """
 
-    def __init__(self, spec: ClientSpec, carrier: Wire | None = None) -> None:
+    def __init__(self, spec: ClientSpec, driver_transport: Transport | None = None) -> None:
         self._spec = spec
-        self._carrier = carrier or PythonWire(
+        self._driver_transport = driver_transport or PythonTransport(
             replace(driver_of(spec), python=Driver), lambda: ThreadPoolExecutor(1)
         )
         self._open: set[str] = set()
@@ -100,7 +100,7 @@ class SqlWire:
         self.sent = self._ended = False
         await self._connect(endpoint)
         request = operation.build(scope)
-        if isinstance(request, Steps):
+        if isinstance(request, TransactionSteps):
             steps = next(iter(scope.values()))
             jobs = list(self._jobs(request, steps))
         else:
@@ -108,9 +108,9 @@ class SqlWire:
             jobs = [Job(operation, scope, request.statements)]
         try:
             replies = await self._run(endpoint, jobs)
-        except Refused as refusal:
+        except TransactionAborted as refusal:
             return replace(refusal.reply, outcome=Outcome.UNKNOWN) if self._ended else refusal.reply
-        if not isinstance(request, Steps):
+        if not isinstance(request, TransactionSteps):
             return replies[0]
         done = zip(steps, replies, strict=True)
         return Reply(
@@ -121,21 +121,21 @@ class SqlWire:
         """Connect before a workload starts. Raises CannotRun if the failure is permanent."""
         await self._connect(endpoint, first=True)
 
-    async def say(self, endpoint: Endpoint, statement: Statement) -> Rows | Trouble:
+    async def execute(self, endpoint: Endpoint, statement: Statement) -> Rows | SqlError:
         """Send one query verbatim, including BEGIN and COMMIT. An error rolls back the
         transaction.
         """
         await self._connect(endpoint)
         done = await self._call(endpoint, "run", statement.pieces, statement.values)
-        return Trouble(*done) if isinstance(done, Trouble) else Rows(*done)
+        return SqlError(*done) if isinstance(done, SqlError) else Rows(*done)
 
     async def drop(self, endpoint: Endpoint) -> None:
         self._open.discard(endpoint.node)
-        await self._carrier.drop(endpoint)
+        await self._driver_transport.drop(endpoint)
 
     async def close(self) -> None:
         self._open.clear()
-        await self._carrier.close()
+        await self._driver_transport.close()
 
     async def _connect(self, endpoint: Endpoint, *, first: bool = False) -> None:
         """Connect if necessary. Raises NotSent, or CannotRun for a permanent failure on `first`
@@ -145,40 +145,40 @@ class SqlWire:
             return
         assert self._spec.connect is not None
         try:
-            given = self._spec.connect({"node": target(endpoint), "tls": tls_files(endpoint)})
+            given = self._spec.connect({"node": node_fields(endpoint), "tls": tls_files(endpoint)})
         except LookupError as missing:
             raise CannotRun(
                 f"`connect` of client {self._spec.name!r}: {missing}",
                 help="`tls.ca` needs `tls` after the port; `tls.cert` and `tls.key` need `tls "
                 'mutual` or `tls as "NAME"` in the client',
             ) from None
-        trouble = await self._call(endpoint, "open", self._spec.driver, given, self._spec.isolation)
-        if trouble is None:
+        error = await self._call(endpoint, "open", self._spec.driver, given, self._spec.isolation)
+        if error is None:
             self._open.add(endpoint.node)
             return
-        if trouble.lasting and first:
+        if error.lasting and first:
             wrong = f"`connect` of the client, which gives {', '.join(given) or 'nothing'}"
-            if trouble.said.startswith(ISOLATION):
+            if error.message.startswith(ISOLATION):
                 wrong = "`isolation` of the client, or `at` of `play`"
             raise CannotRun(
-                f"client {self._spec.name!r} cannot connect to {endpoint.node}: {trouble.said}",
+                f"client {self._spec.name!r} cannot connect to {endpoint.node}: {error.message}",
                 help=f"fix {wrong}",
             )
-        refusal = NotSent(trouble.said)
-        refusal.word = f"{'no connection' if trouble.lasting else refusal.word}: {trouble.said}"
+        refusal = NotSent(error.message)
+        refusal.word = f"{'no connection' if error.lasting else refusal.word}: {error.message}"
         raise refusal
 
     async def _call(self, endpoint: Endpoint, name: str, *arguments: Any) -> Any:
         """Call a method of the driver. Raises NoAnswer if the driver raised unexpectedly."""
         shape = _CALLS[name]
-        reply = await self._carrier.ask(
+        reply = await self._driver_transport.ask(
             endpoint, shape, dict(zip(shape.parameters, arguments, strict=True))
         )
         if reply.outcome is not Outcome.OK:
-            raise NoAnswer(reply.error or "the driver failed")
+            raise NoResponse(reply.error or "the driver failed")
         return reply.value
 
-    def _jobs(self, request: Steps, steps: Sequence[Sequence[Any]]) -> Iterator[Job]:
+    def _jobs(self, request: TransactionSteps, steps: Sequence[Sequence[Any]]) -> Iterator[Job]:
         """Yield the queries of steps such as ["append", key, value]."""
         known = [self._spec.operations[name] for name in request.operations]
         by_verb = {each.means.verb: each for each in known if each.means is not None}
@@ -210,7 +210,7 @@ class SqlWire:
             if reply.outcome is not Outcome.OK and not alone:
                 undone = await self._call(endpoint, "rollback")
                 outcome = Outcome.FAIL if undone else Outcome.UNKNOWN
-                raise Refused(Reply(outcome, error=reply.error, fields=reply.fields))
+                raise TransactionAborted(Reply(outcome, error=reply.error, fields=reply.fields))
             replies.append(reply)
         if not alone:
             self.sent = True
@@ -225,24 +225,24 @@ class SqlWire:
             except (LookupError, TypeError, ValueError) as missing:
                 return Reply(Outcome.FAIL, error=f"no query can be made: {missing}")
             text = "?".join(statement.pieces)
-            shape = shape_of(text)
+            shape = analyze_query(text)
             # A timeout is a certain failure only while closing the connection undoes everything.
             self.sent |= shape.ends or self._atomicity is None or not self._atomicity.undoes(text)
             done = await self._call(endpoint, "run", statement.pieces, statement.values)
-            refused = isinstance(done, Trouble) and not done.lost
+            refused = isinstance(done, SqlError) and not done.lost
             self._ended |= shape.continues or (shape.ends and not refused)
-            if isinstance(done, Trouble) and done.lasting:
+            if isinstance(done, SqlError) and done.lasting:
                 query = " ".join(text.split())
-                done = done._replace(said=f"{done.said}, in: {query[:_SHOWN]}")
+                done = done._replace(message=f"{done.message}, in: {query[:_MAX_QUOTED]}")
             self._require(done)
             columns, rows, changed = Rows(*done)
             named = [Row.of(columns, row) for row in rows]
             seen = {"rows": named, "changed": changed}
-        return judged(job.operation, Outcome.OK, {**seen, **job.names}, seen)
+        return build_reply(job.operation, Outcome.OK, {**seen, **job.names}, seen)
 
     def _require(self, done: Any) -> None:
         """Raise TransactionAborted for an SQL error, or NoAnswer if the connection was lost."""
-        if not isinstance(done, Trouble):
+        if not isinstance(done, SqlError):
             return
         names = done.names | {"connection lost"} if done.lost else done.names
         outcome = Outcome.FAIL if done.certain else Outcome.UNKNOWN
@@ -253,6 +253,8 @@ class SqlWire:
         if done.lost:
             self._open.clear()
             if outcome is Outcome.UNKNOWN and "connection lost" not in self._spec.fail_on:
-                raise NoAnswer(done.said)
-        fields = {"status": done.code, "text": done.said}
-        raise Refused(Reply(outcome, error=f"{done.code} {done.said}".strip(), fields=fields))
+                raise NoResponse(done.message)
+        fields = {"status": done.code, "text": done.message}
+        raise TransactionAborted(
+            Reply(outcome, error=f"{done.code} {done.message}".strip(), fields=fields)
+        )

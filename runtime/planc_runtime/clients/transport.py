@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, Protocol, runtime_checkable
 
-from planc_runtime.clients.exchange import Exchange
-from planc_runtime.clients.spec import Compiled, Endpoint, OperationSpec, Scope
+from planc_runtime.clients.spec import CompiledOperation, Endpoint, OperationSpec, Scope
+from planc_runtime.clients.tcp_connection import TcpConnection
 from planc_runtime.interfaces.client import Reply
 
 
-class Wire(Protocol):
+class Transport(Protocol):
     """The protocol-specific part of a client, which sends one request to one node."""
 
     @property
@@ -27,24 +27,24 @@ class Wire(Protocol):
 
 
 @runtime_checkable
-class PromptWire(Protocol):
+class FastPathTransport(Protocol):
     """A transport that can send common requests and parse common responses without a task."""
 
-    def ready(self, endpoint: Endpoint) -> Exchange | None:
+    def ready(self, endpoint: Endpoint) -> TcpConnection | None:
         """Return the connection to a node if it can carry a request immediately."""
 
-    def compiled(self, operation: OperationSpec) -> Compiled | None:
+    def compiled(self, operation: OperationSpec) -> CompiledOperation | None:
         """Compile an operation for the fast path. Returns None if it always needs `ask`."""
 
-    def usual(self, answer: Any, operation: OperationSpec, scope: Scope) -> Reply | None:
+    def interpret(self, answer: Any, operation: OperationSpec, scope: Scope) -> Reply | None:
         """Return the reply for a parsed response, or None if `ask` must continue from it."""
 
-    def resume(self, told: Any) -> None:
+    def resume(self, result: Any) -> None:
         """Make the next `ask` start from this response or error instead of sending a request."""
 
 
 @runtime_checkable
-class Prepared(Protocol):
+class PreparableTransport(Protocol):
     """A transport with slow setup, such as a user class that connects in its constructor."""
 
     async def prepare(self, endpoint: Endpoint) -> None:
@@ -52,7 +52,7 @@ class Prepared(Protocol):
 
 
 @runtime_checkable
-class Led(Protocol):
+class RedirectingTransport(Protocol):
     """A transport whose protocol can redirect a request to another node."""
 
     def meet(self, nodes: Sequence[Endpoint]) -> None:
@@ -60,7 +60,7 @@ class Led(Protocol):
 
 
 @runtime_checkable
-class Sharded(Protocol):
+class ShardedTransport(Protocol):
     """A transport that may send a request to a different node than the one it was given."""
 
     @property

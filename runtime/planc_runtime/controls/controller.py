@@ -10,18 +10,18 @@ from functools import partial
 from typing import Any
 
 from planc_runtime.clients.spec import ClientSpec
-from planc_runtime.controls.boundary import (
+from planc_runtime.controls.condition_requirements import CallLog, LoggedCall
+from planc_runtime.controls.defects import DEFECTS
+from planc_runtime.controls.interception import (
     ORIGIN,
     InterceptedConnection,
     Origin,
     Request,
     intercepted_http,
 )
-from planc_runtime.controls.conditions import CallLog, LoggedCall
-from planc_runtime.controls.declared import Derivation, property_of
-from planc_runtime.controls.defects import DEFECTS
-from planc_runtime.controls.records import Check, control_record, survey_record
-from planc_runtime.controls.run import ControlledNode, Run
+from planc_runtime.controls.property_requirements import Derivation, property_of
+from planc_runtime.controls.result_records import Check, control_record, survey_record
+from planc_runtime.controls.run_interface import ControlledNode, Run
 from planc_runtime.faults.active import ActiveFault
 from planc_runtime.files import write_whole
 from planc_runtime.history.windows import Window

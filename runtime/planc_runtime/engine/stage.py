@@ -58,9 +58,9 @@ from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.scope import LazyRandom, Scope
 from planc_runtime.plan.sourcemap import PlanLine, locate, project_root
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
-from planc_runtime.workloads import Load
-from planc_runtime.workloads.numbers import Numbers
+from planc_runtime.workloads import LoadStats
 from planc_runtime.workloads.spec import Grants
+from planc_runtime.workloads.unique_counter import UniqueCounter
 from planc_vocabulary.faults import FAULTS
 
 if TYPE_CHECKING:
@@ -81,7 +81,7 @@ class BlockRecord:
 
     start: float
     end: float
-    loads: list[Load]
+    loads: list[LoadStats]
     driven: bool = True
     judged: bool = False
     """Whether somebody has judged already if the load generator kept up."""
@@ -118,8 +118,8 @@ class Stage:
     explorations: list[Exploration] = field(default_factory=list)
     hosts: dict[str, None] = field(default_factory=dict)
     occurrences: Counter[str] = field(default_factory=Counter)
-    values: Numbers = field(default_factory=lambda: Numbers(1))
-    processes: Numbers = field(default_factory=Numbers)
+    values: UniqueCounter = field(default_factory=lambda: UniqueCounter(1))
+    processes: UniqueCounter = field(default_factory=UniqueCounter)
     apart: list[Columns] = field(default_factory=list)
     """What other processes have recorded, until no load records in the history any more."""
     step_taker: Callable[[Step], Coroutine[Any, Any, None]] | None = None

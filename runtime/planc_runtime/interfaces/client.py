@@ -46,7 +46,7 @@ class OperationObserver(Protocol):
     task.
     """
 
-    def heard(self, data: bytes) -> bool:
+    def on_data(self, data: bytes) -> bool:
         """Handle a raw response if the sender's `value` can parse it, and return whether it could.
 
         After that, the connection is `free` or already carries the next request.
@@ -55,15 +55,15 @@ class OperationObserver(Protocol):
     def ended(self, reply: Reply) -> None:
         """Handle the final reply of an operation."""
 
-    def left(self, rest: Coroutine[Any, Any, Reply]) -> None:
+    def defer(self, rest: Coroutine[Any, Any, Reply]) -> None:
         """Take over an unfinished operation, whose remainder must be awaited."""
 
 
 class ReusableConnection(Protocol):
     """A connection on which the fast path sends the next request as soon as a response arrives."""
 
-    free: bool
-    told: Callable[[Any], None] | None
+    idle: bool
+    on_result: Callable[[Any], None] | None
     until: float
     write: Callable[[bytes], None]
 
@@ -75,7 +75,7 @@ class FastSender(Protocol):
     """The arguments of the current operation."""
     node: str
     """The target node of the current operation."""
-    steady: bool
+    sticky: bool
     """True if the next operation goes to the same node unless there is an error."""
     seconds: float
     """The timeout of an operation."""
@@ -85,11 +85,11 @@ class FastSender(Protocol):
     """
     value: Callable[[bytes, tuple[Any, ...]], Any]
     """Extracts the value from a response. It can raise any exception for an uncommon response."""
-    told: Callable[[Any], None]
+    on_result: Callable[[Any], None]
     """Receives an uncommon response, or the reason why there is no response."""
 
     @property
-    def exchange(self) -> Any:
+    def connection(self) -> Any:
         """The `ReusableConnection` that carried the last operation, or None before the first
         one.
         """
@@ -102,7 +102,7 @@ class FastSender(Protocol):
 class HasFastPath(Protocol):
     """A connection that can run common operations without a task."""
 
-    def sender(self, operation: str, asker: OperationObserver) -> FastSender | None:
+    def sender(self, operation: str, observer: OperationObserver) -> FastSender | None:
         """Return a sender for one operation, or None if the operation always needs `invoke`.
 
         Use `invoke` for every call that the sender does not send.

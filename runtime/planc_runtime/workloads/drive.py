@@ -24,9 +24,9 @@ from typing import Any
 from planc_runtime.history.history import History
 from planc_runtime.interfaces.client import Connection
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.workloads.alarm import Alarm
-from planc_runtime.workloads.arguments import Arguments
-from planc_runtime.workloads.client import Client, Load, Run
+from planc_runtime.workloads.load_client import Client, LoadContext, LoadStats
+from planc_runtime.workloads.operation_generator import OperationGenerator
+from planc_runtime.workloads.precise_timer import PreciseTimer
 from planc_runtime.workloads.spec import LoadSpec, Ramp
 
 BACK_OFF = 0.01
@@ -47,7 +47,7 @@ async def drive(
     processes: Iterator[int],
     seconds: float | None,
     until: asyncio.Future[float] | None = None,
-) -> Load:
+) -> LoadStats:
     """Run a workload for a number of seconds or until its operation limit, and return its counters.
 
     It ends early when `until` completes; that future's result is the end time on `clock`.
@@ -55,22 +55,22 @@ async def drive(
     context of its host. `values` and `processes` are counters that all workloads of a scenario
     share. Operations in flight at the end are awaited until they complete or time out.
     """
-    load = Load(spec.name)
-    async with _nothing_looked_through(), asyncio.TaskGroup() as tasks:
+    load = LoadStats(spec.name)
+    async with _gc_frozen(), asyncio.TaskGroup() as tasks:
         done = asyncio.get_running_loop().create_future()
-        arguments = Arguments(spec, rng, values, clock)
-        run = Run(spec, history.columns, clock, arguments, processes, load, tasks, done)
-        turns = ClosedLoop(run) if spec.rate is None else OpenLoop(run)
+        arguments = OperationGenerator(spec, rng, values, clock)
+        run = LoadContext(spec, history.columns, clock, arguments, processes, load, tasks, done)
+        scheduler = ClosedLoop(run) if spec.rate is None else OpenLoop(run)
         pairs = zip(connections, hosts, strict=True)
-        clients = [Client(run, turns, connection, host) for connection, host in pairs]
+        clients = [Client(run, scheduler, connection, host) for connection, host in pairs]
         began = clock()
-        turns.begin(clients, math.inf if seconds is None else began + seconds)
+        scheduler.begin(clients, math.inf if seconds is None else began + seconds)
         if until is not None:
-            until.add_done_callback(lambda _: turns.stop())
+            until.add_done_callback(lambda _: scheduler.stop())
         try:
-            if isinstance(turns, OpenLoop) and spec.rate is not None:
-                pace = turns.pace(spec.rate, began, seconds)
-                await (pace if until is None else _unless(until, pace))
+            if isinstance(scheduler, OpenLoop) and spec.rate is not None:
+                pace = scheduler.pace(spec.rate, began, seconds)
+                await (pace if until is None else _run_until(until, pace))
             await done
         finally:
             done.cancel()
@@ -84,7 +84,7 @@ async def drive(
 
 
 @asynccontextmanager
-async def _nothing_looked_through() -> AsyncIterator[None]:
+async def _gc_frozen() -> AsyncIterator[None]:
     """Exclude existing objects from garbage collection during a workload.
 
     Scanning them takes about ten milliseconds, during which nothing is sent.
@@ -102,18 +102,18 @@ async def _nothing_looked_through() -> AsyncIterator[None]:
 class ClosedLoop:
     """Scheduler in which each client sends, waits for the response, thinks, and sends again."""
 
-    def __init__(self, run: Run) -> None:
+    def __init__(self, run: LoadContext) -> None:
         self._run = run
         self._load = run.load
         self._think = run.spec.think
-        self._over = math.inf
+        self._end_time = math.inf
         self._most = run.spec.most
         self._busy = 0
         self.until = -math.inf
         """See `Scheduler`."""
 
     def begin(self, clients: Sequence[Client], over: float) -> None:
-        self._busy, self._over = len(clients), over
+        self._busy, self._end_time = len(clients), over
         if not self._think:
             self.until = over
         for client in clients:
@@ -121,32 +121,32 @@ class ClosedLoop:
 
     def stop(self) -> None:
         """Start no more operations, and let those in flight finish."""
-        self._over = self.until = -math.inf
+        self._end_time = self.until = -math.inf
 
-    def turn(self, client: Client) -> None:
+    def on_wake(self, client: Client) -> None:
         """See `Scheduler`."""
-        self._ask(client, self._run.clock())
+        self._send_or_retire(client, self._run.clock())
 
-    def free(self, client: Client, now: float) -> None:
+    def idle(self, client: Client, now: float) -> None:
         """See `Scheduler`."""
         if self._think > 0:
             client.wake(self._think)
-        elif now < self._over and self._load.sent < self._most:
-            client.ask(now, now)
+        elif now < self._end_time and self._load.sent < self._most:
+            client.send_next(now, now)
         else:
-            self._rest()
+            self._retire()
 
     def failed(self, client: Client, now: float) -> None:
         """See `Scheduler`."""
         client.wake(max(self._think, BACK_OFF))
 
-    def _ask(self, client: Client, now: float) -> None:
-        if now < self._over and self._load.sent < self._most:
-            client.ask(now, now)
+    def _send_or_retire(self, client: Client, now: float) -> None:
+        if now < self._end_time and self._load.sent < self._most:
+            client.send_next(now, now)
         else:
-            self._rest()
+            self._retire()
 
-    def _rest(self) -> None:
+    def _retire(self) -> None:
         """Retire a client, and finish the workload if it was the last one."""
         self._busy -= 1
         if not self._busy and not self._run.done.done():
@@ -159,12 +159,12 @@ class OpenLoop:
     until = -math.inf
     """See `Scheduler`."""
 
-    def __init__(self, run: Run) -> None:
+    def __init__(self, run: LoadContext) -> None:
         self._run = run
         self._idle: deque[Client] = deque()
         self._due: deque[float] = deque()
         self._clients = 0
-        self._all_given = False
+        self._stopped = False
 
     def begin(self, clients: Sequence[Client], over: float) -> None:
         self._clients = len(clients)
@@ -172,64 +172,64 @@ class OpenLoop:
 
     async def pace(self, rate: Ramp, began: float, seconds: float | None) -> None:
         """Dispatch operations at their due times, and record the scheduling lag."""
-        run, alarm, most = self._run, Alarm(self._run.clock), self._run.spec.most
+        run, timer, most = self._run, PreciseTimer(self._run.clock), self._run.spec.most
 
         def times() -> Iterator[float]:
             for done, count in enumerate(itertools.count(run.spec.part, run.spec.parts)):
                 offset = math.inf if done == most else rate.when(count)
-                if self._all_given or offset >= (math.inf if seconds is None else seconds):
+                if self._stopped or offset >= (math.inf if seconds is None else seconds):
                     return
                 yield began + offset
 
         def offer(due: float) -> None:
-            if self._all_given:
+            if self._stopped:
                 return
             run.load.offered += 1
             run.load.lags.append(max(0.0, run.clock() - due))
             self._due.append(due)
             if self._idle:
                 client = self._idle.popleft()
-                if alarm.exact:
-                    client.go()
+                if timer.exact:
+                    client.wake_now()
                 else:
                     client.wake()
 
         try:
-            await alarm.each(times(), offer)
+            await timer.each(times(), offer)
         finally:
-            alarm.close()
+            timer.close()
         self.stop()
 
     def stop(self) -> None:
         """Stop offering operations."""
-        self._all_given = True
-        self._see_whether_done()
+        self._stopped = True
+        self._finish_if_idle()
 
-    def turn(self, client: Client) -> None:
+    def on_wake(self, client: Client) -> None:
         """Give a client the oldest due operation, dropping those that have timed out."""
-        self.free(client, self._run.clock())
+        self.idle(client, self._run.clock())
 
-    def free(self, client: Client, now: float) -> None:
+    def idle(self, client: Client, now: float) -> None:
         """See `Scheduler`."""
         while self._due:
             intended = self._due.popleft()
             if now - intended <= self._run.spec.timeout:
-                client.ask(intended, now)
+                client.send_next(intended, now)
                 return
             client.give_up(intended, now)
         self._idle.append(client)
-        self._see_whether_done()
+        self._finish_if_idle()
 
-    failed = free
+    failed = idle
     """An open loop does not back off after a failure."""
 
-    def _see_whether_done(self) -> None:
+    def _finish_if_idle(self) -> None:
         run = self._run
-        if self._all_given and len(self._idle) == self._clients and not run.done.done():
+        if self._stopped and len(self._idle) == self._clients and not run.done.done():
             run.done.set_result(None)
 
 
-async def _unless(over: asyncio.Future[float], work: Coroutine[Any, Any, None]) -> None:
+async def _run_until(over: asyncio.Future[float], work: Coroutine[Any, Any, None]) -> None:
     """Do something until it is done or over."""
     task = asyncio.ensure_future(work)
     try:

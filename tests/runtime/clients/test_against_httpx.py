@@ -24,11 +24,11 @@ import httpx
 import pytest
 
 import planc_runtime.api as planc
-from planc_runtime.clients import ClientSpec, Endpoint, HttpRequest, bodies, connect
-from planc_runtime.clients.errors import NoAnswer, NotSent
-from planc_runtime.clients.once import STEP_HEADERS, send
-from planc_runtime.clients.tls.authority import Authority, key_text
-from planc_runtime.clients.tls.terms import Terms
+from planc_runtime.clients import ClientSpec, Endpoint, HttpRequest, connect, http_body
+from planc_runtime.clients.errors import NoResponse, NotSent
+from planc_runtime.clients.http_step import STEP_HEADERS, send
+from planc_runtime.clients.tls.certificate_authority import CertificateAuthority, key_pem
+from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.engine.clients import factory
 from planc_runtime.engine.nodes import probe_client
 from planc_runtime.engine.nodes.http_requests import build_request
@@ -91,11 +91,11 @@ class Server:
     async def running(self, tls: Path | None = None) -> AsyncIterator[Endpoint]:
         context = terms = None
         if tls is not None:
-            authority = Authority()
+            authority = CertificateAuthority()
             key = authority.new_key()
-            (tls / "cert").write_text(authority.certify(key, "n1", ["127.0.0.1"]) + key_text(key))
+            (tls / "cert").write_text(authority.certify(key, "n1", ["127.0.0.1"]) + key_pem(key))
             (tls / "ca").write_text(authority.certificate)
-            context, terms = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), Terms(str(tls / "ca"))
+            context, terms = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), TlsConfig(str(tls / "ca"))
             context.load_cert_chain(tls / "cert")
         server = await asyncio.start_server(self.serve, "127.0.0.1", 0, ssl=context)
         with contextlib.closing(server):
@@ -126,7 +126,7 @@ async def by_client(node: Endpoint, request: Http, returns: Any) -> dict[str, An
 async def by_every_use(node: Endpoint, request: Http, returns: Any) -> dict[str, Any]:
     values = await by_client(node, request, returns) | {"step": NO_VALUE, "probe": NO_VALUE}
     question = build_request(request, Scope())
-    with contextlib.suppress(NoAnswer, NotSent, Missing):
+    with contextlib.suppress(NoResponse, NotSent, Missing):
         fields = await send(replace(question, path=url_of(node) + question.path), 30, node.tls)
         values["step"] = value_of(returns, Scope(fields))
     asker = probe_client.ProbeClient(node.address, node.port or 0, node.tls)
@@ -272,7 +272,7 @@ GZIPPED = gzip.compress(b'{"value": 1}')
 def test_a_body_that_cannot_be_decoded_is_never_a_value(
     body: bytes, coding: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(bodies, "MAX_DECODED", 1 << 16)
+    monkeypatch.setattr(http_body, "MAX_DECODED", 1 << 16)
     server = Server([response(body, f"Content-Encoding: {coding}")])
     for returns in (planc.or_none(JSON["value"]), TEXT):
         assert set(values_of(server, returns).values()) == {NO_VALUE}

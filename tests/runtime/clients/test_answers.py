@@ -8,8 +8,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc_runtime.clients import answers
-from planc_runtime.clients.answers import Answer, Reader, plain_head
+from planc_runtime.clients import http_parser
+from planc_runtime.clients.http_parser import HttpResponse, ResponseParser, parse_simple_head
 
 OK = b"HTTP/1.1 200 OK\r\n"
 CHUNKED = OK + b"Transfer-Encoding: chunked\r\n\r\n"
@@ -44,16 +44,16 @@ ANSWERS = [
 ]
 
 
-def read(pieces: list[bytes]) -> tuple[Answer | str | None, bool]:
+def read(pieces: list[bytes]) -> tuple[HttpResponse | str | None, bool]:
     """Return what is read of an answer in pieces, and then the end; and whether more may come."""
-    reader = Reader()
+    reader = ResponseParser()
     for piece in [*filter(None, pieces), b""]:
         try:
             answer = reader.feed(piece)
         except ValueError:
             return "no answer", False
         if answer is not None:
-            return answer._replace(headers=dict(answer.headers)), reader.stays
+            return answer._replace(headers=dict(answer.headers)), reader.keep_alive
     return None, False
 
 
@@ -62,7 +62,7 @@ def test_whatever_the_pieces_it_is_what_h11_reads(whole: bytes, cuts: list[int])
     edges = [0, *sorted(cuts), len(whole)]
     pieces = [whole[a:b] for a, b in itertools.pairwise(edges)]
     with pytest.MonkeyPatch.context() as without:
-        without.setattr(answers, "plain_head", lambda head: None)
+        without.setattr(http_parser, "parse_simple_head", lambda head: None)
         wanted = read([whole])
     found = read(pieces)
     assert found[0] == wanted[0]
@@ -72,12 +72,12 @@ def test_whatever_the_pieces_it_is_what_h11_reads(whole: bytes, cuts: list[int])
 
 def test_usual_answers_need_no_h11() -> None:
     for usual in (OK + b"Content-Length: 5\r\nServer: a\r\n\r\n", CHUNKED):
-        assert plain_head(usual) is not None
+        assert parse_simple_head(usual) is not None
 
 
 def test_the_answer_to_a_head_has_no_body() -> None:
-    reader = Reader()
+    reader = ResponseParser()
     reader.expect("HEAD")
     answer = reader.feed(OK + b"Content-Length: 5\r\n\r\n")
     assert answer is not None
-    assert (answer.body, reader.stays) == (b"", True)
+    assert (answer.body, reader.keep_alive) == (b"", True)

@@ -6,8 +6,8 @@ import asyncio
 
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec
-from planc_runtime.clients.programs import ProgramWire
 from planc_runtime.clients.spec import Command
+from planc_runtime.clients.subprocesses import CommandTransport
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.compiled_expr import compile_expr
@@ -24,8 +24,8 @@ def ended(script: str) -> Reply:
         returns=compile_expr(RETURNS, None)[0],
         answers=statuses_in(RETURNS),
     )
-    wire = ProgramWire(ClientSpec("tool", "exec", {"read": read}))
-    return asyncio.run(wire.ask(Endpoint("n1", "127.0.0.1", 1), read, {}))
+    transport = CommandTransport(ClientSpec("tool", "exec", {"read": read}))
+    return asyncio.run(transport.ask(Endpoint("n1", "127.0.0.1", 1), read, {}))
 
 
 def test_a_status_that_returns_asks_for_is_an_answer() -> None:

@@ -8,7 +8,7 @@ import pytest
 
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec
-from planc_runtime.clients.outcome import judged, of_status
+from planc_runtime.clients.outcome import build_reply, outcome_of_status
 from planc_runtime.engine.clients import factory
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.entities import Operation
@@ -20,12 +20,12 @@ OUTPUT = planc.var("output")
 
 @pytest.mark.parametrize("status", [408, 418, 424, 444, 460, 499, 500, 501, 600])
 def test_a_status_without_proof_is_unknown(status: int) -> None:
-    assert of_status(ClientSpec("c", "http", {}), status) is UNKNOWN
+    assert outcome_of_status(ClientSpec("c", "http", {}), status) is UNKNOWN
 
 
 def test_a_status_takes_precedence_over_its_class() -> None:
     spec = ClientSpec("c", "http", {}, fail_on=frozenset({"503"}), unknown_on=frozenset({"5xx"}))
-    assert [of_status(spec, status) for status in (502, 503)] == [UNKNOWN, FAIL]
+    assert [outcome_of_status(spec, status) for status in (502, 503)] == [UNKNOWN, FAIL]
 
 
 @pytest.mark.parametrize(
@@ -45,5 +45,5 @@ def test_absent_needs_a_response_that_says_so(
 ) -> None:
     operation = factory._operation(Operation(name, ("k",), None, OUTPUT), Scope(), condition)
     fields = {"exit": status, "output": "", "errors": ""}
-    reply = judged(operation, UNKNOWN if status else OK, {**fields, "k": "a"}, fields)
+    reply = build_reply(operation, UNKNOWN if status else OK, {**fields, "k": "a"}, fields)
     assert (reply.outcome, reply.value) == wanted

@@ -9,12 +9,12 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.clients import plugs
+from planc_runtime.clients import epoll_transport
 
 
 class Listener:
     def __init__(self) -> None:
-        self.heard = bytearray()
+        self.on_data = bytearray()
         self.told: list[str] = []
         self.over = asyncio.Event()
         self.transport: Any = None
@@ -23,7 +23,7 @@ class Listener:
         self.transport = transport
 
     def data_received(self, data: bytes) -> None:
-        self.heard += data
+        self.on_data += data
 
     def eof_received(self) -> None:
         self.told.append("end")
@@ -38,7 +38,7 @@ async def talk(serve: Any, *said: bytes) -> Listener:
     server = await asyncio.start_server(serve, "127.0.0.1", 0)
     listener = Listener()
     try:
-        await plugs.connect(lambda: listener, *server.sockets[0].getsockname()[:2])
+        await epoll_transport.connect(lambda: listener, *server.sockets[0].getsockname()[:2])
         for part in said:
             listener.transport.write(part)
         await listener.over.wait()
@@ -57,7 +57,7 @@ def test_what_no_buffer_holds_arrives_whole() -> None:
         writer.close()
 
     listener = asyncio.run(talk(echo, *parts))
-    assert listener.heard == b"".join(parts)
+    assert listener.on_data == b"".join(parts)
     assert listener.told == ["end", "NoneType"]
 
 
@@ -83,7 +83,7 @@ def test_nobody_is_told_what_comes_after_an_abort() -> None:
 
         server = await asyncio.start_server(serve, "127.0.0.1", 0)
         listener = Listener()
-        await plugs.connect(lambda: listener, *server.sockets[0].getsockname()[:2])
+        await epoll_transport.connect(lambda: listener, *server.sockets[0].getsockname()[:2])
         listener.transport.abort()
         listener.transport.abort()
         listener.transport.write(b"too late")
@@ -98,7 +98,7 @@ def test_a_refused_connection_raises() -> None:
     with socket.socket() as taken:
         taken.bind(("127.0.0.1", 0))
         with pytest.raises(ConnectionRefusedError):
-            asyncio.run(plugs.connect(Listener, *taken.getsockname()))
+            asyncio.run(epoll_transport.connect(Listener, *taken.getsockname()))
 
 
 def test_who_raises_keeps_nothing_from_the_others() -> None:
@@ -115,12 +115,12 @@ def test_who_raises_keeps_nothing_from_the_others() -> None:
         with socket.create_server(("127.0.0.1", 0)) as server:
             listeners = [Raises(), Listener()]
             for each in listeners:
-                await plugs.connect(lambda each=each: each, *server.getsockname())  # type: ignore[misc]
+                await epoll_transport.connect(lambda each=each: each, *server.getsockname())  # type: ignore[misc]
             peers = [server.accept()[0] for _ in listeners]
             for peer in peers:
                 peer.sendall(b"x")
                 peer.close()
             await listeners[1].over.wait()
-        return reported, listeners[1].heard
+        return reported, listeners[1].on_data
 
     assert asyncio.run(run()) == (["on purpose"], b"x")

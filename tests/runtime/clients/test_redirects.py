@@ -11,8 +11,15 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.clients import ClientSpec, Endpoint, HttpRequest, OperationSpec, Words, connect
-from planc_runtime.clients.tokens import Login, TokenWire
+from planc_runtime.clients import (
+    ClientSpec,
+    Endpoint,
+    HttpRequest,
+    OperationSpec,
+    RedisCommand,
+    connect,
+)
+from planc_runtime.clients.http_auth import Login, TokenAuthTransport
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 
@@ -83,13 +90,14 @@ def test_a_401_behind_a_303_does_not_repeat_the_write() -> None:
     login = Login(ClientSpec("session", "http", {"enter": enter}), "enter", (), lambda _: {})
     statuses = {"POST /login": 200, "POST /kv/x": 303, "GET /there": 401}
 
-    class LoggedIn(TokenWire):
+    class LoggedIn(TokenAuthTransport):
         async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Any) -> Reply:
             await self.prepare(endpoint)
             return await super().ask(endpoint, operation, scope)
 
     reply, log = write(
-        lambda asked, _: (statuses[asked], "/there", ""), wire=lambda spec: LoggedIn(spec, login)
+        lambda asked, _: (statuses[asked], "/there", ""),
+        transport=lambda spec: LoggedIn(spec, login),
     )
     assert reply.outcome is Outcome.UNKNOWN
     assert log == ["n1 POST /login", "n1 POST /kv/x 7", "n1 GET /there"]
@@ -169,7 +177,7 @@ def test_a_redis_node_that_is_not_in_charge_leads_on(refusal: bytes) -> None:
             Endpoint(f"n{i}", "127.0.0.1", each.sockets[0].getsockname()[1])
             for i, each in enumerate(servers, 1)
         ]
-        operation = OperationSpec("write", (), lambda _: Words(("SET", "k", "v")))
+        operation = OperationSpec("write", (), lambda _: RedisCommand(("SET", "k", "v")))
         spec = ClientSpec("kv", "redis", {"write": operation}, timeout=2.0)
         connection = connect(spec, nodes, clock=time.monotonic, rng=random.Random(1))
         try:

@@ -16,7 +16,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, Words, connect
+from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, RedisCommand, connect
 from planc_runtime.interfaces.client import Connection
 from planc_runtime.interfaces.operation_outcome import Outcome
 
@@ -25,10 +25,12 @@ SPEC = ClientSpec(
     "redis",
     {
         "read": OperationSpec(
-            "read", ("k",), lambda s: Words(("GET", s["k"])), lambda s: s["reply"]
+            "read", ("k",), lambda s: RedisCommand(("GET", s["k"])), lambda s: s["reply"]
         ),
-        "write": OperationSpec("write", ("k", "v"), lambda s: Words(("SET", s["k"], s["v"]))),
-        "wrong": OperationSpec("wrong", ("k",), lambda s: Words(("LPUSH", s["k"], "x"))),
+        "write": OperationSpec(
+            "write", ("k", "v"), lambda s: RedisCommand(("SET", s["k"], s["v"]))
+        ),
+        "wrong": OperationSpec("wrong", ("k",), lambda s: RedisCommand(("LPUSH", s["k"], "x"))),
     },
     timeout=0.5,
 )
@@ -46,9 +48,9 @@ def program() -> Path:
 
 @pytest.fixture
 def server(tmp_path: Path) -> Iterator[tuple[subprocess.Popen[bytes], int]]:
-    with socket.socket() as free:
-        free.bind((HOST, 0))
-        port = free.getsockname()[1]
+    with socket.socket() as idle:
+        idle.bind((HOST, 0))
+        port = idle.getsockname()[1]
     argv = [str(program()), "--port", str(port), "--bind", HOST, "--save", ""]
     process = subprocess.Popen(argv, cwd=tmp_path, stdout=subprocess.PIPE)
     assert process.stdout is not None

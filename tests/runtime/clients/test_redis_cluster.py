@@ -19,8 +19,8 @@ from redis.crc import key_slot
 from tests.support.stores import HOST, redis_servers
 
 import planc_runtime.api as planc
-from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, Words, connect
-from planc_runtime.clients.redis import RedisWire
+from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, RedisCommand, connect
+from planc_runtime.clients.redis import RedisTransport
 from planc_runtime.clients.redis_slots import SLOTS, slot_of
 from planc_runtime.engine.clients import factory
 from planc_runtime.history.history import History
@@ -30,7 +30,9 @@ from planc_runtime.plan.entities import Operation
 from planc_runtime.plan.scope import Scope
 from planc_runtime.workloads import KeySpace, LoadSpec, OperationShape, drive
 
-ANY = OperationSpec("any", ("words",), lambda s: Words(tuple(s["words"])), lambda s: s["reply"])
+ANY = OperationSpec(
+    "any", ("words",), lambda s: RedisCommand(tuple(s["words"])), lambda s: s["reply"]
+)
 TAGS = ["b", "c", "a"]
 """Hash tags of slots that the first, the second and the third primary own."""
 
@@ -189,8 +191,8 @@ def test_healthy_shards_are_served_while_a_primary_is_silent(
     cluster: Cluster, route: str, fresh: bool
 ) -> None:
     async def run() -> list[tuple[Outcome, str | None]]:
-        wire = partial(RedisWire, cluster=fresh)
-        client = cluster.client(0 if fresh else 3, timeout=1.0, route=route, wire=wire)
+        transport = partial(RedisTransport, cluster=fresh)
+        client = cluster.client(0 if fresh else 3, timeout=1.0, route=route, transport=transport)
         for tag in () if fresh else reversed(TAGS):
             await client.invoke("any", (("SET", tag, 1),))
         with cluster.paused(0):

@@ -13,13 +13,15 @@ import pytest
 import redis
 from tests.support.stores import HOST, redis_servers
 
-from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, Words, connect
+from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, RedisCommand, connect
+from planc_runtime.clients.redis_protocol import encode_command
 from planc_runtime.clients.redis_slots import key_of
-from planc_runtime.clients.replies import command
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 
-ANY = OperationSpec("any", ("words",), lambda s: Words(tuple(s["words"])), lambda s: s["reply"])
+ANY = OperationSpec(
+    "any", ("words",), lambda s: RedisCommand(tuple(s["words"])), lambda s: s["reply"]
+)
 KEYS = ["text", "number", "list", "set", "hash", "sorted", "missing"]
 VALUES = ["1", "-1", "x", "1.5", "9223372036854775807", "nan", "", "NX"]
 PLAIN = [
@@ -181,4 +183,6 @@ def test_replies_of_resp3(port: int, reference: Any) -> None:
 )  # fmt: skip
 def test_the_key_of_a_command_is_the_one_that_redis_names(port: int, text: str) -> None:
     [keys] = sent(port, ("COMMAND", "GETKEYS", *text.split()))
-    assert key_of(command(tuple(text.split()))) == (keys.value[0].encode() if keys.value else None)
+    assert key_of(encode_command(tuple(text.split()))) == (
+        keys.value[0].encode() if keys.value else None
+    )

@@ -17,7 +17,7 @@ from hypothesis import strategies as st
 
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, connect
-from planc_runtime.clients.replies import Replies, command
+from planc_runtime.clients.redis_protocol import ReplyParser, encode_command
 from planc_runtime.engine.clients import factory
 from planc_runtime.history.history import History
 from planc_runtime.plan.entities import Operation
@@ -62,7 +62,7 @@ async def by_redis_py(reply: bytes) -> Any:
 
 @pytest.mark.parametrize("reply", REPLIES)
 def test_a_reply_is_what_redis_py_reads(reply: bytes) -> None:
-    said = Replies().feed(reply)
+    said = ReplyParser().feed(reply)
     assert said is not None
     assert said.value == asyncio.run(by_redis_py(reply))
 
@@ -70,11 +70,11 @@ def test_a_reply_is_what_redis_py_reads(reply: bytes) -> None:
 @given(st.sampled_from(REPLIES + OTHERS), st.lists(st.integers(0, 40), max_size=4))
 def test_it_may_come_in_any_pieces(whole: bytes, cuts: list[int]) -> None:
     def first(pieces: list[bytes]) -> Any:
-        replies = Replies()
+        replies = ReplyParser()
         for piece in [*filter(None, pieces), b""]:
             try:
                 if (said := replies.feed(piece)) is not None:
-                    return said, replies.stays
+                    return said, replies.keep_alive
             except ValueError:
                 break
         return None
@@ -86,7 +86,7 @@ def test_it_may_come_in_any_pieces(whole: bytes, cuts: list[int]) -> None:
 def test_words_are_written_as_redis_py_writes_them() -> None:
     words = ("SET", "é", b"\xff", 5, 2.0, 1e30, "")
     packed = redis.asyncio.Connection().pack_command(*words)
-    assert command(words) == b"".join(packed)
+    assert encode_command(words) == b"".join(packed)
 
 
 def asked(replies: list[bytes], *, compiled: bool) -> tuple[list[bytes], list[Any]]:

@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 from planc_runtime.clients import ClientSpec, Endpoint
-from planc_runtime.clients.sessions import Sessions, Turn
 from planc_runtime.clients.spec import Statement
-from planc_runtime.clients.sql import SqlWire
+from planc_runtime.clients.sql import SqlTransport
+from planc_runtime.clients.sql_sessions import Sessions, SessionStep
 
 
 @pytest.fixture
@@ -25,14 +25,14 @@ def file(tmp_path: Path) -> str:
 
 def take(
     file: str, *steps: tuple[str, str], seconds: float = 60, patience: float = 0.1
-) -> list[Turn]:
+) -> list[SessionStep]:
     """Execute steps. A session waits `seconds` for a lock, and is blocked after `patience`."""
     given = {"database": file, "timeout": seconds}
     spec = ClientSpec("db", "sql", {}, driver="sqlite3", connect=lambda names: given)
-    turns = [Turn(session, Statement((text,))) for session, text in steps]
+    turns = [SessionStep(session, Statement((text,))) for session, text in steps]
 
     async def all_of_them() -> None:
-        sessions = Sessions(Endpoint("n1", "127.0.0.1", 1), lambda: SqlWire(spec), 10.0)
+        sessions = Sessions(Endpoint("n1", "127.0.0.1", 1), lambda: SqlTransport(spec), 10.0)
         try:
             await sessions.take(turns, patience=patience)
         finally:

@@ -15,8 +15,8 @@ import pytest
 
 import planc_runtime.api as planc
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, connect
-from planc_runtime.clients.drivers import written
-from planc_runtime.clients.spec import Queries, Scope, Statement, Steps
+from planc_runtime.clients.spec import Queries, Scope, Statement, TransactionSteps
+from planc_runtime.clients.sql_driver import bind_parameters
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -62,7 +62,10 @@ MOVE = operation(
     fails_when=lambda names: names["changed"] == 0,
 )
 TXN = OperationSpec(
-    "txn", ("steps",), lambda _: Steps(("read", "append")), means=parse_meaning("txn(value)")
+    "txn",
+    ("steps",),
+    lambda _: TransactionSteps(("read", "append")),
+    means=parse_meaning("txn(value)"),
 )
 OPERATIONS = {each.name: each for each in (READ, APPEND, TWICE, MOVE, TXN)}
 
@@ -243,7 +246,7 @@ def test_a_wrong_password_is_told_before_the_load(driver: SimpleNamespace) -> No
     ],
 )
 def test_every_style_of_parameters(style: str, text: str, bound: tuple[Any, ...]) -> None:
-    found, values = written(("a % ", " b"), (1,), style)
+    found, values = bind_parameters(("a % ", " b"), (1,), style)
     assert found == text
     assert tuple(each if isinstance(each, dict) else list(each) for each in values) == bound
 

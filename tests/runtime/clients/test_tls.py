@@ -19,11 +19,11 @@ from planc_runtime.clients import (
     HttpRequest,
     Line,
     OperationSpec,
-    Words,
+    RedisCommand,
     connect,
 )
-from planc_runtime.clients.tls.authority import Authority, key_text
-from planc_runtime.clients.tls.terms import Terms
+from planc_runtime.clients.tls.certificate_authority import CertificateAuthority, key_pem
+from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 
@@ -36,10 +36,10 @@ async def server(
     folder: Path, answer: bytes, *, tls: bool = True, hangs_up: bool = False
 ) -> AsyncIterator[Endpoint]:
     """Answer whatever comes with the same bytes."""
-    authority = Authority()
+    authority = CertificateAuthority()
     key = authority.new_key()
     cert = folder / "cert.pem"
-    cert.write_text(authority.certify(key, "n1", ["127.0.0.1"]) + key_text(key))
+    cert.write_text(authority.certify(key, "n1", ["127.0.0.1"]) + key_pem(key))
     (folder / "ca.pem").write_text(authority.certificate)
 
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -52,7 +52,7 @@ async def server(
     listening = await asyncio.start_server(serve, "127.0.0.1", 0, ssl=context if tls else None)
     port = listening.sockets[0].getsockname()[1]
     try:
-        yield Endpoint("n1", "127.0.0.1", port, tls=Terms(str(folder / "ca.pem")))
+        yield Endpoint("n1", "127.0.0.1", port, tls=TlsConfig(str(folder / "ca.pem")))
     finally:
         listening.close()
 
@@ -77,7 +77,7 @@ async def asked(folder: Path, over: str, build: Any, answer: bytes, **more: Any)
     [
         ("http", HttpRequest("GET", "/"), HTTP, len(LONG)),
         ("http", HttpRequest("GET", "/", {"Connection": "keep-alive"}), HTTP, len(LONG)),
-        ("redis", Words(("GET", "k")), b"$2\r\nok\r\n", "ok"),
+        ("redis", RedisCommand(("GET", "k")), b"$2\r\nok\r\n", "ok"),
         ("tcp", Line("GET k"), b"ok\n", "ok"),
     ],
 )
@@ -93,7 +93,7 @@ def test_every_protocol_speaks_tls(
     [
         ("http", HttpRequest("GET", "/")),
         ("http", HttpRequest("GET", "/", {"Connection": "keep-alive"})),
-        ("redis", Words(("GET", "k"))),
+        ("redis", RedisCommand(("GET", "k"))),
         ("tcp", Line("GET k")),
     ],
 )

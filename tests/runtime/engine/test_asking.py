@@ -7,7 +7,7 @@ import asyncio
 import pytest
 
 from planc_runtime.clients import HttpRequest
-from planc_runtime.engine.nodes.probe_client import Answer, ProbeClient, ProbeFailed, names_of
+from planc_runtime.engine.nodes.probe_client import HttpResponse, ProbeClient, ProbeFailed, names_of
 
 STATUS = HttpRequest("GET", "/status")
 
@@ -46,7 +46,7 @@ class Server:
 
 
 def test_a_connection_is_kept() -> None:
-    async def asked() -> tuple[list[Answer], int]:
+    async def asked() -> tuple[list[HttpResponse], int]:
         server = Server(served(b"1"), served(b"2"))
         async with server as asker:
             return [await asker.ask(STATUS, 5.0) for _ in range(2)], server.connections
@@ -57,7 +57,7 @@ def test_a_connection_is_kept() -> None:
 
 
 def test_a_question_is_asked_again_where_a_kept_connection_is_lost() -> None:
-    async def asked() -> tuple[Answer, int]:
+    async def asked() -> tuple[HttpResponse, int]:
         server = Server(served(b"1"), b"", served(b"2"))
         async with server as asker:
             await asker.ask(STATUS, 5.0)
@@ -79,7 +79,7 @@ def test_a_request_that_is_not_repeatable_is_sent_once() -> None:
 
 
 def test_who_waits_is_answered_although_the_connection_is_dropped() -> None:
-    async def asked() -> Answer:
+    async def asked() -> HttpResponse:
         server = Server(served(b"1"), None, served(b"2"))
         async with server as asker:
             await asker.ask(STATUS, 5.0)

@@ -9,7 +9,7 @@ import pytest
 from planc_runtime.engine.verdicts.inconclusive import lag_p99, slow_generators
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.results.summary import ExpectationSummary, ScenarioVerdict
-from planc_runtime.workloads import Load
+from planc_runtime.workloads import LoadStats
 
 RUN = """
 async with s.run(load, seconds=12.0) as run:
@@ -202,7 +202,7 @@ def test_a_generator_that_fell_behind_is_a_doubt(
             )
 
         class block:
-            loads = [Load("load", lags=[0.0] * 90 + [late] * 10)]  # noqa: RUF012
+            loads = [LoadStats("load", lags=[0.0] * 90 + [late] * 10)]  # noqa: RUF012
             judged = False
 
         blocks = [block]  # noqa: RUF012

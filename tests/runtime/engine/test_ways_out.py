@@ -15,7 +15,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.backends.sim.leases import SimLease
+from planc_runtime.backends.sim.fault_handles import SimFaultHandle
 from planc_runtime.backends.sim.world import SimWorld
 from planc_runtime.engine.state.event_log import EventLog
 from planc_runtime.errors import CannotRun
@@ -149,13 +149,13 @@ def test_a_clean_up_that_fails_fails_the_run(project: Any, monkeypatch: pytest.M
 def test_a_trouble_that_cannot_be_mended_fails_the_run(
     project: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    heal = SimLease.heal
+    heal = SimFaultHandle.heal
 
-    async def fails(lease: SimLease) -> Evidence:
-        monkeypatch.setattr(SimLease, "heal", heal)
+    async def fails(lease: SimFaultHandle) -> Evidence:
+        monkeypatch.setattr(SimFaultHandle, "heal", heal)
         raise CannotRun("the network is gone")
 
-    monkeypatch.setattr(SimLease, "heal", fails)
+    monkeypatch.setattr(SimFaultHandle, "heal", fails)
     body = 'await s.do(planc.isolate(planc.node(store, "n1")))'
     summary = project.run(project.scenario(body))
     assert summary.verdict is ScenarioVerdict.ERROR

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.backends.sim.troubles import Troubles
+from planc_runtime.backends.sim.fault_injection import FaultMixin
 from planc_runtime.interfaces.fault_evidence import Evidence, installed
 
 N2 = 'planc.node(store, "n2")'
@@ -44,12 +44,12 @@ class SlowlyProved:
 
 @pytest.fixture
 def slowly(monkeypatch: pytest.MonkeyPatch) -> None:
-    impair = Troubles.impair
+    impair = FaultMixin.impair
 
     async def later(self: Any, pairs: Any, rule: Any) -> Any:
         return SlowlyProved(await impair(self, pairs, rule))
 
-    monkeypatch.setattr(Troubles, "impair", later)
+    monkeypatch.setattr(FaultMixin, "impair", later)
 
 
 @pytest.mark.usefixtures("slowly")

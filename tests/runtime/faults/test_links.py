@@ -10,8 +10,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc_runtime.backends.sim.link import RTO_MAX, next_attempt
 from planc_runtime.backends.sim.network import Network
+from planc_runtime.backends.sim.network_link import RTO_MAX, next_attempt
 from planc_runtime.faults.handle import CallbackHandle
 from planc_runtime.faults.late_hosts import ExtendableHandle
 from planc_runtime.faults.link_faults import both_ways, one_way

@@ -7,7 +7,7 @@ import time
 
 import pytest
 
-from planc_runtime.workloads.alarm import Alarm
+from planc_runtime.workloads.precise_timer import PreciseTimer
 
 
 @pytest.mark.parametrize("kernels_own", [True, False])
@@ -17,7 +17,7 @@ def test_it_rings_at_each_time_and_not_before(
     async def wait() -> list[tuple[float, float]]:
         if not kernels_own:
             monkeypatch.setattr(asyncio, "SelectorEventLoop", type("Another", (), {}))
-        alarm = Alarm(time.monotonic)
+        alarm = PreciseTimer(time.monotonic)
         assert alarm.exact == kernels_own
         began = time.monotonic()
         rung: list[tuple[float, float]] = []
@@ -36,12 +36,12 @@ def test_it_rings_at_each_time_and_not_before(
 
 def test_it_does_not_ring_for_who_has_given_up() -> None:
     async def wait() -> list[float]:
-        alarm, rung = Alarm(time.monotonic), list[float]()
+        alarm, rung = PreciseTimer(time.monotonic), list[float]()
         try:
             with pytest.raises(TimeoutError):
                 async with asyncio.timeout(0):
                     await alarm.each(iter([time.monotonic() + 0.002]), rung.append)
-            later = Alarm(time.monotonic)
+            later = PreciseTimer(time.monotonic)
             await later.each(iter([time.monotonic() + 0.004]), lambda when: None)
             later.close()
         finally:
@@ -53,7 +53,7 @@ def test_it_does_not_ring_for_who_has_given_up() -> None:
 
 def test_what_is_raised_at_a_time_ends_the_wait() -> None:
     async def wait() -> None:
-        alarm = Alarm(time.monotonic)
+        alarm = PreciseTimer(time.monotonic)
         try:
             await alarm.each(iter([time.monotonic() + 0.001]), lambda when: 1 / 0)  # type: ignore[arg-type,return-value]
         finally:

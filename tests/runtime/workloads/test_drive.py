@@ -16,7 +16,7 @@ from planc_runtime.history.history import History
 from planc_runtime.interfaces.backend import Settings, World
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.workloads import KeySpace, Load, LoadSpec, OperationShape, Ramp, drive
+from planc_runtime.workloads import KeySpace, LoadSpec, LoadStats, OperationShape, Ramp, drive
 
 Answer = Callable[[float], tuple[float, Outcome]]
 """From the second of asking to how long the answer takes and what it is."""
@@ -44,12 +44,12 @@ def driven(
     seconds: float | None = 10.0,
     until: float | None = None,
     **changes: Any,
-) -> tuple[Load, History]:
+) -> tuple[LoadStats, History]:
     history = History()
     shape = {"write": OperationShape("write", ("k", "v"))}
     spec = LoadSpec("w", shape, {"write": 1.0}, keys=KeySpace(3), **changes)
 
-    async def main(world: World) -> Load:
+    async def main(world: World) -> LoadStats:
         over: asyncio.Future[float] | None = None
         if until is not None:
             over = asyncio.get_running_loop().create_future()

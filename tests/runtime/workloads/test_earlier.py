@@ -6,25 +6,25 @@ import itertools
 import random
 from typing import Any
 
-from planc_runtime.workloads.arguments import Arguments, Drawn
+from planc_runtime.workloads.operation_generator import GeneratedOperation, OperationGenerator
 from planc_runtime.workloads.spec import KeySpace, LoadSpec, OperationShape
 
 
-def drawn(operations: dict[str, tuple[str, ...]], count: int = 400) -> list[Drawn]:
+def drawn(operations: dict[str, tuple[str, ...]], count: int = 400) -> list[GeneratedOperation]:
     """Draw operations that all succeed."""
     shapes = {name: OperationShape(name, parameters) for name, parameters in operations.items()}
     mix = dict.fromkeys(shapes, 1 / len(shapes))
     spec = LoadSpec("load", shapes, mix, keys=KeySpace(3))
-    arguments = Arguments(spec, random.Random(1), itertools.count(1))
+    arguments = OperationGenerator(spec, random.Random(1), itertools.count(1))
     made = []
     for _ in range(count):
         made.append(arguments.next(0))
-        if arguments.remembers:
-            arguments.saw(made[-1], True)
+        if arguments.needs_replies:
+            arguments.record_success(made[-1], True)
     return made
 
 
-def met(made: list[Drawn], by: str, brings: str) -> tuple[int, int]:
+def met(made: list[GeneratedOperation], by: str, brings: str) -> tuple[int, int]:
     """Count the operations of a name whose arguments another one had, and all of that name."""
     before: set[Any] = set()
     found = []

@@ -9,7 +9,7 @@ from typing import Any
 
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.workloads.arguments import Arguments
+from planc_runtime.workloads.operation_generator import OperationGenerator
 from planc_runtime.workloads.spec import KeySpace, LoadSpec, OperationShape, Reservation
 
 Sent = tuple[int, str, tuple[Any, ...]]
@@ -25,7 +25,9 @@ def sent(
     shapes = {name: OperationShape(name, parameters) for name, parameters in operations.items()}
     spec = LoadSpec("k", shapes, dict.fromkeys(shapes, 1 / len(shapes)), keys=KeySpace(1), **fields)
     made: list[Sent] = []
-    arguments = Arguments(spec, random.Random(1), itertools.count(1), lambda: len(made) / 10)
+    arguments = OperationGenerator(
+        spec, random.Random(1), itertools.count(1), lambda: len(made) / 10
+    )
     for process in itertools.islice(itertools.cycle(range(3)), count):
         kind, args = drawn = arguments.next(process)
         made.append((process, kind.name, args))

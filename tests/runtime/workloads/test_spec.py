@@ -10,7 +10,11 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from planc_runtime.workloads import KeySpace, LoadSpec, OperationShape, Ramp, ValueShape
-from planc_runtime.workloads.arguments import Arguments, Keys, sized
+from planc_runtime.workloads.operation_generator import (
+    KeyGenerator,
+    OperationGenerator,
+    padded_value,
+)
 from planc_vocabulary import parse_meaning
 
 rates = st.floats(0.1, 1000)
@@ -52,7 +56,7 @@ def test_rounding_never_leaves_a_ramp(ramp: Ramp, count: float) -> None:
     assert ramp.due(ramp.when(count)) == pytest.approx(count, rel=1e-6, abs=1e-6)
 
 
-def arguments(**changes: object) -> Arguments:
+def arguments(**changes: object) -> OperationGenerator:
     operations = {
         "read": OperationShape("read", ("k",)),
         "write": OperationShape("write", ("k", "v")),
@@ -60,7 +64,7 @@ def arguments(**changes: object) -> Arguments:
     }
     mix = {"read": 0.6, "write": 0.3, "cas": 0.1}
     spec = LoadSpec("w", operations, mix, keys=KeySpace(5), **changes)  # type: ignore[arg-type]
-    return Arguments(spec, random.Random(7), itertools.count(1))
+    return OperationGenerator(spec, random.Random(7), itertools.count(1))
 
 
 def test_the_mix_is_kept() -> None:
@@ -82,7 +86,7 @@ def test_a_cas_expects_what_was_seen_last() -> None:
     for _ in range(200):
         drawn = source.next(1)
         if drawn[0].name == "read":
-            source.saw(drawn, "seen")
+            source.record_success(drawn, "seen")
     olds = {args[1] for kind, args in (source.next(1) for _ in range(200)) if kind.name == "cas"}
     assert olds == {"seen"}
 
@@ -94,7 +98,7 @@ def test_arguments_are_drawn_by_what_they_mean_and_not_by_their_names() -> None:
         "give": OperationShape("give", ("a", "b"), parse_meaning("transfer(key, amount)")),
     }
     spec = LoadSpec("w", operations, {"book": 0.8, "look": 0.1, "give": 0.1}, keys=KeySpace(2))
-    source = Arguments(spec, random.Random(7), itertools.count(1))
+    source = OperationGenerator(spec, random.Random(7), itertools.count(1))
     drawn = [(kind.name, args) for kind, args in (source.next(1) for _ in range(200))]
     assert {args[-1] for name, args in drawn if name == "book"} == {"w-0", "w-1"}
     assert {args[0] for name, args in drawn if name == "look"} == {"w-0", "w-1"}
@@ -104,15 +108,15 @@ def test_arguments_are_drawn_by_what_they_mean_and_not_by_their_names() -> None:
 
 
 def test_zipf_prefers_the_first_key_and_sequential_goes_round() -> None:
-    zipf = Keys("w", KeySpace(100, "zipf", 1.2), random.Random(3))
+    zipf = KeyGenerator("w", KeySpace(100, "zipf", 1.2), random.Random(3))
     drawn = [zipf.draw(for_write=False) for _ in range(5000)]
     assert drawn.count("w-0") > drawn.count("w-1") > drawn.count("w-20")
-    turn = Keys("w", KeySpace(3, "sequential"), random.Random(3))
+    turn = KeyGenerator("w", KeySpace(3, "sequential"), random.Random(3))
     assert [turn.draw(for_write=True) for _ in range(4)] == ["w-0", "w-1", "w-2", "w-0"]
 
 
 def test_latest_reads_what_was_written_last() -> None:
-    keys = Keys("w", KeySpace(50, "latest", 1.5), random.Random(3))
+    keys = KeyGenerator("w", KeySpace(50, "latest", 1.5), random.Random(3))
     for _ in range(20):
         newest = keys.draw(for_write=True)
     drawn = [keys.draw(for_write=False) for _ in range(2000)]
@@ -121,7 +125,7 @@ def test_latest_reads_what_was_written_last() -> None:
 
 @given(st.integers(0, 10**9), st.integers(1, 300), st.integers(0, 300))
 def test_sized_values_stay_unique_and_within_bounds(number: int, low: int, more: int) -> None:
-    text = sized(number, ValueShape(low, low + more), random.Random(number))
+    text = padded_value(number, ValueShape(low, low + more), random.Random(number))
     assert text.split(".")[0] == str(number)
     assert len(text) <= max(low + more, len(str(number)) + 1)
     assert len(text) >= min(low, len(str(number)))

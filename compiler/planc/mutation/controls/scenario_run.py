@@ -27,7 +27,7 @@ class ScenarioRun:
     folder: Path
     summary: dict[str, Any]
     record: dict[str, Any]
-    """See `planc_runtime.controls.records`. It is empty if the run ended early."""
+    """See `planc_runtime.controls.result_records`. It is empty if the run ended early."""
 
     @classmethod
     def read(cls, folder: Path) -> ScenarioRun:

@@ -9,12 +9,12 @@ from collections.abc import Awaitable, Callable
 from typing import TypeVar
 
 from planc_runtime.backends.sim import tracing
-from planc_runtime.backends.sim.compiled import dataclasses_compiled_once
-from planc_runtime.backends.sim.garbage import GARBAGE
-from planc_runtime.backends.sim.loop import SimLoop
+from planc_runtime.backends.sim.code_cache import dataclasses_compiled_once
+from planc_runtime.backends.sim.errors import Deadlock, NothingScheduled
+from planc_runtime.backends.sim.event_loop import SimLoop
+from planc_runtime.backends.sim.garbage_collection import COLLECTION_POLICY
+from planc_runtime.backends.sim.ordered_tasks import silence
 from planc_runtime.backends.sim.stdlib_patching import install
-from planc_runtime.backends.sim.tasks import silence
-from planc_runtime.backends.sim.trouble import Deadlock, StandStill
 from planc_runtime.backends.sim.watchdog import Watchdog
 from planc_runtime.backends.sim.world import SimWorld
 from planc_runtime.interfaces.backend import Settings, World
@@ -34,14 +34,14 @@ class SimBackend:
         Raises Deadlock if nothing is scheduled while `main` still waits; `main` is cancelled first
         so that it can clean up. Raises Livelock if virtual time does not advance.
         """
-        with install(), dataclasses_compiled_once(), GARBAGE.in_turn():
+        with install(), dataclasses_compiled_once(), COLLECTION_POLICY.manual_collection():
             return _execute(settings, main)
 
 
 def _execute(settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
     """Create a world, run `main` in it, and dispose of it."""
-    traced = os.environ.get(tracing.WANTED)
-    loop = tracing.TracedLoop(settings.directory / tracing.NAME) if traced else SimLoop()
+    traced = os.environ.get(tracing.TRACE_VARIABLE)
+    loop = tracing.TracedLoop(settings.directory / tracing.TRACE_FILE) if traced else SimLoop()
     world = SimWorld(settings, loop)
     sys.meta_path.insert(0, loop.modules)
     try:
@@ -56,23 +56,23 @@ def _execute(settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
 def _run(loop: SimLoop, world: SimWorld, main: Callable[[World], Awaitable[T]]) -> T:
     """Run the loop until `main` finishes. If the loop itself fails, cancel `main` and continue."""
     task = loop.create_task(_in_world(world, main), name="scenario")
-    trouble: BaseException | None = None
+    error: BaseException | None = None
     for _ in range(_ATTEMPTS):
         try:
             result = loop.run_until_complete(task)
-        except StandStill:
-            trouble = trouble or Deadlock(loop.now, loop.tasks_of())
+        except NothingScheduled:
+            error = error or Deadlock(loop.now, loop.tasks_of())
         except BaseException as failure:
             if task.done():
-                raise trouble or loop.halted or failure from None
-            trouble = trouble or loop.halted or failure
+                raise error or loop.halted or failure from None
+            error = error or loop.halted or failure
         else:
-            if trouble is None:
+            if error is None:
                 return result
             break
         task.cancel()
-    assert trouble is not None
-    raise trouble
+    assert error is not None
+    raise error
 
 
 async def _in_world(world: SimWorld, main: Callable[[World], Awaitable[T]]) -> T:
@@ -95,4 +95,4 @@ def _dispose(loop: SimLoop, world: SimWorld) -> None:
     for task in loop.tasks_of():
         silence(task)
     loop.close()
-    world.bury()
+    world.dispose_leftovers()

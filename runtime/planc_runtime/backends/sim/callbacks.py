@@ -57,7 +57,7 @@ class Callback:
 
     def when(self) -> float:
         """Return the due time on the owner's monotonic clock."""
-        return self.process.machine.clock.monotonic(self.due)
+        return self.process.host.clock.monotonic(self.due)
 
     def __repr__(self) -> str:
         return f"<callback of {self.process.name} due at {self.due:.6f} s: {self.call!r}>"

@@ -28,8 +28,7 @@ from pathlib import Path
 from typing import BinaryIO
 
 from planc_runtime.backend_support.file_damage import Change, opened
-from planc_runtime.backends.sim.contents import PAGE, File
-from planc_runtime.backends.sim.entries import (
+from planc_runtime.backends.sim.disk_entries import (
     Entries,
     Entry,
     Folder,
@@ -38,14 +37,15 @@ from planc_runtime.backends.sim.entries import (
     Symlink,
     locate,
 )
-from planc_runtime.backends.sim.realfs import (
+from planc_runtime.backends.sim.disk_file import PAGE, File
+from planc_runtime.backends.sim.real_filesystem import (
     REAL_OPEN,
     Key,
     content,
     key_of,
     path_of,
+    proc_fd_path,
     real,
-    reopening,
     resolved,
     status,
     tree,
@@ -108,7 +108,7 @@ class Disk:
         self.fails_sync = any(rule.fail_sync for rule in self._rules)
         self.delay = sum(rule.delay for rule in self._rules)
 
-    def need_room(self, end: int, size: int) -> None:
+    def require_space(self, end: int, size: int) -> None:
         """Raise ENOSPC when a write up to `end` would grow a file on a full disk."""
         if self.full and end > size:
             self.counts["refused"] += 1
@@ -217,7 +217,7 @@ class Disk:
 
     def sync_file(self, file: File, number: int) -> None:
         found = real.fstat(number)
-        file.sync(reopening(number), found.st_size)
+        file.sync(proc_fd_path(number), found.st_size)
         if file.mapped and file.dropped:
             self.note_unmodelled("a sync of a file in mmap() was retried after it had failed")
         if file.renamed:

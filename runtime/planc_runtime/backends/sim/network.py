@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.backends.sim.link import Link, Stalled, next_attempt
-from planc_runtime.backends.sim.machine import Machine, is_loopback
-from planc_runtime.backends.sim.messages import Messages
+from planc_runtime.backends.sim.host import Host, is_loopback
+from planc_runtime.backends.sim.message_log import MessageLog
+from planc_runtime.backends.sim.network_link import Link, StalledSegments, next_attempt
 from planc_runtime.interfaces.fault_rules import LinkRule
 
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.callbacks import Callback
-    from planc_runtime.backends.sim.loop import SimLoop
-    from planc_runtime.backends.sim.streams import StreamTransport
+    from planc_runtime.backends.sim.event_loop import SimLoop
+    from planc_runtime.backends.sim.tcp_transport import StreamTransport
 
 
 class Network:
@@ -22,16 +22,16 @@ class Network:
     def __init__(self, loop: SimLoop, seed: str) -> None:
         self.loop = loop
         self.seed = seed
-        self.machines: dict[str, Machine] = {}
-        self._by_address: dict[str, Machine] = {}
+        self.hosts: dict[str, Host] = {}
+        self._by_address: dict[str, Host] = {}
         self._links: dict[tuple[str, str], Link] = {}
-        self.messages = Messages()
+        self.messages = MessageLog()
 
-    def add(self, machine: Machine) -> None:
-        self.machines[machine.name] = machine
-        self._by_address[machine.address] = machine
+    def add(self, host: Host) -> None:
+        self.hosts[host.name] = host
+        self._by_address[host.address] = host
 
-    def at(self, address: str, seen_from: Machine) -> Machine | None:
+    def at(self, address: str, seen_from: Host) -> Host | None:
         """Return the host that has an address. A loopback address means the calling host."""
         if is_loopback(address) or address in {"0.0.0.0", "::"}:
             return seen_from
@@ -65,7 +65,7 @@ class Network:
         if link.stops:
             link.counts["sent"] += 1
             link.lose()
-            stalled = link.stalled.setdefault(sender, Stalled(now))
+            stalled = link.stalled.setdefault(sender, StalledSegments(now))
             stalled.segments.append((arrive, args))
             return now, None
         arrival = now + link.segment(now, size)
@@ -89,7 +89,7 @@ class Network:
                 transport.reset()
         return links
 
-    def relieve(self, links: Iterable[Link], rule: LinkRule) -> None:
+    def remove_rule(self, links: Iterable[Link], rule: LinkRule) -> None:
         """Remove a link rule. Stalled segments are retransmitted after TCP's back-off."""
         for link in links:
             link.remove(rule)
@@ -98,7 +98,7 @@ class Network:
                 for sender, stalled in waiting.items():
                     self._retransmit(sender, stalled)
 
-    def _retransmit(self, sender: StreamTransport, stalled: Stalled) -> None:
+    def _retransmit(self, sender: StreamTransport, stalled: StalledSegments) -> None:
         healed = self.loop.now
         attempt = next_attempt(stalled.since, healed, sender.link.longest)
         receiver = sender.peer
@@ -107,9 +107,9 @@ class Network:
             sender.last_arrival = max(arrival, sender.last_arrival)
             self.loop.at(sender.last_arrival, arrive, args, receiver.context, receiver.gate)
 
-        said = b"".join(args[0] for _, args in stalled.segments if args)
-        if sender.noted and said:
-            self.messages.note(sender.link, attempt, sender.last_arrival, said)
+        text = b"".join(args[0] for _, args in stalled.segments if args)
+        if sender.noted and text:
+            self.messages.note(sender.link, attempt, sender.last_arrival, text)
 
     def _withdraw(self, cut: set[int]) -> None:
         """Remove the packets that are in flight on the cut links."""

@@ -17,10 +17,10 @@ from typing import TYPE_CHECKING, Any, Protocol
 from planc_runtime.backends.sim.callbacks import Callback
 
 if TYPE_CHECKING:
-    from planc_runtime.backends.sim.loop import SimLoop
-    from planc_runtime.backends.sim.machine import Machine
-    from planc_runtime.backends.sim.modules import PrivateState
-    from planc_runtime.backends.sim.threads import Threads
+    from planc_runtime.backends.sim.event_loop import SimLoop
+    from planc_runtime.backends.sim.host import Host
+    from planc_runtime.backends.sim.module_isolation import PrivateState
+    from planc_runtime.backends.sim.threads import ThreadScheduler
 
 
 class Resource(Protocol):
@@ -34,9 +34,9 @@ class Process:
 
     is_node = False
 
-    def __init__(self, name: str, machine: Machine, loop: SimLoop, seed: str, pid: int) -> None:
+    def __init__(self, name: str, host: Host, loop: SimLoop, seed: str, pid: int) -> None:
         self.name = name
-        self.machine = machine
+        self.host = host
         self.loop = loop
         self.pid = pid
         self.random = random.Random(f"{seed}/random")
@@ -53,7 +53,7 @@ class Process:
         """The handlers that `signal.getsignal` returns."""
         self.last_uuid = 0
         self.exception_handler: Any = None
-        self.space: PrivateState | None = None
+        self.private_state: PrivateState | None = None
         """Its private modules and environment. With None, it uses those of the test's
         interpreter.
         """
@@ -66,11 +66,11 @@ class Process:
         """Its working directory. It is empty while that is the data directory."""
         self.suspended = False
         """True while the loop runs nested in a blocking call of it; see `blocking_retries`."""
-        self.denials = machine.denials
+        self.denials = host.denials
         """The host's count of denied calls when the process last slept."""
         self.spins = (0.0, 0)
         """A virtual time, and the number of consecutive calls that failed at that time."""
-        self._threads: Threads | None = None
+        self._threads: ThreadScheduler | None = None
         self._seed = seed
         self._draining = False
         self.context = contextvars.copy_context()
@@ -81,12 +81,12 @@ class Process:
         PROCESS.set(self)
 
     @property
-    def threads(self) -> Threads:
+    def threads(self) -> ThreadScheduler:
         """The process's simulated threads. They are created lazily, because most have none."""
         if self._threads is None:
-            from planc_runtime.backends.sim.threads import Threads
+            from planc_runtime.backends.sim.threads import ThreadScheduler
 
-            self._threads = Threads(self, self._seed)
+            self._threads = ThreadScheduler(self, self._seed)
         return self._threads
 
     @property
@@ -100,25 +100,25 @@ class Process:
         now = self.loop.now
         return self.busy_until if self.busy_until > now else now
 
-    def asked(self) -> float:
+    def read_time(self) -> float:
         """Return the virtual time for a program that reads a clock."""
         now = self.loop.now
         return self.busy_until if self.busy_until > now else now
 
     def monotonic(self) -> float:
-        clock = self.machine.clock
+        clock = self.host.clock
         if clock.drift:
-            return clock.monotonic(self.asked())
-        return clock.base + (self.asked() - clock.anchor)
+            return clock.monotonic(self.read_time())
+        return clock.base + (self.read_time() - clock.anchor)
 
     def wall(self) -> float:
-        clock = self.machine.clock
+        clock = self.host.clock
         clock.reads += 1
-        return clock.wall(self.asked())
+        return clock.wall(self.read_time())
 
     def wall_now(self) -> float:
         """Return the wall clock for kernel use, which does not count as a read by the program."""
-        return self.machine.clock.wall(self.now())
+        return self.host.clock.wall(self.now())
 
     def occupy(self, seconds: float) -> None:
         """Spend virtual time in a blocking call. Nothing else runs in the calling thread
@@ -131,7 +131,7 @@ class Process:
             self.blocked = True
             self._drain_soon()
 
-    def say(self, text: str) -> None:
+    def log_text(self, text: str) -> None:
         """Write to the log. Only nodes have one."""
 
     def adopt(self, resource: Resource) -> None:
@@ -176,10 +176,10 @@ class Process:
         if self.suspended:
             self.loop.interrupt()
 
-    def bury(self) -> None:
+    def dispose_leftovers(self) -> None:
         """Dispose of leftover threads after the run."""
         if self._threads is not None:
-            self._threads.bury()
+            self._threads.dispose_leftovers()
 
     def hold(self, callback: Callback) -> None:
         """Hold a due callback until the process is unblocked. A dead process's callback is
@@ -216,7 +216,7 @@ class Process:
                 return
             self.loop.run_callback(self.held.popleft())
             if self.cost:
-                self.machine.counts["stopped"] += 1
+                self.host.counts["stopped"] += 1
                 self.occupy(self.cost)
 
 

@@ -22,7 +22,7 @@ from planc_runtime.backends.sim.ports import WILDCARDS, Reuse
 from planc_runtime.backends.sim.process import Process
 
 if TYPE_CHECKING:
-    from planc_runtime.backends.sim.streams import StreamTransport
+    from planc_runtime.backends.sim.tcp_transport import StreamTransport
 
 FIRST_DESCRIPTOR = 1 << 24
 """This is above any descriptor that the operating system assigns."""
@@ -158,7 +158,7 @@ class Listener:
     """Before that, a weak reference that frees the port when the socket is collected."""
 
     def listen(self, backlog: int) -> None:
-        ports, loop = self.process.machine.ports, self.process.loop
+        ports, loop = self.process.host.ports, self.process.loop
         if not self.listening and not ports.is_free("tcp", self.port, self, loop.now):
             raise os_error(errno.EADDRINUSE)
         self.listening = True
@@ -185,7 +185,7 @@ class Listener:
 
     def release(self) -> None:
         self._stop_listening()
-        self.process.machine.ports.unbind("tcp", self.port, self)
+        self.process.host.ports.unbind("tcp", self.port, self)
         backing, self.backing = self.backing, None
         if backing is not None:
             backing.close()
@@ -196,7 +196,7 @@ class Listener:
 
 
 @dataclass
-class Places:
+class Bindings:
     """The listeners that one server binds on its host."""
 
     process: Process
@@ -204,17 +204,17 @@ class Places:
 
     def bind(self, address: str, port: int, reuse: Reuse) -> Listener:
         """Bind a TCP port, or any free one for 0. Raises OSError as bind() does."""
-        process, machine = self.process, self.process.machine
-        if not machine.owns(address):
+        process, host = self.process, self.process.host
+        if not host.owns(address):
             raise bind_error(errno.EADDRNOTAVAIL, address, port)
-        port = port or machine.ports.ephemeral("tcp")
+        port = port or host.ports.ephemeral("tcp")
         listener = Listener(process, address, port, process.context, SimSocket((address, port)))
         listener.sock.owner = listener
         if process.loop.behaviour.socket_states:
             listener.reuse = reuse
             listener.sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, int(reuse.address))
             listener.sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, int(reuse.port))
-        if not machine.ports.bind("tcp", port, listener, process.loop.now):
+        if not host.ports.bind("tcp", port, listener, process.loop.now):
             raise bind_error(errno.EADDRINUSE, address, port)
         process.adopt(listener)
         self.taken.append(listener)

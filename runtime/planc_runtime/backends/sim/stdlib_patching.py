@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from planc_runtime.backends.sim.patches.patching import Patches
+from planc_runtime.backends.sim.patches.patcher import Patches
 
 
 @contextmanager
@@ -14,29 +14,48 @@ def install() -> Iterator[Patches]:
     # The patches import modules such as ssl and pdb, which only a simulation needs.
     from planc_runtime.backends.sim import sqlite
     from planc_runtime.backends.sim.patches import (
-        authorities,
-        chance,
-        debugging,
-        files,
-        foreign,
-        listing,
-        mapping,
-        output,
-        room,
+        breakpoints,
+        ca_certificates,
+        clocks,
+        directory_listing,
+        disk_space,
+        file_timestamps,
+        file_writes,
+        log_output,
+        memory_maps,
+        nested_event_loops,
+        path_operations,
+        processes,
+        randomness,
         sockets,
-        stats,
-        system,
         threads,
-        times,
-        writes,
     )
 
     patches = Patches()
     try:
-        parts = (times, chance, threads, system, sockets, files, stats, listing, room, output)
-        for part in (*parts, writes, mapping, authorities, debugging, foreign, sqlite):
+        parts = (
+            clocks,
+            randomness,
+            threads,
+            processes,
+            sockets,
+            path_operations,
+            file_timestamps,
+            directory_listing,
+            disk_space,
+            log_output,
+        )
+        for part in (
+            *parts,
+            file_writes,
+            memory_maps,
+            ca_certificates,
+            breakpoints,
+            nested_event_loops,
+            sqlite,
+        ):
             part.apply(patches)
-        patches.spread()
+        patches.update_references()
         yield patches
     finally:
         patches.close()

@@ -19,10 +19,10 @@ from collections import deque
 from collections.abc import Callable
 from typing import Any
 
-from planc_runtime.backends.sim import retries
+from planc_runtime.backends.sim import blocking_retries
 from planc_runtime.backends.sim.callbacks import Callback
+from planc_runtime.backends.sim.errors import ProcessGone, program_line
 from planc_runtime.backends.sim.process import PROCESS, Process
-from planc_runtime.backends.sim.trouble import ProcessGone, own_line
 
 POOL = 8
 """Size of a node's default executor, which is Python's default on a host with four CPUs."""
@@ -30,13 +30,13 @@ SHORTEST, LONGEST = 20e-6, 2e-3
 """Bounds in seconds of the log-uniform delay before a runnable thread runs."""
 MAIN = 1
 """The number of the thread that a node's event loop runs in."""
-_PERSISTENCE = 100
+_MAX_UNWIND_ATTEMPTS = 100
 """Maximum number of attempts to unwind a thread that catches ProcessGone."""
 
 _allocate, _begin = _thread.allocate_lock, _thread.start_new_thread
 
 
-class Worker:
+class SimThread:
     """A thread of a node. Once it has control, it runs until it waits or ends."""
 
     def __init__(self, process: Process, number: int, run: Callable[[], None]) -> None:
@@ -53,7 +53,7 @@ class Worker:
         """A lock that is held until the thread has ended."""
         self.ended.acquire()
         self._run = run
-        self._alarm: Callback | None = None
+        self._wakeup: Callback | None = None
         self._turn, self._back = _allocate(), _allocate()
         self._turn.acquire()
         self._back.acquire()
@@ -62,17 +62,17 @@ class Worker:
         """Schedule the thread to resume at a virtual time, unless it is already due earlier."""
         if self.process.dead or (self.due is not None and self.due <= due):
             return
-        self._forget_alarm()
+        self._cancel_wakeup()
         self.due = due
-        self._alarm = self.process.loop.kernel_at(due, self._go_on)
+        self._wakeup = self.process.loop.kernel_at(due, self._resume)
 
-    def _forget_alarm(self) -> None:
+    def _cancel_wakeup(self) -> None:
         self.due = None
-        if self._alarm is not None:
-            self._alarm.cancel()
-            self._alarm = None
+        if self._wakeup is not None:
+            self._wakeup.cancel()
+            self._wakeup = None
 
-    def _go_on(self) -> None:
+    def _resume(self) -> None:
         """Resume the thread from a loop callback, even while the node's event loop is busy."""
         process = self.process
         if process.dead:
@@ -87,7 +87,7 @@ class Worker:
 
     def step(self) -> None:
         """Switch to the thread, and return when it waits or has ended."""
-        self._forget_alarm()
+        self._cancel_wakeup()
         threads = self.process.threads
         before, threads.running = threads.running, self
         try:
@@ -95,12 +95,12 @@ class Worker:
                 self._turn.release()
             else:
                 self.real = -1
-                _begin(self._live, ())
+                _begin(self._run_main, ())
             self._back.acquire()
         finally:
             threads.running = before
 
-    def _live(self) -> None:
+    def _run_main(self) -> None:
         self.real = _thread.get_ident()
         try:
             if not self.process.dead:
@@ -112,7 +112,7 @@ class Worker:
             self.ended.release()
             self._back.release()
 
-    def rest(self, until: float | None) -> None:
+    def suspend(self, until: float | None) -> None:
         """Yield control from this thread until a virtual time, or until it is woken."""
         if self.process.dead:
             raise ProcessGone
@@ -123,39 +123,39 @@ class Worker:
         if self.process.dead:
             raise ProcessGone
 
-    def bury(self) -> None:
+    def dispose_leftovers(self) -> None:
         """Unwind the thread of a dead process, at a point where that can have no effect."""
-        for _ in range(_PERSISTENCE if self.real else 0):
+        for _ in range(_MAX_UNWIND_ATTEMPTS if self.real else 0):
             if self.done or self.lost:
                 break
             self.step()
 
 
-class Threads:
+class ThreadScheduler:
     """The thread scheduler of one process."""
 
     def __init__(self, process: Process, seed: str) -> None:
-        self.running: Worker | None = None
+        self.running: SimThread | None = None
         """The thread that has control, or None for the event loop's thread."""
-        self.paused: list[Worker] = []
+        self.paused: list[SimThread] = []
         """Threads that became due while the process was paused."""
-        self.workers: list[Worker] = []
+        self.workers: list[SimThread] = []
         self._process = process
-        self._chance = random.Random(f"{seed}/threads")
+        self._random = random.Random(f"{seed}/threads")
         self._count = MAIN
         self._jobs: deque[Callable[[], None]] = deque()
-        self._idle: list[Worker] = []
+        self._idle: list[SimThread] = []
         self._pool = 0
 
     def soon(self) -> float:
         """Return a random time at which a thread that is runnable now will run."""
-        seconds = SHORTEST * math.exp(self._chance.random() * math.log(LONGEST / SHORTEST))
+        seconds = SHORTEST * math.exp(self._random.random() * math.log(LONGEST / SHORTEST))
         return self._process.now() + seconds
 
-    def start(self, thread: threading.Thread) -> Worker:
+    def start(self, thread: threading.Thread) -> SimThread:
         """Run a thread of the program."""
         self._count += 1
-        worker = Worker(self._process, self._count, lambda: _run(thread, worker))
+        worker = SimThread(self._process, self._count, lambda: _run(thread, worker))
         self.workers = [one for one in self.workers if not one.done]
         self.workers.append(worker)
         worker.wake(self.soon())
@@ -178,7 +178,7 @@ class Threads:
             while self._jobs:
                 self._jobs.popleft()()
             self._idle.append(worker)
-            worker.rest(None)
+            worker.suspend(None)
 
     def resume(self) -> None:
         """Reschedule the threads that became due during a pause."""
@@ -193,33 +193,33 @@ class Threads:
             return False
         until = self._process.now() + seconds
         while self._process.now() < until:
-            self.running.rest(until)
+            self.running.suspend(until)
         return True
 
     def run_for(self, seconds: float) -> None:
         """Let the threads run while the event loop's own thread sleeps."""
         never = Lock()
         never.take()
-        self._go_on_in_place(never, self._process.now() + seconds)
+        self._run_inline(never, self._process.now() + seconds)
 
     def wait(self, lock: Lock, seconds: float | None) -> bool:
         """Wait for a lock. Returns False if the timeout expires first."""
         deadline = None if seconds is None else self._process.now() + seconds
         worker = self.running
         if worker is None:
-            return self._go_on_in_place(lock, deadline)
+            return self._run_inline(lock, deadline)
         while not lock.take():
             if deadline is not None and self._process.now() >= deadline:
                 return False
             lock.waiting.append(worker)
             try:
-                worker.rest(deadline)
+                worker.suspend(deadline)
             finally:
                 if worker in lock.waiting:
                     lock.waiting.remove(worker)
         return True
 
-    def _go_on_in_place(self, lock: Lock, deadline: float | None) -> bool:
+    def _run_inline(self, lock: Lock, deadline: float | None) -> bool:
         process = self._process
         while not lock.take():
             ready = [(one.due, one.number, one) for one in self.workers if one.due is not None]
@@ -231,23 +231,23 @@ class Threads:
                 self._hang()
             else:
                 process.occupy(due - process.now())
-                if not retries.catch_up(process):
+                if not blocking_retries.catch_up(process):
                     first.step()
         return True
 
     def _hang(self) -> None:
         """Block the event loop's thread forever, as a real deadlock would."""
-        where = own_line(sys._getframe())
-        self._process.say(
+        where = program_line(sys._getframe())
+        self._process.log_text(
             f"planc: the event loop is deadlocked at {where}: no other thread can wake it\n"
         )
         self._process.occupy(math.inf)
         raise ProcessGone
 
-    def bury(self) -> None:
+    def dispose_leftovers(self) -> None:
         """Unwind the remaining threads after the run."""
         for worker in self.workers:
-            worker.bury()
+            worker.dispose_leftovers()
 
 
 class Lock:
@@ -257,7 +257,7 @@ class Lock:
 
     def __init__(self) -> None:
         self._lock = _allocate()
-        self.waiting: deque[Worker] = deque()
+        self.waiting: deque[SimThread] = deque()
 
     def take(self) -> bool:
         return self._lock.acquire(False)
@@ -290,7 +290,7 @@ class Lock:
         self._lock = _allocate()
 
 
-def _run(thread: Any, worker: Worker) -> None:
+def _run(thread: Any, worker: SimThread) -> None:
     """Run a thread with the setup and error handling that the interpreter provides."""
     number = threading.get_ident()
     thread._ident = number

@@ -14,12 +14,12 @@ from types import FrameType
 from typing import Any
 
 from planc_runtime.backends.sim.callbacks import Callback
-from planc_runtime.backends.sim.loop import SimLoop
-from planc_runtime.backends.sim.trouble import is_own, name_of
+from planc_runtime.backends.sim.errors import is_program_frame, name_of
+from planc_runtime.backends.sim.event_loop import SimLoop
 
-WANTED = "PLANC_TRACE"
+TRACE_VARIABLE = "PLANC_TRACE"
 """The environment variable with which `planc run --check-determinism` enables tracing."""
-NAME = "trace.txt"
+TRACE_FILE = "trace.txt"
 
 
 class TracedLoop(SimLoop):
@@ -49,20 +49,20 @@ class TracedLoop(SimLoop):
         self._trace.close()
 
     def _traced(self, handle: Callback) -> Callback:
-        asked = _asked_at(sys._getframe(2)) if handle.process.is_node else ""
-        told = f"{handle.process.name}\t{name_of(handle)}\t{asked}"
-        handle.call = partial(self._run, told, handle.call)
+        asked = _scheduled_at(sys._getframe(2)) if handle.process.is_node else ""
+        text = f"{handle.process.name}\t{name_of(handle)}\t{asked}"
+        handle.call = partial(self._run, text, handle.call)
         return handle
 
-    def _run(self, told: str, call: Callable[..., object], *args: Any) -> None:
-        self._trace.write(f"{self.now:.9f}\t{told}\n")
+    def _run(self, text: str, call: Callable[..., object], *args: Any) -> None:
+        self._trace.write(f"{self.now:.9f}\t{text}\n")
         call(*args)
 
 
-def _asked_at(frame: FrameType | None) -> str:
+def _scheduled_at(frame: FrameType | None) -> str:
     # Frames outside the loop belong to the code that started the run.
     while frame is not None and frame.f_code is not SimLoop._run_once.__code__:
-        if is_own(frame):
+        if is_program_frame(frame):
             return f"{frame.f_code.co_filename}:{frame.f_lineno}"
         frame = frame.f_back
     return ""

@@ -18,16 +18,16 @@ from time import monotonic
 from types import CodeType, FrameType
 from typing import Any
 
-from planc_runtime.backends.sim.loop import SimLoop
+from planc_runtime.backends.sim.errors import ProcessGone, Stalled, program_line
+from planc_runtime.backends.sim.event_loop import SimLoop
 from planc_runtime.backends.sim.process import PROCESS, Process
-from planc_runtime.backends.sim.trouble import ProcessGone, Stalled, own_line
 
-PATIENCE = 20.0
+CALLBACK_TIMEOUT = 20.0
 """Real seconds that one callback of a node may take."""
-PAUSE = 1.0
+CHECK_INTERVAL = 1.0
 """Real seconds between two checks."""
 
-_FROM_THE_END = 3
+_SIGNAL_OFFSET = 3
 """Offset of the signal from SIGRTMAX. Other libraries use the first and last real-time signals."""
 
 
@@ -38,7 +38,7 @@ class Watchdog:
         self._callback: Any = None
         self._since = 0.0
         self._main = threading.get_ident()
-        self._signal = signal.SIGRTMAX - _FROM_THE_END
+        self._signal = signal.SIGRTMAX - _SIGNAL_OFFSET
         self._places: tuple[CodeType, ...] = (
             SimLoop._run_once.__code__,
             SimLoop.run_callback.__code__,
@@ -50,7 +50,7 @@ class Watchdog:
         if threading.current_thread() is not threading.main_thread():
             yield
             return
-        before = signal.signal(self._signal, self._look)
+        before = signal.signal(self._signal, self._inspect)
         thread = threading.Thread(target=self._watch, name="planc-watchdog", daemon=True)
         thread.start()
         try:
@@ -62,13 +62,13 @@ class Watchdog:
 
     def _watch(self) -> None:
         seen = None
-        while not self._over.wait(PAUSE):
+        while not self._over.wait(CHECK_INTERVAL):
             now = self._loop.progress()
             if now == seen:
                 signal.pthread_kill(self._main, self._signal)
             seen = now
 
-    def _look(self, number: int, frame: FrameType | None) -> None:
+    def _inspect(self, number: int, frame: FrameType | None) -> None:
         """Inspect the main thread, and raise ProcessGone in it if one callback has run too long."""
         callback = self._running(frame)
         if callback is not self._callback:
@@ -80,7 +80,7 @@ class Watchdog:
             return
         if _is_debugged(frame):
             self._callback = None
-        elif monotonic() - self._since >= PATIENCE:
+        elif monotonic() - self._since >= CALLBACK_TIMEOUT:
             self._end(process, frame)
 
     def _running(self, frame: FrameType | None) -> Any:
@@ -98,7 +98,7 @@ class Watchdog:
             ctypes.pythonapi.PyThreadState_SetAsyncExc(
                 ctypes.c_ulong(worker.real), ctypes.py_object(ProcessGone)
             )
-        self._loop.halt(Stalled(process.name, own_line(frame), PATIENCE))
+        self._loop.halt(Stalled(process.name, program_line(frame), CALLBACK_TIMEOUT))
         raise ProcessGone
 
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 import asyncio
 import ssl
 
-from planc_runtime.clients.tls.reasons import NoHandshake, reason_of
-from planc_runtime.clients.tls.terms import Terms
+from planc_runtime.clients.tls.config import TlsConfig
+from planc_runtime.clients.tls.errors import HandshakeFailed, reason_of
 
 
 async def open_streams(
-    address: str, port: int | None, tls: Terms | None, *, limit: int = 1 << 16
+    address: str, port: int | None, tls: TlsConfig | None, *, limit: int = 1 << 16
 ) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
     """Connect to an address. Raises OSError, or HandshakeFailed if only the handshake fails."""
     if tls is None:
@@ -19,5 +19,5 @@ async def open_streams(
         return await asyncio.open_connection(
             address, port, limit=limit, ssl=tls.context(), server_hostname=address
         )
-    except ssl.SSLError as trouble:
-        raise NoHandshake(reason_of(trouble, tls)) from trouble
+    except ssl.SSLError as error:
+        raise HandshakeFailed(reason_of(error, tls)) from error

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from planc_runtime.controls.boundary import Request
 from planc_runtime.controls.defects.base import Defect, elements, succeeded
-from planc_runtime.controls.run import Run
+from planc_runtime.controls.interception import Request
+from planc_runtime.controls.run_interface import Run
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_vocabulary.controls.settings import ControlSettings

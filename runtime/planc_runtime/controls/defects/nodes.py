@@ -8,11 +8,16 @@ from collections.abc import Collection, Hashable, Sequence
 from itertools import permutations
 
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.controls.boundary import Request
 from planc_runtime.controls.defects.base import Defect, Effect, elements, succeeded
 from planc_runtime.controls.defects.snapshots import Snapshots
-from planc_runtime.controls.matching import body_values, same_key
-from planc_runtime.controls.run import STOPPING_FAULTS, ControlledNode, Run, injected_faults
+from planc_runtime.controls.interception import Request
+from planc_runtime.controls.key_matching import body_values, same_key
+from planc_runtime.controls.run_interface import (
+    STOPPING_FAULTS,
+    ControlledNode,
+    Run,
+    injected_faults,
+)
 from planc_runtime.errors import PlancError
 from planc_runtime.faults.active import ActiveFault
 from planc_runtime.faults.capabilities import fault_kinds_in

@@ -5,9 +5,9 @@ from __future__ import annotations
 import asyncio
 from collections import Counter
 
-from planc_runtime.controls.boundary import Request
 from planc_runtime.controls.defects.base import Defect, response_fields
-from planc_runtime.controls.run import Run, injected_faults
+from planc_runtime.controls.interception import Request
+from planc_runtime.controls.run_interface import Run, injected_faults
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_vocabulary.controls.settings import ControlSettings

@@ -9,7 +9,7 @@ from __future__ import annotations
 import shutil
 from collections.abc import Sequence
 
-from planc_runtime.controls.run import ControlledNode, Run
+from planc_runtime.controls.run_interface import ControlledNode, Run
 from planc_runtime.errors import NotSupported
 from planc_runtime.faults.file_damage import delete
 from planc_runtime.interfaces.backend import DamagesFiles

@@ -8,9 +8,9 @@ from dataclasses import replace
 from typing import Any
 
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.controls.boundary import Request
 from planc_runtime.controls.defects.base import Defect
-from planc_runtime.controls.run import Run
+from planc_runtime.controls.interception import Request
+from planc_runtime.controls.run_interface import Run
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_vocabulary import STEPS

@@ -11,11 +11,12 @@ from socket import gaierror
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from planc_runtime.clients.connect import connect
-from planc_runtime.clients.errors import NoAnswer, NotSent
-from planc_runtime.clients.once import send
-from planc_runtime.clients.requests import InvalidRequest
-from planc_runtime.clients.tls.reasons import failure_text
-from planc_runtime.clients.ways_out import way_out
+from planc_runtime.clients.error_hints import suggest_fix
+from planc_runtime.clients.errors import NoResponse as NoAnswer
+from planc_runtime.clients.errors import NotSent
+from planc_runtime.clients.http_encoder import InvalidRequest
+from planc_runtime.clients.http_step import send
+from planc_runtime.clients.tls.errors import failure_text
 from planc_runtime.engine.calls.caller_hosts import host_of
 from planc_runtime.engine.calls.sql_schedules import play
 from planc_runtime.engine.calls.target_nodes import wait_for_nodes
@@ -96,7 +97,7 @@ class CallExecutor:
             said = f"{client.name}.{operation} ended {reply.outcome.value}{_why(reply)}"
             if (reply.error or "").startswith("connection refused:"):
                 said += f"; the log of {reply.node} says whether it listens there"
-            raise StepFailed(said, help=way_out(reply.error))
+            raise StepFailed(said, help=suggest_fix(reply.error))
         return reply
 
     async def reply(
@@ -182,7 +183,7 @@ class CallExecutor:
             said = failure_text(error, tls)
             unsent = isinstance(error, InvalidRequest) or isinstance(error.__cause__, gaierror)
             raise NoResponse(
-                f"{asked} got no answer: {said}", help=way_out(said), late=False, unsent=unsent
+                f"{asked} got no answer: {said}", help=suggest_fix(said), late=False, unsent=unsent
             ) from None
         if must and fields["status"] >= 400:
             raise StepFailed(f"{asked} answered {fields['status']}")

@@ -6,8 +6,8 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from planc_runtime.clients.error_hints import suggest_fix
 from planc_runtime.clients.sql import is_syntax_error
-from planc_runtime.clients.ways_out import way_out
 from planc_runtime.engine.calls.executor import CallExecutor, NoResponse
 from planc_runtime.engine.calls.unsent import NOT_FOUND, why_unsent
 from planc_runtime.engine.clients.absent_keys import is_not_found
@@ -64,7 +64,7 @@ def _of_client(reply: Reply) -> CallOutcome:
     if reply.outcome is Outcome.OK or (ok and reply.value is not None):
         names["value"] = reply.value
     told = f"ended {reply.outcome.value}" + (f": {reply.error}" if reply.error else "")
-    return CallOutcome(ok, told, reply.error in _LATE, names, way_out(reply.error))
+    return CallOutcome(ok, told, reply.error in _LATE, names, suggest_fix(reply.error))
 
 
 async def _of_request(steps: CallExecutor, method: Any, url: Any, options: Any) -> CallOutcome:

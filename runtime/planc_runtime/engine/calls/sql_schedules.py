@@ -8,12 +8,12 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.clients.connect import wire_class
-from planc_runtime.clients.drivers import Rows, Trouble
-from planc_runtime.clients.errors import NoAnswer, NotSent
-from planc_runtime.clients.sessions import Sessions, Turn
+from planc_runtime.clients.connect import transport_class
+from planc_runtime.clients.errors import NoResponse, NotSent
 from planc_runtime.clients.spec import ClientSpec, Endpoint, Statement
-from planc_runtime.clients.sql import SqlWire
+from planc_runtime.clients.sql import SqlTransport
+from planc_runtime.clients.sql_driver import Rows, SqlError
+from planc_runtime.clients.sql_sessions import Sessions, SessionStep
 from planc_runtime.engine.clients.factory import statement
 from planc_runtime.engine.nodes.templates import plain, render_template
 from planc_runtime.errors import CannotRun, StepFailed
@@ -59,7 +59,7 @@ async def play(
                 break
         else:
             became = "happened" if happened else "did not happen"
-            evidence += [f'"{each.title}" {became}:', *map(Turn.describe, turns)]
+            evidence += [f'"{each.title}" {became}:', *map(SessionStep.describe, turns)]
         shown += [each.title] if happened else []
         steps[each.title] = [_turn_data(turn) for turn in turns]
     return Verdict(
@@ -77,16 +77,16 @@ class _Player:
         self._endpoint = endpoint
         self._scope = stage.scope()
 
-    async def play(self, each: Interleaving, patience: float) -> tuple[bool, list[Turn]]:
+    async def play(self, each: Interleaving, patience: float) -> tuple[bool, list[SessionStep]]:
         """Return whether the anomaly happened, and the result of every step."""
-        given = [Turn("given", self._statement(query)) for query in each.given]
+        given = [SessionStep("given", self._statement(query)) for query in each.given]
         await self._take(given, self._spec.timeout)
         if failed := next((turn for turn in given if turn.value is None), None):
             raise StepFailed(f'"{each.title}" cannot begin: {failed.describe()}')
-        turns = [Turn(turn.session, self._statement(turn.query)) for turn in each.turns]
+        turns = [SessionStep(turn.session, self._statement(turn.query)) for turn in each.turns]
         await self._take(turns, patience)
         for turn in turns:
-            if isinstance(turn.answer, Trouble) and turn.answer.lasting:
+            if isinstance(turn.answer, SqlError) and turn.answer.lasting:
                 raise StepFailed(f'"{each.title}" cannot be played: {turn.describe()}')
         wanted = [plain(turn.returns, self._scope) for turn in each.turns]
         pairs = list(zip(turns, wanted, strict=True))
@@ -99,26 +99,26 @@ class _Player:
                 )
         return all(_fits(turn, value) for turn, value in pairs), turns
 
-    async def _take(self, turns: Sequence[Turn], patience: float) -> None:
+    async def _take(self, turns: Sequence[SessionStep], patience: float) -> None:
         sessions = Sessions(self._endpoint, self._open, self._spec.timeout)
         try:
             await sessions.take(turns, patience)
-        except (NotSent, NoAnswer) as refusal:
+        except (NotSent, NoResponse) as refusal:
             where = f"{self._endpoint.node} refused a session of client {self._spec.name!r}"
             raise StepFailed(f"{where}: {refusal}") from None
         finally:
             await sessions.close()
 
-    def _open(self) -> SqlWire:
-        wire = (self._spec.wire or wire_class("sql"))(self._spec)
-        assert isinstance(wire, SqlWire)
-        return wire
+    def _open(self) -> SqlTransport:
+        transport = (self._spec.transport or transport_class("sql"))(self._spec)
+        assert isinstance(transport, SqlTransport)
+        return transport
 
     def _statement(self, query: Any) -> Statement:
         return statement(query, self._scope, {})
 
 
-def _could_return(turn: Turn, wanted: Any) -> bool:
+def _could_return(turn: SessionStep, wanted: Any) -> bool:
     """Return whether `returns` has the shape of the result. Otherwise it could never match."""
     if wanted is None or not isinstance(turn.answer, Rows):
         return True
@@ -129,12 +129,12 @@ def _could_return(turn: Turn, wanted: Any) -> bool:
     )
 
 
-def _fits(turn: Turn, wanted: Any) -> bool:
+def _fits(turn: SessionStep, wanted: Any) -> bool:
     """Return whether a step succeeded with the result that the anomaly requires."""
     return turn.value is not None and (wanted is None or turn.value == wanted)
 
 
-def _turn_data(turn: Turn) -> dict[str, Any]:
+def _turn_data(turn: SessionStep) -> dict[str, Any]:
     """Return a step as JSON data."""
     told: dict[str, Any] = {"session": turn.session, "returned": turn.value}
     if turn.waited:

@@ -12,12 +12,12 @@ from collections.abc import Awaitable, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.clients.replies import text_of
+from planc_runtime.clients.redis_protocol import text_of
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation as Recorded
 from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.library_loader import declared
-from planc_runtime.workloads.arguments import told
+from planc_runtime.workloads.operation_generator import explicit_meaning
 from planc_vocabulary.operation_verbs import VERBS
 
 if TYPE_CHECKING:
@@ -59,7 +59,7 @@ async def track_call(
         return await call  # Its only argument is an element, not a key.
     called, now = stage.called.setdefault(nodes[0].cluster, CallHistory()), stage.world.now()
     operation = Recorded(
-        -1, len(called.clients), name, tuple(args), now, now, means=told(name, meaning)
+        -1, len(called.clients), name, tuple(args), now, now, means=explicit_meaning(name, meaning)
     )
     called.history.begin(operation)
     called.clients.append(client)
@@ -80,7 +80,13 @@ async def record_call(
     meaning = client.operations[name].meaning
     now = stage.world.now()
     operation = Recorded(
-        -1, next(stage.processes), name, tuple(args), now, now, means=told(name, meaning)
+        -1,
+        next(stage.processes),
+        name,
+        tuple(args),
+        now,
+        now,
+        means=explicit_meaning(name, meaning),
     )
     stage.steps_recorded = True
     stage.history.begin(operation)

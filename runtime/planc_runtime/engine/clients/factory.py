@@ -8,8 +8,8 @@ from itertools import takewhile
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients import spec as clients
-from planc_runtime.clients.redis import RedisWire
-from planc_runtime.clients.tokens import Login, TokenWire
+from planc_runtime.clients.http_auth import Login, TokenAuthTransport
+from planc_runtime.clients.redis import RedisTransport
 from planc_runtime.engine.clients.prepared_requests import form_of, redis_encoder
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.templates import (
@@ -67,7 +67,7 @@ def client_spec(
         unknown_on=frozenset(client.unknown_on),
         ok_on=frozenset(client.ok_on),
         headers={} if client.token else render_templates(client.headers, scope),
-        wire=_wire(client, stage),
+        transport=_transport(client, stage),
         connect=lambda names: {
             name: value_of(value, Scope(names, scope.view)) for name, value in given.items()
         },
@@ -78,13 +78,13 @@ def client_spec(
     return stage.controls.intercepted(spec, client)
 
 
-def _wire(client: Client, stage: Stage) -> Callable[[clients.ClientSpec], Any] | None:
+def _transport(client: Client, stage: Stage) -> Callable[[clients.ClientSpec], Any] | None:
     """Return the factory of the client's transport, or None for its protocol's default."""
     if client.token is not None:
-        return partial(TokenWire, login=_login(client, stage))
+        return partial(TokenAuthTransport, login=_login(client, stage))
     served = (node for nodes in stage.clusters.values() for node in served_by(client, nodes))
     if client.over == "redis" and any(_enables_redis_cluster(node.service) for node in served):
-        return partial(RedisWire, cluster=True)
+        return partial(RedisTransport, cluster=True)
     return None
 
 
@@ -130,14 +130,14 @@ def _operation(operation: Operation, scope: Scope, absent: Any = None) -> client
         absent_when=absent_when,
         means=operation.meaning,
         used_names=None if None in used_names else frozenset().union(*filter(None, used_names)),
-        form=form_of(operation.action, operation.parameters, scope)
+        template=form_of(operation.action, operation.parameters, scope)
         if isinstance(operation.action, Http)
         else None,
         words=redis_encoder(operation.action, operation.parameters)
         if isinstance(operation.action, Redis)
         else None,
-        answers=statuses_in(operation.returns),
-        brings=None if operation.returns is None else compile_unguarded(operation.returns),
+        value_statuses=statuses_in(operation.returns),
+        fast_returns=None if operation.returns is None else compile_unguarded(operation.returns),
     )
 
 
@@ -148,12 +148,12 @@ def _builder(action: Request, scope: Scope) -> Callable[[clients.Scope], clients
             case Http():
                 return _http(action, inner)
             case Redis():
-                return clients.Words(tuple(value_of(word, inner) for word in action.words))
+                return clients.RedisCommand(tuple(value_of(word, inner) for word in action.words))
             case Query(texts=texts):
                 made = (partial(statement, text, scope) for text in texts)
                 return clients.Queries(tuple(made))
             case Transaction():
-                return clients.Steps(action.operations)
+                return clients.TransactionSteps(action.operations)
             case Line():
                 return clients.Line(render_template(action.text, inner))
             case Command():

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from planc_runtime.clients.replies import word
-from planc_runtime.clients.spec import Arguments, Form, HttpRequest
+from planc_runtime.clients.redis_protocol import bulk_string
+from planc_runtime.clients.spec import Arguments, HttpRequest, HttpTemplate
 from planc_runtime.engine.nodes.templates import render_template
 from planc_runtime.plan.compiled_expr import ExprCompiler, NotCompilable
 from planc_runtime.plan.compound_expr import Text
@@ -15,7 +15,7 @@ from planc_runtime.plan.requests import NOTHING, Http, Redis
 from planc_runtime.plan.scope import Scope
 
 
-def form_of(action: Http, parameters: tuple[str, ...], scope: Scope) -> Form | None:
+def form_of(action: Http, parameters: tuple[str, ...], scope: Scope) -> HttpTemplate | None:
     """Return a prepared request, or None if more than its path and body can vary."""
     constant = (action.method, *action.headers.values())
     if any(isinstance(part, Expr) for part in constant):
@@ -30,7 +30,7 @@ def form_of(action: Http, parameters: tuple[str, ...], scope: Scope) -> Form | N
         body = _body(action, ExprCompiler.of_arguments(parameters))
     except (NotCompilable, TypeError, ValueError):
         return None
-    return Form(
+    return HttpTemplate(
         sample,
         tuple(quick.used_names),
         lambda names: render_template(path, Scope(names, view)),
@@ -47,7 +47,7 @@ def redis_encoder(
     try:
         for each in action.words:
             part = quick.function(each)
-            pieces.append(part if isinstance(each, Expr) else word(each))
+            pieces.append(part if isinstance(each, Expr) else bulk_string(each))
     except (NotCompilable, ValueError):
         return None
     # Consecutive constant pieces are joined.
@@ -65,7 +65,7 @@ def redis_encoder(
     def write(args: Arguments) -> bytes:
         made = begin
         for part, after in parts:
-            made += word(part(args)) + after
+            made += bulk_string(part(args)) + after
         return made
 
     return write

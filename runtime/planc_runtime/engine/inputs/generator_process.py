@@ -55,9 +55,11 @@ def main() -> None:
     except PlancError as trouble:
         said = {"error": trouble.message, "help": trouble.help}
     except Exception as trouble:
-        from planc_runtime.clients.blame import told
+        from planc_runtime.clients.user_errors import describe_exception
 
-        said = {"error": f"{wanted.get('python', 'the schema')} raised {told(trouble)}"}
+        said = {
+            "error": f"{wanted.get('python', 'the schema')} raised {describe_exception(trouble)}"
+        }
     else:
         said = {}
     say(json.dumps(said or {"done": True}))

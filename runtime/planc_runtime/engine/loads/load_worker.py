@@ -13,10 +13,10 @@ from planc_runtime.clients.connect import connect
 from planc_runtime.clients.spec import ClientSpec, Endpoint
 from planc_runtime.history.history import History
 from planc_runtime.interfaces.client import Connection
-from planc_runtime.workloads.client import Load
 from planc_runtime.workloads.drive import drive
-from planc_runtime.workloads.numbers import Numbers
+from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.spec import LoadSpec
+from planc_runtime.workloads.unique_counter import UniqueCounter
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -35,8 +35,8 @@ class LoadWorker:
     spec: LoadSpec
     members: Sequence[LoadClient]
     endpoints: Sequence[Endpoint]
-    values: Numbers
-    processes: Numbers
+    values: UniqueCounter
+    processes: UniqueCounter
 
     @property
     def hosts(self) -> list[Context]:
@@ -74,7 +74,7 @@ class LoadWorker:
         history: History,
         seconds: float | None,
         until: asyncio.Future[float] | None,
-    ) -> Load:
+    ) -> LoadStats:
         stage, spec = self.stage, self.spec
         part = (spec.part,) if spec.part else ()
         return await drive(

@@ -20,8 +20,8 @@ from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.history.columnar_buffer import Columns
 from planc_runtime.history.history import History
 from planc_runtime.linux.forked_worker import Channel, forked
-from planc_runtime.workloads.client import Load
-from planc_runtime.workloads.numbers import Numbers
+from planc_runtime.workloads.load_client import LoadStats
+from planc_runtime.workloads.unique_counter import UniqueCounter
 
 _ABORT_TIMEOUT = 10.0
 """Seconds that an aborted process has to return its operations."""
@@ -30,17 +30,17 @@ _ABORT_TIMEOUT = 10.0
 @dataclass
 class _WorkerResult:
     columns: Columns
-    values: Numbers
-    processes: Numbers
+    values: UniqueCounter
+    processes: UniqueCounter
     strained: list[tuple[float, float]]
-    load: Load | None = None
+    load: LoadStats | None = None
     trouble: tuple[type[PlancError], dict[str, Any]] | None = None
     """The type and attributes of an error, because not every exception survives pickling."""
 
 
 async def drive_in_processes(
     crew: LoadWorker, parts: int, seconds: float | None, until: asyncio.Future[float] | None
-) -> Load:
+) -> LoadStats:
     """Drive a workload from several processes. Their operations go to `OperationLog.unmerged`."""
     async with AsyncExitStack() as stack:
         try:
@@ -58,7 +58,7 @@ async def drive_in_processes(
 
 
 def _split(crew: LoadWorker, parts: int) -> Iterator[LoadWorker]:
-    values, processes = crew.values.lend(parts), crew.processes.lend(parts)
+    values, processes = crew.values.fork(parts), crew.processes.fork(parts)
     for part in range(parts):
         yield replace(
             crew,
@@ -71,7 +71,7 @@ def _split(crew: LoadWorker, parts: int) -> Iterator[LoadWorker]:
 
 async def _coordinate(
     crew: LoadWorker, channels: Sequence[Channel], until: asyncio.Future[float] | None
-) -> Load:
+) -> LoadStats:
     def say(*message: object) -> None:
         for channel in channels:
             channel.say(message)
@@ -90,7 +90,7 @@ async def _coordinate(
         )
     telling = asyncio.create_task(tell_leaders())
     hearing = [asyncio.create_task(_receive(crew, channel)) for channel in channels]
-    whole = Load(crew.spec.name)
+    whole = LoadStats(crew.spec.name)
     try:
         for part in await asyncio.shield(asyncio.gather(*hearing)):
             assert part is not None
@@ -103,7 +103,7 @@ async def _coordinate(
     return whole
 
 
-async def _receive(crew: LoadWorker, channel: Channel) -> Load | None:
+async def _receive(crew: LoadWorker, channel: Channel) -> LoadStats | None:
     """Wait until a process is ready, or receive its result. Raises the error that ended it."""
     try:
         handed: _WorkerResult | None = await channel.hear()
@@ -116,8 +116,8 @@ async def _receive(crew: LoadWorker, channel: Channel) -> Load | None:
         return None
     crew.stage.apart.append(handed.columns)
     crew.stage.strain.spans += handed.strained
-    crew.values.take_back(handed.values)
-    crew.processes.take_back(handed.processes)
+    crew.values.merge(handed.values)
+    crew.processes.merge(handed.processes)
     if handed.trouble is not None:
         kind, fields = handed.trouble
         trouble = kind.__new__(kind, fields["message"])

@@ -18,7 +18,7 @@ from planc_runtime.interfaces.backend import CanExec
 from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.limit_checks import check_limit
-from planc_runtime.workloads.client import Load
+from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.spec import LoadSpec
 from planc_vocabulary import limits
 
@@ -34,7 +34,7 @@ async def drive_workload(
     rate: Any = None,
     until: asyncio.Future[float] | None = None,
     generated: Sequence[Any] = (),
-) -> Load:
+) -> LoadStats:
     """Drive a workload and return its statistics. See `workloads.drive` for `seconds` and
     `until`.
     """

@@ -17,7 +17,7 @@ from itertools import takewhile
 from typing import TYPE_CHECKING
 
 from planc_runtime.checkers.measures import ScrapedMetric
-from planc_runtime.clients.bodies import fields_of
+from planc_runtime.clients.http_body import fields_of
 from planc_runtime.engine.monitor.observer import Bell
 from planc_runtime.engine.monitor.prometheus import (
     InvalidMetrics,

@@ -8,14 +8,14 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.clients.tls.terms import Terms
+from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.expr import ErrorExpr
 from planc_vocabulary.certificates import CLIENT_CERTIFICATES, FILES
 
 if TYPE_CHECKING:
-    from planc_runtime.clients.tls.authority import Authority
+    from planc_runtime.clients.tls.certificate_authority import CertificateAuthority
     from planc_runtime.engine.nodes.node import ClusterNode
     from planc_runtime.engine.stage import Stage
 
@@ -33,15 +33,15 @@ class Certificates:
 
     def __init__(self, stage: Stage) -> None:
         self._stage = stage
-        self._made: Authority | None = None
-        self._terms: dict[tuple[str, str | None, str | None], Terms] = {}
+        self._made: CertificateAuthority | None = None
+        self._terms: dict[tuple[str, str | None, str | None], TlsConfig] = {}
 
     @property
-    def _authority(self) -> Authority:
+    def _authority(self) -> CertificateAuthority:
         if self._made is None:
-            from planc_runtime.clients.tls.authority import Authority
+            from planc_runtime.clients.tls.certificate_authority import CertificateAuthority
 
-            self._made = Authority(steady=self._stage.world.name == "sim")
+            self._made = CertificateAuthority(fixed_length=self._stage.world.name == "sim")
         return self._made
 
     def wanted(self) -> bool:
@@ -69,24 +69,24 @@ class Certificates:
         texts = self._texts(node.name, places)
         return {f"{FOLDER}/{FILES[word]}": text for word, text in texts.items()}
 
-    def of_observer(self) -> Terms:
+    def of_observer(self) -> TlsConfig:
         """Return the TLS settings of probes, with a client certificate in case the server needs
         one.
         """
         return self._shown(OBSERVER, "mutual", None)
 
-    def of_anybody(self) -> Terms:
+    def of_anybody(self) -> TlsConfig:
         """Return TLS settings without a client certificate."""
         return self._shown(OBSERVER, None, None)
 
-    def of_client(self, client: Client, name: str | None) -> Terms:
+    def of_client(self, client: Client, name: str | None) -> TlsConfig:
         """Return the TLS settings of a client. `name` overrides the name in its certificate."""
         said = client.tls
         if said is None:
             return self.of_anybody()
         return self._shown(name or client.name, said.shows, said.version)
 
-    def _shown(self, name: str, shows: str | None, version: str | None) -> Terms:
+    def _shown(self, name: str, shows: str | None, version: str | None) -> TlsConfig:
         key = (name, shows, version)
         if key not in self._terms:
             folder = self._stage.folder.absolute() / FOLDER / str(len(self._terms) + 1)
@@ -94,24 +94,24 @@ class Certificates:
             write(folder, {FILES[word]: text for word, text in texts.items()})
             cert = str(folder / FILES[CLIENT_CERTIFICATES[shows]]) if shows else None
             secret = str(folder / FILES["key"]) if shows else None
-            self._terms[key] = Terms(str(folder / FILES["ca"]), cert, secret, version)
+            self._terms[key] = TlsConfig(str(folder / FILES["ca"]), cert, secret, version)
         return self._terms[key]
 
     def _texts(self, name: str, places: Iterable[str]) -> dict[str, str]:
-        from planc_runtime.clients.tls.authority import Authority, key_text
+        from planc_runtime.clients.tls.certificate_authority import CertificateAuthority, key_pem
 
         authority, places = self._authority, tuple(places)
         key = authority.new_key()
-        cert, secret = authority.certify(key, name, places), key_text(key)
+        cert, secret = authority.certify(key, name, places), key_pem(key)
         later = authority.new_key()
-        stranger = Authority(steady=self._stage.world.name == "sim")
+        stranger = CertificateAuthority(fixed_length=self._stage.world.name == "sim")
         return {
             "ca": authority.certificate,
             "cert": cert,
             "key": secret,
             "both": cert + secret,
-            "next": authority.certify(later, name, places) + key_text(later),
-            "expired": authority.outdated(key, name, places),
+            "next": authority.certify(later, name, places) + key_pem(later),
+            "expired": authority.issue_expired(key, name, places),
             "misnamed": authority.misnamed(key),
             "foreign": stranger.certify(key, name, places),
         }

@@ -9,9 +9,9 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import Any
 
-from planc_runtime.clients.tls.terms import Terms
+from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.engine.nodes.http_requests import build_request
-from planc_runtime.engine.nodes.probe_client import Answer, ProbeClient, ProbeFailed
+from planc_runtime.engine.nodes.probe_client import HttpResponse, ProbeClient, ProbeFailed
 from planc_runtime.engine.nodes.snapshots import NodeSnapshot, ServiceSnapshot, field_of_node
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.fault_evidence import (
@@ -61,7 +61,7 @@ class ClusterNode:
         self.leaving: Callable[[ClusterNode], None] = lambda node: None
         """Called before a new incarnation, while it is still to be seen how the last one ended."""
         self.told: Callable[..., None] = lambda kind, **fields: None
-        self.papers: Callable[[], Terms | None] = lambda: None
+        self.papers: Callable[[], TlsConfig | None] = lambda: None
         """Says how probes shake hands at its ports that speak TLS."""
         self.tls_files: Any = None
         """The value of `tls` in the templates of its service."""
@@ -222,7 +222,7 @@ class ClusterNode:
         timeout: float,  # noqa: ASYNC109
         *,
         repeatable: bool = True,
-    ) -> Answer:
+    ) -> HttpResponse:
         """Send an HTTP request of the plan to this node. Raises ProbeFailed or Missing."""
         _, port = host_and_port(self, request.port)
         if port not in self._askers:

@@ -9,24 +9,24 @@ import asyncio
 from functools import partial
 from typing import Any, cast
 
-from planc_runtime.clients.answers import Answer as Answer
-from planc_runtime.clients.answers import Reader
-from planc_runtime.clients.bodies import fields_of
-from planc_runtime.clients.errors import NoAnswer as Unanswered
+from planc_runtime.clients.errors import NoResponse as Unanswered
 from planc_runtime.clients.errors import NotSent
-from planc_runtime.clients.exchange import Exchange, place_of, settle
-from planc_runtime.clients.requests import Requests
+from planc_runtime.clients.http_body import fields_of
+from planc_runtime.clients.http_encoder import RequestEncoder
+from planc_runtime.clients.http_parser import HttpResponse as HttpResponse
+from planc_runtime.clients.http_parser import ResponseParser
 from planc_runtime.clients.spec import HttpRequest
-from planc_runtime.clients.tls.reasons import LostEarly, UncleanClose, failure_text
-from planc_runtime.clients.tls.secured import connect_secured
-from planc_runtime.clients.tls.terms import Terms
+from planc_runtime.clients.tcp_connection import TcpConnection, host_port, resolve_future
+from planc_runtime.clients.tls.config import TlsConfig
+from planc_runtime.clients.tls.errors import ClosedAfterHandshake, UncleanClose, failure_text
+from planc_runtime.clients.tls.layer import connect_tls
 
 
 class ProbeFailed(Exception):
     """A probe got no usable response. The message gives the reason."""
 
 
-def names_of(answer: Answer) -> dict[str, Any]:
+def names_of(answer: HttpResponse) -> dict[str, Any]:
     """Return the fields of a response without `status`, which in a probe is the node's status."""
     names = fields_of(answer)
     del names["status"]
@@ -36,11 +36,11 @@ def names_of(answer: Answer) -> dict[str, Any]:
 class ProbeClient:
     """A connection to one address, which sends one request at a time and reconnects when needed."""
 
-    def __init__(self, address: str, port: int, tls: Terms | None = None) -> None:
+    def __init__(self, address: str, port: int, tls: TlsConfig | None = None) -> None:
         self._address = address
         self._port = port
         self._tls = tls
-        self._requests = Requests({})
+        self._requests = RequestEncoder({})
         self._turn = asyncio.Lock()
         self._line: _ProbeExchange | None = None
 
@@ -50,14 +50,14 @@ class ProbeClient:
         timeout: float,  # noqa: ASYNC109
         *,
         repeatable: bool = True,
-    ) -> Answer:
+    ) -> HttpResponse:
         """Send a request and return the response. Raises ProbeFailed.
 
         Only a `repeatable` request is sent again when a reused connection is lost.
         """
         line, began = self._line, asyncio.get_running_loop().time()
         try:
-            if line is not None and line.free and not self._turn.locked():
+            if line is not None and line.idle and not self._turn.locked():
                 # This is the common case. The exchange enforces the timeout with one reused timer.
                 async with self._turn:
                     try:
@@ -69,7 +69,7 @@ class ProbeClient:
                         self.drop()
             left = timeout - (asyncio.get_running_loop().time() - began)
             async with asyncio.timeout(left), self._turn:
-                if self._line is None or not self._line.free:
+                if self._line is None or not self._line.idle:
                     self._line = await self._open()
                 return await self._over(self._line, question, timeout)
         except TimeoutError:
@@ -93,21 +93,23 @@ class ProbeClient:
     async def _open(self) -> _ProbeExchange:
         """Connect. Raises OSError, or NoHandshake if the TLS handshake fails."""
         loop, terms = asyncio.get_running_loop(), self._tls
-        line = _ProbeExchange(Reader(), place_of(self._address, self._port))
+        line = _ProbeExchange(ResponseParser(), host_port(self._address, self._port))
         if terms is None:
             await loop.create_connection(lambda: line, self._address, self._port)
         else:
-            await connect_secured(line, terms, self._address, self._port)
+            await connect_tls(line, terms, self._address, self._port)
         return line
 
-    async def _over(self, line: _ProbeExchange, question: HttpRequest, seconds: float) -> Answer:
+    async def _over(
+        self, line: _ProbeExchange, question: HttpRequest, seconds: float
+    ) -> HttpResponse:
         """Send a request on an open connection. Raises OSError, EOFError or ValueError."""
         told: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
-        data = self._requests.encoded(line.place, question)
+        data = self._requests.encode(line.place, question)
         line.expect(question.method)
         until = line.clock() + seconds
-        line.begin(data, _in_full, partial(settle, told), until)
-        answer: Answer = await told
+        line.begin(data, _in_full, partial(resolve_future, told), until)
+        answer: HttpResponse = await told
         if self._requests.closes(line.place, question):
             line.abort()
         return answer
@@ -118,7 +120,7 @@ def _in_full(data: bytes) -> bool:
     return False
 
 
-class _ProbeExchange(Exchange):
+class _ProbeExchange(TcpConnection):
     """An exchange that reports a missing response with the underlying exception."""
 
     _over = False
@@ -139,7 +141,7 @@ class _ProbeExchange(Exchange):
             self._end(trouble or EOFError())
 
     def _end(self, result: object) -> None:
-        if isinstance(result, LostEarly):
+        if isinstance(result, ClosedAfterHandshake):
             result = ValueError(result.word)
         elif isinstance(result, Unanswered):
             result = EOFError() if self._over else ValueError(str(result))

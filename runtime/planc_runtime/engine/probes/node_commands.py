@@ -73,7 +73,7 @@ def _program(node: ClusterNode, name: str, stage: Stage) -> str:
 
 async def run_locally(argv: tuple[str, ...], folder: Path | None = None) -> dict[str, Any]:
     """Run a program on the host of the current context. See `run_on_node`."""
-    from planc_runtime.clients.programs import run
+    from planc_runtime.clients.subprocesses import run
 
     try:
         return await run(argv, folder=folder)

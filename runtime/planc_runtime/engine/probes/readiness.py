@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from planc_runtime.checkers.logged_exceptions import LoggedException, exceptions_in
-from planc_runtime.clients.ways_out import way_out
+from planc_runtime.clients.error_hints import suggest_fix
 from planc_runtime.engine.nodes.http_requests import describe_request, quoted
 from planc_runtime.engine.nodes.log_tail import last_lines
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -71,7 +71,7 @@ async def wait_ready(node: ClusterNode, stage: Stage) -> None:
                 raise CannotRun(f"{ended}: {raised}", help=f"its log is {node.placement.log}")
             raise CannotRun(ended, help=log_tail(node))
         told = _wrong_address(node, ready.probe, stage) or waiting.last
-        way = way_out(told)
+        way = suggest_fix(told)
         raise CannotRun(
             f"node {node.name} was not ready within {within:g} s: {told}",
             help="\n".join(filter(None, (way and f"{_line(node, stage)}: {way}", log_tail(node)))),

@@ -27,7 +27,7 @@ from planc_runtime.plan.actions import Action
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.limit_checks import check_limit
 from planc_runtime.plan.location import SourceLocation, caller_location
-from planc_runtime.workloads import Load
+from planc_runtime.workloads import LoadStats
 from planc_vocabulary import limits
 
 if TYPE_CHECKING:
@@ -141,7 +141,7 @@ class Block:
         return None
 
     async def _until_over(
-        self, running: BlockTasks, loads: Sequence[asyncio.Task[Load]], seconds: float | None
+        self, running: BlockTasks, loads: Sequence[asyncio.Task[LoadStats]], seconds: float | None
     ) -> None:
         """Wait for the duration, or without one until the load and the statements have finished."""
         if seconds is not None:

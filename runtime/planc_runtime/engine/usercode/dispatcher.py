@@ -13,9 +13,9 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.clients.errors import NoAnswer
+from planc_runtime.clients.errors import NoResponse
 from planc_runtime.clients.spec import ClientSpec
-from planc_runtime.clients.sql import DRIVER, SqlWire, driver_of
+from planc_runtime.clients.sql import DRIVER, SqlTransport, driver_of
 from planc_runtime.engine.scenario_folder import FILES, FILES_VARIABLE
 from planc_runtime.engine.usercode.loader import call_function, load_client, load_reference
 from planc_runtime.engine.usercode.remote_transport import RemoteTransport
@@ -108,7 +108,7 @@ class UserCode:
         what = (reference, list(arguments), _texts(folders))
         try:
             return await door.ask("call", HOST.get(), *what, doing=f"python {reference}")
-        except NoAnswer as cancelled:
+        except NoResponse as cancelled:
             raise StepFailed(f"python {reference}: {cancelled}") from None
 
     async def judge(
@@ -153,7 +153,7 @@ class UserCode:
         return replace(
             spec,
             driver=reference.partition(":")[0],
-            wire=lambda of: SqlWire(
+            wire=lambda of: SqlTransport(
                 of, RemoteTransport(driver_of(of), DRIVER, _texts(folders), door)
             ),
         )

@@ -12,7 +12,7 @@ from typing import Any
 from unittest import SkipTest
 from weakref import WeakValueDictionary
 
-from planc_runtime.clients.blame import place_of, told
+from planc_runtime.clients.user_errors import describe_exception, user_code_location
 from planc_runtime.errors import CannotRun, NotInstalled, PlancError, StepFailed
 
 _modules: WeakValueDictionary[tuple[str, tuple[Path, ...]], ModuleType] = WeakValueDictionary()
@@ -66,10 +66,10 @@ def error_for(reference: str, trouble: Exception) -> PlancError:
     if isinstance(trouble, SkipTest):
         return NotInstalled(str(trouble), help="")
     if isinstance(trouble, AssertionError):
-        where = place_of(trouble)
+        where = user_code_location(trouble)
         said = f"{trouble or 'an assertion failed'}" + (f" ({where})" if where else "")
         return StepFailed(f"python {reference}: {said}")
-    return StepFailed(f"python {reference} raised {told(trouble)}")
+    return StepFailed(f"python {reference} raised {describe_exception(trouble)}")
 
 
 def _import(name: str, folders: Sequence[Path]) -> ModuleType:
@@ -104,7 +104,7 @@ def _import(name: str, folders: Sequence[Path]) -> ModuleType:
 
 
 def _import_failure(name: str, trouble: BaseException) -> str:
-    return f"the module {name!r} cannot be imported: {told(trouble)}"
+    return f"the module {name!r} cannot be imported: {describe_exception(trouble)}"
 
 
 def _belongs_elsewhere(module: ModuleType, top: str, folders: Sequence[Path]) -> bool:

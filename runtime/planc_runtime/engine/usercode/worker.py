@@ -20,7 +20,7 @@ from random import Random
 from typing import Any, NamedTuple
 
 from planc_runtime.clients.errors import NotSent
-from planc_runtime.clients.python import PythonWire
+from planc_runtime.clients.python import PythonTransport
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec
 from planc_runtime.engine.overload.detector import OverloadMonitor, busy_process
 from planc_runtime.engine.usercode import serialization
@@ -39,7 +39,7 @@ class HostedClient(NamedTuple):
     """A client that runs in this worker, with the context of its host."""
 
     operations: Mapping[str, OperationSpec]
-    wire: PythonWire
+    wire: PythonTransport
     context: Context
 
 
@@ -185,7 +185,7 @@ class Worker(asyncio.Protocol):
         place = self._places.of(host)
         self._hands[number] = HostedClient(
             shapes,
-            PythonWire(spec, place.thread, lambda said: self._say(0, "trouble", said)),
+            PythonTransport(spec, place.thread, lambda said: self._say(0, "trouble", said)),
             place.context,
         )
 

@@ -12,7 +12,7 @@ from collections.abc import Awaitable, Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any, NoReturn, Protocol, runtime_checkable
 
-from planc_runtime.clients.errors import NoAnswer, NotSent
+from planc_runtime.clients.errors import NoResponse, NotSent
 from planc_runtime.engine.nodes.snapshots import RemoteObject
 from planc_runtime.engine.usercode import serialization
 from planc_runtime.engine.usercode.pickle_references import (
@@ -282,7 +282,7 @@ def _raise(kind: str, value: Any) -> NoReturn:
         case "timeout":
             raise TimeoutError
         case "cancelled":
-            raise NoAnswer("it cancelled itself")
+            raise NoResponse("it cancelled itself")
         case "failed":
             raise StepFailed(value[0], help=value[1])
         case "skip":

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from planc_runtime.clients.bodies import TRUNCATED
+from planc_runtime.clients.http_body import TRUNCATED
 from planc_runtime.history.http_not_found import NOT_FOUND
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.verdict import Concern

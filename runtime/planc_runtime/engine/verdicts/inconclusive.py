@@ -16,7 +16,7 @@ from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.sql_row import NO_COLUMN
 from planc_runtime.plan.scenario_requirements import names_in
-from planc_runtime.workloads import Load
+from planc_runtime.workloads import LoadStats
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import BlockRecord, Stage
@@ -140,7 +140,7 @@ def slow_generators(stage: Stage, blocks: Iterable[BlockRecord]) -> Iterator[str
             )
 
 
-def lag_p99(load: Load) -> float | None:
+def lag_p99(load: LoadStats) -> float | None:
     """Return the 99th percentile of the generator's lag."""
     if not load.lags:
         return None

@@ -39,7 +39,7 @@ from planc_runtime.results.summary import (
     StatementSummary,
     WorkloadSummary,
 )
-from planc_runtime.workloads import Load
+from planc_runtime.workloads import LoadStats
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -297,7 +297,7 @@ def fill_in(stage: Stage) -> None:
     ]
 
 
-def _workload(load: Load, stage: Stage) -> WorkloadSummary:
+def _workload(load: LoadStats, stage: Stage) -> WorkloadSummary:
     seconds = load.seconds or 1.0
     return WorkloadSummary(
         name=load.name,

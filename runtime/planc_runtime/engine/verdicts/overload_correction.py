@@ -24,7 +24,7 @@ from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals, Timeline, Window
-from planc_runtime.workloads import Load
+from planc_runtime.workloads import LoadStats
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -185,7 +185,7 @@ def overloaded_share(workload: str | None, stage: Stage) -> float:
     return loads.shared(Intervals.union(stage.strain.spans)).duration / (loads.duration or 1.0)
 
 
-def rate_shortfall(load: Load) -> str:
+def rate_shortfall(load: LoadStats) -> str:
     """Describe the requested and the achieved rate of a load that fell short. Otherwise return
     "".
     """

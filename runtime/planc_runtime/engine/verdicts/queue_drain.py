@@ -19,7 +19,7 @@ from planc_runtime.history.operation import Operation as Recorded
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.entities import Client, Operation, Workload
 from planc_runtime.plan.library_loader import declared
-from planc_runtime.workloads.arguments import told
+from planc_runtime.workloads.operation_generator import explicit_meaning
 
 if TYPE_CHECKING:
     from planc_runtime.engine.stage import Stage
@@ -94,7 +94,7 @@ async def _empty(
 ) -> None:
     """Dequeue one at a time, which keeps the order, until nothing new comes out."""
     name, now, process = consumer.dequeue.name, stage.world.now, next(stage.processes)
-    means = told(name, consumer.dequeue.meaning)
+    means = explicit_meaning(name, consumer.dequeue.meaning)
     spec, rng = client_spec(consumer.client, stage), stage.rng("drain", process)
     connection = connect(spec, where, clock=now, rng=rng)
     # These operations are not part of the load, so measures leave them out.

@@ -150,7 +150,7 @@ def test_the_clock_outlives_the_process(stage: Any) -> None:
 
 def test_machines_have_been_up_for_different_times(stage: Any) -> None:
     async def scenario() -> set[int]:
-        return {int(stage.node(f"n{i}").machine.clock.monotonic(0)) for i in range(10)}
+        return {int(stage.node(f"n{i}").host.clock.monotonic(0)) for i in range(10)}
 
     assert len(stage.run(scenario)) == 10
 

@@ -6,8 +6,8 @@ import dataclasses
 import os
 from types import CodeType
 
-from planc_runtime.backends.sim import compiled
-from planc_runtime.backends.sim.compiled import Compiled, dataclasses_compiled_once
+from planc_runtime.backends.sim import code_cache
+from planc_runtime.backends.sim.code_cache import CodeCache, dataclasses_compiled_once
 
 
 def answer() -> CodeType:
@@ -19,7 +19,7 @@ def never() -> CodeType:
 
 
 def test_everybody_gets_a_copy_of_code_that_is_compiled_once() -> None:
-    codes = Compiled()
+    codes = CodeCache()
     first, second = codes.code("answer", answer), codes.code("answer", never)
     assert first is not second
     assert first is not None
@@ -28,7 +28,7 @@ def test_everybody_gets_a_copy_of_code_that_is_compiled_once() -> None:
 
 
 def test_what_a_fork_has_compiled_need_not_be_compiled_again() -> None:
-    codes = Compiled()
+    codes = CodeCache()
     codes.share()
     process = os.fork()
     if not process:
@@ -41,8 +41,8 @@ def test_what_a_fork_has_compiled_need_not_be_compiled_again() -> None:
 
 
 def test_dataclasses_of_incarnations_are_written_once(monkeypatch) -> None:
-    codes = Compiled()
-    monkeypatch.setattr(compiled, "COMPILED", codes)
+    codes = CodeCache()
+    monkeypatch.setattr(code_cache, "CODE_CACHE", codes)
 
     def incarnation() -> type:
         @dataclasses.dataclass(frozen=True, order=True)
@@ -64,7 +64,7 @@ def test_dataclasses_of_incarnations_are_written_once(monkeypatch) -> None:
 
 
 def test_who_forks_learns_which_modules_runs_want() -> None:
-    codes = Compiled()
+    codes = CodeCache()
     codes.share()
     process = os.fork()
     if not process:

@@ -3,7 +3,7 @@
 import sys
 import weakref
 
-from planc_runtime.backends.sim.garbage import Garbage
+from planc_runtime.backends.sim.garbage_collection import CollectionPolicy
 
 
 class World:
@@ -13,10 +13,10 @@ class World:
 
 
 def test_what_outlives_its_run_does_not_pile_up():
-    garbage, worlds = Garbage(), weakref.WeakSet()
+    garbage, worlds = CollectionPolicy(), weakref.WeakSet()
     blocks = sys.getallocatedblocks() // 3
     for _ in range(4):
-        with garbage.in_turn():
+        with garbage.manual_collection():
             world = World(blocks)
         worlds.add(world)
         del world

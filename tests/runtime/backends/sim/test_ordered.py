@@ -12,7 +12,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc_runtime.backends.sim.ordered import (
+from planc_runtime.backends.sim.ordered_sets import (
     GLOBALS,
     OrderedFrozenSet,
     OrderedSet,

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.backends.sim.sqlite import connecting
+from planc_runtime.backends.sim.sqlite import connect
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule
 
@@ -92,7 +92,7 @@ def test_a_power_cut_takes_what_was_not_synced(stage: Any) -> None:
 def test_a_power_cut_that_cannot_reach_sqlite_proves_nothing(
     stage: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(connecting, "installed", lambda: None)
+    monkeypatch.setattr(connect, "installed", lambda: None)
     lines = ["db.execute('create table if not exists t (v)')"]
 
     async def scenario() -> None:

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from planc_runtime.backends.sim import watchdog
-from planc_runtime.backends.sim.trouble import Stalled
+from planc_runtime.backends.sim.errors import Stalled
 
 HEAD = """
     import asyncio, concurrent.futures, queue, threading, time
@@ -218,8 +218,8 @@ await asyncio.sleep(100)
 def test_what_never_ends_is_named_by_its_line(
     stage: Any, monkeypatch: pytest.MonkeyPatch, start: str
 ) -> None:
-    monkeypatch.setattr(watchdog, "PATIENCE", 1.0)
-    monkeypatch.setattr(watchdog, "PAUSE", 0.05)
+    monkeypatch.setattr(watchdog, "CALLBACK_TIMEOUT", 1.0)
+    monkeypatch.setattr(watchdog, "CHECK_INTERVAL", 0.05)
 
     async def scenario() -> None:
         await stage.start("n1", program(f"def spin():\n    while True: len('')\n{start}"))

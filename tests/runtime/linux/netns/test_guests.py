@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.clients.python import PythonWire
+from planc_runtime.clients.python import PythonTransport
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec
 from planc_runtime.interfaces.fault_rules import LinkRule
 from planc_runtime.testing.cluster_fixture import ClusterFixture
@@ -100,12 +100,15 @@ def test_a_blocking_client_of_a_plan_is_on_its_host(play: Play) -> None:
         await scene.start("n1")
         place = scene.node("n1").placement
         operation = OperationSpec("echo", ("text",))
-        wire = PythonWire(ClientSpec("c", "python", {"echo": operation}, python=Blocking))
+        transport = PythonTransport(ClientSpec("c", "python", {"echo": operation}, python=Blocking))
         endpoint = Endpoint("n1", place.address, place.ports["tcp"])
-        asked = wire.ask(endpoint, operation, {"text": "x"})
+        asked = transport.ask(endpoint, operation, {"text": "x"})
         reply = await asyncio.create_task(asked, context=scene.world.host("client"))
         assert reply.value == ("ok x", address_of(scene, "client"))
-        assert (await wire._object(endpoint)).made.made == ("ok made", address_of(scene, "client"))
+        assert (await transport._object(endpoint)).made.made == (
+            "ok made",
+            address_of(scene, "client"),
+        )
 
     play(main)
 

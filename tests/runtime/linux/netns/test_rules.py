@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc_runtime.backends.sim.link import Link
+from planc_runtime.backends.sim.network_link import Link
 from planc_runtime.interfaces.fault_rules import LinkRule
 from planc_runtime.linux.netns.link_faults import arrivals_told
 from planc_runtime.linux.netns.link_rules import Rules, shape_of, total

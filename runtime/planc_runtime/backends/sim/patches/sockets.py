@@ -12,13 +12,13 @@ import socket
 from typing import Any
 from weakref import WeakKeyDictionary
 
-from planc_runtime.backends.sim import names
-from planc_runtime.backends.sim.patches.blocking import HELP, Blocking, refuse_tls
-from planc_runtime.backends.sim.patches.patching import Patches, per_process
+from planc_runtime.backends.sim import dns
+from planc_runtime.backends.sim.patches.blocking_sockets import HELP, BlockingSockets, refuse_tls
+from planc_runtime.backends.sim.patches.patcher import Patches, per_process
 from planc_runtime.backends.sim.ports import WILDCARDS
 from planc_runtime.backends.sim.process import PROCESS, Process
-from planc_runtime.backends.sim.refusing import refusing
 from planc_runtime.backends.sim.sockets import FIRST_DESCRIPTOR, open_sockets, os_error
+from planc_runtime.backends.sim.unsupported import unsupported_function
 
 _ASYNC_ONLY = ("connect_ex", "accept", "sendto", "recvfrom")
 _BACKLOG = 128
@@ -26,7 +26,7 @@ _BACKLOG = 128
 
 
 def apply(patches: Patches) -> None:
-    blocking = Blocking()
+    blocking = BlockingSockets()
     bound: WeakKeyDictionary[socket.socket, Any] = WeakKeyDictionary()
 
     def bind(process: Process, sock: socket.socket, address: Any) -> None:
@@ -36,7 +36,7 @@ def apply(patches: Patches) -> None:
                 raise os_error(errno.EINVAL)
             listener = process.loop.bind_socket(sock, host, port)
             host, port = host if host in WILDCARDS else listener.address, listener.port
-        bound[sock] = (host or "0.0.0.0", port or process.machine.ports.ephemeral("tcp"))
+        bound[sock] = (host or "0.0.0.0", port or process.host.ports.ephemeral("tcp"))
 
     def listen(process: Process, sock: socket.socket, backlog: int = _BACKLOG) -> None:
         if process.loop.behaviour.socket_states and sock not in bound:
@@ -65,7 +65,7 @@ def apply(patches: Patches) -> None:
     _method(patches, "shutdown", shutdown)
     _method(patches, "getpeername", getpeername)
     for name in _ASYNC_ONLY:
-        _method(patches, name, refusing(f"call {name}() of a blocking socket", HELP))
+        _method(patches, name, unsupported_function(f"call {name}() of a blocking socket", HELP))
     for name in ("connect", "recv", "recv_into", "send", "sendall"):
         _method(patches, name, getattr(blocking, name))
     close = vars(socket.socket)["_real_close"]
@@ -82,8 +82,8 @@ def apply(patches: Patches) -> None:
     for name, simulated in (
         ("getaddrinfo", _getaddrinfo),
         ("gethostbyname", lambda process, host: _getaddrinfo(process, host, 0)[0][4][0]),
-        ("gethostname", lambda process: process.machine.name),
-        ("getfqdn", lambda process, name="": name or process.machine.name),
+        ("gethostname", lambda process: process.host.name),
+        ("getfqdn", lambda process, name="": name or process.host.name),
     ):
         real = getattr(socket, name)
         patches.function(socket, name, per_process(real, simulated))
@@ -117,9 +117,7 @@ def _getaddrinfo(
     flags: int = 0,
 ) -> Any:
     network = process.loop.network
-    return names.resolve(
-        network, process.machine, host, port, family=family, type=type, flags=flags
-    )
+    return dns.resolve(network, process.host, host, port, family=family, type=type, flags=flags)
 
 
 class Poll:

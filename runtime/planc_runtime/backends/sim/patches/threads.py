@@ -6,9 +6,9 @@ import queue
 import threading
 from typing import Any
 
-from planc_runtime.backends.sim.patches.patching import Patches, per_process
+from planc_runtime.backends.sim.patches.patcher import Patches, per_process
 from planc_runtime.backends.sim.process import PROCESS, Process
-from planc_runtime.backends.sim.threads import MAIN, Lock, Worker
+from planc_runtime.backends.sim.threads import MAIN, Lock, SimThread
 
 
 def apply(patches: Patches) -> None:
@@ -62,8 +62,8 @@ def _start(process: Process, thread: Any) -> None:
     thread._started.set()
 
 
-def _worker(thread: Any) -> Worker | None:
-    worker: Worker | None = vars(thread).get("planc_worker")
+def _worker(thread: Any) -> SimThread | None:
+    worker: SimThread | None = vars(thread).get("planc_worker")
     return worker
 
 

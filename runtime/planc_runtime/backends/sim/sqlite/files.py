@@ -5,9 +5,9 @@ from __future__ import annotations
 import ctypes
 import os
 
-from planc_runtime.backends.sim.files import Descriptor
+from planc_runtime.backends.sim.file_descriptors import Descriptor
 from planc_runtime.backends.sim.process import Process
-from planc_runtime.backends.sim.sqlite.library import IOERR_READ, IOERR_SHORT_READ, OK
+from planc_runtime.backends.sim.sqlite.c_api import IOERR_READ, IOERR_SHORT_READ, OK
 from planc_runtime.backends.sim.sqlite.locks import Locks
 
 _locks: dict[str, Locks] = {}
@@ -42,7 +42,7 @@ class DatabaseFile:
     def write(self, source: int, count: int, offset: int) -> None:
         """Write bytes from a C buffer. Raises OSError on a full disk."""
         if self.open:
-            self.descriptor.need_room(count, offset)
+            self.descriptor.require_space(count, offset)
             data = ctypes.string_at(source, count)
             self.descriptor.wrote(_pwrite(self.number, data, offset), data, offset)
 

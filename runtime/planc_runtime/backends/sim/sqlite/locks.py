@@ -5,7 +5,7 @@ from __future__ import annotations
 import ctypes
 from typing import Any
 
-from planc_runtime.backends.sim.sqlite.library import BUSY, OK
+from planc_runtime.backends.sim.sqlite.c_api import BUSY, OK
 
 NONE, SHARED, RESERVED, PENDING, EXCLUSIVE = range(5)
 _UNLOCK, _EXCLUSIVELY = 1, 8

@@ -1,0 +1,258 @@
+"""Deterministic event loop with virtual time, shared by all simulated processes.
+
+It runs callbacks in order of their due time, and breaks ties by scheduling order. When nothing is
+due, it advances virtual time to the next timer. It never sleeps, so a simulated hour takes only as
+long as its callbacks.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import gc
+from heapq import heappop
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.backends.sim import failed_tasks
+from planc_runtime.backends.sim.callbacks import Callback
+from planc_runtime.backends.sim.errors import (
+    Deadlock,
+    Livelock,
+    NothingScheduled,
+    ProcessGone,
+    name_of,
+)
+from planc_runtime.backends.sim.failed_tasks import FailedTasks
+from planc_runtime.backends.sim.loop_async_generators import AsyncGeneratorMixin
+from planc_runtime.backends.sim.loop_executors import ExecutorMixin
+from planc_runtime.backends.sim.loop_networking import NetworkingMixin
+from planc_runtime.backends.sim.loop_scheduling import SchedulingMixin
+from planc_runtime.backends.sim.loop_tasks import TaskMixin
+from planc_runtime.backends.sim.module_isolation import ModuleSwitch
+from planc_runtime.backends.sim.ordered_tasks import restart_numbering
+from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.errors import NotSupported, PlancError
+
+if TYPE_CHECKING:
+    from planc_runtime.backends.sim.network import Network
+    from planc_runtime.backends.sim.version_switches import Behaviour
+
+_NEVER_RETRIEVED = " exception was never retrieved"
+"""The suffix of asyncio's message for a failed task that is garbage collected."""
+LIVELOCK = 5_000_000
+"""Number of callbacks at one virtual instant after which the simulation counts as livelocked."""
+COLLECT_EVERY = 5_000
+"""Number of timers between two young-generation collections. Every tenth collection is full."""
+FULL_COLLECTION_EVERY = 10
+
+
+class SimLoop(
+    SchedulingMixin,
+    TaskMixin,
+    NetworkingMixin,
+    ExecutorMixin,
+    AsyncGeneratorMixin,
+    asyncio.BaseEventLoop,
+):
+    """Runs processes in virtual time. `kernel` and `controller` must be set before it runs."""
+
+    kernel: Process
+    controller: Process
+    network: Network
+    behaviour: Behaviour
+
+    def __init__(self) -> None:
+        super().__init__()
+        restart_numbering()
+        self.processes: list[Process] = []
+        """The live processes, except for the kernel."""
+        self.active: Process | None = None
+        self.modules = ModuleSwitch()
+        self.livelock = LIVELOCK
+        self.halted: PlancError | None = None
+        """The error that ended the run from outside its callbacks."""
+        self.refused: list[NotSupported] = []
+        """Unsupported operations that nodes attempted, even if they caught the exception."""
+        self.background = FailedTasks()
+        self._next_scan = failed_tasks.SCAN_INTERVAL
+        self._next_collection = COLLECT_EVERY
+        self._collections = 0
+        self.suspensions = 0
+        """Number of times that the loop has been re-entered from a blocking call."""
+        self._depth = 0
+        self._stop_wanted = False
+        self.set_debug(False)
+
+    def _run_once(self) -> None:
+        """Run due callbacks and advance virtual time until the loop is stopped."""
+        due, timers, kernel = self._due, self._timers, self.kernel
+        spins = 0
+        while not self._stopping:
+            if due:
+                handle = due.popleft()
+                spins += 1
+            else:
+                handle = self._next_timer()
+                if self._sequence > self._next_collection:
+                    self._collect()
+                if handle.due > self.now:
+                    self.now = handle.due
+                    spins = 0
+                    if self.now >= self._next_scan:
+                        self._next_scan = self.now + failed_tasks.SCAN_INTERVAL
+                        self.background.scan(self.now)
+                while timers and timers[0][0] <= self.now:
+                    another = heappop(timers)[2]
+                    another.queued = False
+                    if another.dropped:
+                        self._cancelled -= 1
+                    else:
+                        due.append(another)
+            if handle.dropped:
+                continue
+            process = handle.process
+            if process.blocked:
+                process.hold(handle)
+                continue
+            if process is not self.active and process is not kernel:
+                self.activate(process)
+            try:
+                handle.context.run(handle.call, *handle.args)
+            except BaseException as error:
+                self._failed(handle, error)
+            if spins > self.livelock:
+                raise Livelock(self.now, due)
+
+    def run_nested(self, process: Process) -> None:
+        """Run the other processes from inside a blocking call of one, until that call is due to
+        end.
+        """
+        tasks: Any = asyncio.tasks
+        if (task := asyncio.current_task(self)) is not None:
+            tasks._leave_task(self, task)
+        self.suspensions += 1
+        self._depth += 1
+        process.suspended = True
+        try:
+            while not process.dead and (self.now < process.busy_until or process.pauses):
+                if self._stop_wanted:
+                    raise ProcessGone
+                self._stopping = False
+                self.controller.context.copy().run(self._run_once)
+        except (NothingScheduled, Livelock) as error:
+            # The error must not propagate through the node's code, which could catch it.
+            stuck = error if isinstance(error, Livelock) else None
+            self.halt(stuck or Deadlock(self.now, self.tasks_of()))
+            raise ProcessGone from None
+        finally:
+            # An outer blocking call may have become due. It resumes after this callback.
+            self._stopping = self._stop_wanted or self._depth > 1
+            self._depth -= 1
+            process.end_suspension()
+            self.activate(process)
+            if task is not None:
+                tasks._enter_task(self, task)
+
+    def interrupt(self) -> None:
+        """Return to the innermost `run_nested` after the current callback."""
+        self._stopping = True
+
+    def stop(self) -> None:
+        self._stop_wanted = True
+        super().stop()
+
+    def run_forever(self) -> None:
+        try:
+            super().run_forever()
+        finally:
+            self._stop_wanted = False
+
+    def run_callback(self, handle: Callback) -> None:
+        """Run one callback now, even if its process is blocked."""
+        if handle.dropped:
+            return
+        if handle.process is not self.active:
+            self.activate(handle.process)
+        try:
+            handle.context.run(handle.call, *handle.args)
+        except BaseException as error:
+            self._failed(handle, error)
+
+    def activate(self, process: Process) -> None:
+        if process is not self.kernel:
+            self.active = process
+            if process.private_state is None:
+                self.modules.leave()
+            else:
+                self.modules.switch(process.private_state)
+
+    def _failed(self, handle: Callback, error: BaseException) -> None:
+        """Handle a callback's exception: a node's exit, the user's Ctrl-C, or an error to log."""
+        process = handle.process
+        if isinstance(error, (ProcessGone, asyncio.CancelledError)):
+            # Python 3.11's streams let CancelledError escape from a done-callback.
+            return
+        if isinstance(error, KeyboardInterrupt) or not process.is_node:
+            if isinstance(error, (KeyboardInterrupt, SystemExit)):
+                raise error
+        elif isinstance(error, SystemExit):
+            process.exit(exit_code(error))
+            return
+        context = {"message": f"Exception in callback {name_of(handle)}", "exception": error}
+        handle.context.run(self.call_exception_handler, context)
+
+    def set_exception_handler(self, handler: Any) -> None:
+        """Set the exception handler of the calling process."""
+        (PROCESS.get() or self.controller).exception_handler = handler
+
+    def get_exception_handler(self) -> Any:
+        return (PROCESS.get() or self.controller).exception_handler
+
+    def call_exception_handler(self, context: dict[str, Any]) -> None:
+        """Pass an error to the handler of the process that owns it, unless that process is dead."""
+        concerned = context.get("task") or context.get("future")
+        process = getattr(concerned, "process", None) or PROCESS.get() or self.controller
+        if process.dead:
+            return
+        forgotten = str(context.get("message")).endswith(_NEVER_RETRIEVED)
+        if forgotten and process.is_node and isinstance(concerned, asyncio.Task):
+            self.background.note(process, concerned, context.get("exception"), self.now)
+        else:
+            self._exception_handler = process.exception_handler
+            process.context.copy().run(super().call_exception_handler, context)
+
+    def progress(self) -> object:
+        """Return a value that changes whenever the simulation makes progress."""
+        return self.now, self._sequence, self.active
+
+    def halt(self, error: PlancError) -> None:
+        """End the run with an error that callbacks cannot catch."""
+        self.halted = self.halted or error
+        self.stop()
+
+    def _collect(self) -> None:
+        """Collect reference cycles at deterministic points.
+
+        Collection runs finalizers and clears weak references. The interpreter triggers it by
+        allocation counts, which depend on everything that it did before the run.
+        """
+        self._next_collection = self._sequence + COLLECT_EVERY
+        self._collections += 1
+        gc.collect(2 if self._collections % FULL_COLLECTION_EVERY == 0 else 1)
+
+    # BaseEventLoop requires the following methods of a selector loop.
+
+    def _timer_handle_cancelled(self, handle: asyncio.TimerHandle) -> None:
+        self.timer_cancelled()
+
+    def _write_to_self(self) -> None:
+        """Do nothing, because this loop never sleeps."""
+
+    def _process_events(self, event_list: list[Any]) -> None:
+        """Do nothing, because this loop has no selector."""
+
+
+def exit_code(error: SystemExit) -> int:
+    """Return the exit status that a shell would see for `sys.exit(...)`."""
+    if error.code is None:
+        return 0
+    return error.code & 0xFF if isinstance(error.code, int) else 1

@@ -1,0 +1,96 @@
+"""Handles of active simulated faults, and the injection of link faults."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterable
+from dataclasses import replace
+
+from planc_runtime.backend_support import fault_effects
+from planc_runtime.backends.sim.network import Network
+from planc_runtime.backends.sim.network_link import Link
+from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
+from planc_runtime.interfaces.fault_rules import LinkRule
+
+
+class SimFaultHandle:
+    """An active fault. Healing is idempotent: later calls return the evidence of the first."""
+
+    def __init__(self, evidence: Evidence, undo: Callable[[], Evidence]) -> None:
+        self._evidence = evidence
+        self._undo = undo
+        self._healed: Evidence | None = None
+
+    @property
+    def evidence(self) -> Evidence:
+        return self._evidence
+
+    async def heal(self) -> Evidence:
+        if self._healed is None:
+            self._healed = self._undo()
+        return self._healed
+
+
+def skipped_fault(evidence: Evidence) -> SimFaultHandle:
+    """Return the handle of a fault that could not be applied."""
+    return SimFaultHandle(evidence, lambda: skipped(evidence.proof))
+
+
+def impair_links(
+    network: Network, pairs: Iterable[tuple[str, str]], rule: LinkRule
+) -> SimFaultHandle:
+    """Install a link rule. Healing it reports what happened to packets while it was active."""
+    ordered = sorted(pairs)
+    if not ordered:
+        return skipped_fault(skipped("there is no link between these nodes"))
+    before = {pair: Counter(network.link(*pair).counts) for pair in ordered}
+    reset = len(network.connections(network.link(*pair) for pair in ordered)) if rule.reset else 0
+    links = network.impair(ordered, rule)
+    proof = f"{_describe_rule(rule)} on {_names(links)} since {network.loop.now:.3f} s"
+    if rule.reset:
+        proof += f"; {reset} connection ends reset"
+
+    def undo() -> Evidence:
+        network.remove_rule(links, rule)
+        counts = _counts_since(links, before)
+        text = ", ".join(f"{count} {name}" for name, count in sorted(counts.items())) or (
+            "none affected"
+        )
+        healed = installed(
+            f"{_names(links)} healed at {network.loop.now:.3f} s; packets: {text}", **counts
+        )
+        effect = fault_effects.of_links(rule, _names(links), {**counts, "reset": reset})
+        return replace(healed, effect=effect)
+
+    return SimFaultHandle(installed(proof, links=len(links), reset=reset), undo)
+
+
+def _counts_since(links: list[Link], before: dict[tuple[str, str], Counter[str]]) -> dict[str, int]:
+    total: Counter[str] = Counter()
+    for link in links:
+        total += link.counts - before[link.source, link.target]
+    return dict(total)
+
+
+def _names(links: list[Link]) -> str:
+    if len(links) > _SHOWN:
+        return f"{len(links)} links"
+    return ", ".join(f"{link.source}->{link.target}" for link in links)
+
+
+_SHOWN = 4
+
+
+def _describe_rule(rule: LinkRule) -> str:
+    words = [word for word in ("cut", "refuse", "reset") if getattr(rule, word)]
+    if rule.delay or rule.jitter:
+        words.append(f"delay {rule.delay * 1000:g} ms +/- {rule.jitter * 1000:g} ms")
+    for word in ("loss", "duplicate", "reorder", "corrupt"):
+        probability = getattr(rule, word)
+        if probability:
+            words.append(f"{word} {probability:.1%}")
+    if rule.rate is not None:
+        words.append(f"at most {rule.rate:g} bit/s")
+    if rule.retransmit is not None:
+        words.append(f"TCP retransmits every {rule.retransmit:g} s at the latest")
+    return ", ".join(words) or "no impairment"

@@ -1,0 +1,280 @@
+"""Fault injection for the simulator, with one method per optional backend capability."""
+
+from __future__ import annotations
+
+import random
+import signal
+from collections import Counter
+from dataclasses import replace
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.backend_support import fault_effects
+from planc_runtime.backend_support.file_damage import damage as damaged
+from planc_runtime.backend_support.file_damage import proof
+from planc_runtime.backends.sim.disk import Disk
+from planc_runtime.backends.sim.fault_handles import SimFaultHandle, impair_links, skipped_fault
+from planc_runtime.backends.sim.host import Host
+from planc_runtime.backends.sim.incarnation import Incarnation
+from planc_runtime.errors import NotSupported, StepFailed
+from planc_runtime.interfaces.backend import Damage, FaultHandle
+from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
+from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, LinkRule, Pairs, ResourceRule
+
+if TYPE_CHECKING:
+    from planc_runtime.backends.sim.event_loop import SimLoop
+    from planc_runtime.backends.sim.network import Network
+    from planc_runtime.backends.sim.node import SimNode
+
+FULL_SPEED = 50e-6
+"""The CPU time in seconds that one callback is assumed to need, for `throttle cpu`."""
+
+_NODES = {"crash", "stop", "restart", "pause", "signal", "probe"}
+_LINKS = {"partition", "slow", "drop", "duplicate", "reorder", "corrupt", "limit", "retransmit"}
+_CONNECTIONS = {"refuse", "cut"}
+_CLOCKS = {"skew", "jump", "drift"}
+_DISKS = {"fill_disk", "slow_disk", "fail_fsync", "lose_unsynced", "flip_bits"}
+_LIMITED = ("starved", "stopped")
+_RESOURCES = {"throttle_cpu", "exhaust_files", "fail_names"}
+ABILITIES = frozenset(_NODES | _LINKS | _CONNECTIONS | _CLOCKS | _DISKS | _RESOURCES)
+
+
+class FaultMixin:
+    """The fault injection methods of SimWorld."""
+
+    loop: SimLoop
+    network: Network
+    seed: str
+    _nodes: dict[str, SimNode]
+    _fault_handles: list[SimFaultHandle]
+
+    def _known(self, node: str) -> SimNode:
+        try:
+            return self._nodes[node]
+        except KeyError:
+            raise StepFailed(f"there is no node {node!r}") from None
+
+    def _keep(self, handle: SimFaultHandle) -> SimFaultHandle:
+        self._fault_handles.append(handle)
+        return handle
+
+    async def pause(self, node: str) -> FaultHandle:
+        """Pause a process. The kernel keeps receiving data for it."""
+        incarnation = self._known(node).running
+        if incarnation is None:
+            return skipped_fault(skipped(f"{node} was already {self._known(node).state.value}"))
+        began = self.loop.now
+        incarnation.pause()
+        proof = f"process {incarnation.pid} of {node} paused at {began:.3f} s"
+        return self._keep(
+            SimFaultHandle(
+                installed(proof, pid=incarnation.pid), lambda: self._resume(incarnation, began)
+            )
+        )
+
+    async def send_signal(self, node: str, name: str) -> Evidence:
+        """Call the node's handler for a signal, or take the default action."""
+        incarnation = self._known(node).running
+        if incarnation is None:
+            return skipped(f"{node} was already {self._known(node).state.value}")
+        incarnation.signal(signal.Signals[f"SIG{name}"])
+        return installed(
+            f"process {incarnation.pid} of {node} was sent SIG{name}", pid=incarnation.pid
+        )
+
+    def _resume(self, incarnation: Incarnation, began: float) -> Evidence:
+        lasted = self.loop.now - began
+        if incarnation.dead:
+            return skipped(
+                f"process {incarnation.pid} of {incarnation.name} ended while it was paused"
+            )
+        held = len(incarnation.held)
+        incarnation.resume()
+        return installed(
+            f"process {incarnation.pid} of {incarnation.name} resumed after {lasted:.3f} s; {held} callbacks "
+            "had waited",
+            callbacks=held,
+            seconds=lasted,
+        )
+
+    async def impair(self, pairs: Pairs, rule: LinkRule) -> FaultHandle:
+        return self._keep(impair_links(self.network, pairs, rule))
+
+    async def set_clock(self, node: str, rule: ClockRule) -> FaultHandle:
+        host = self._known(node).host
+        clock = host.clock
+        clock.offset += rule.offset
+        self._drift(host, rule.drift)
+        before = clock.reads
+
+        def undo() -> Evidence:
+            effect = fault_effects.of_clock(node, clock.reads - before)
+            clock.offset -= rule.offset
+            self._drift(host, -rule.drift)
+            return replace(self._clock_proof(host), effect=effect)
+
+        return self._keep(SimFaultHandle(self._clock_proof(host), undo))
+
+    def _drift(self, host: Host, change: float) -> None:
+        if change:
+            drift = host.clock.drift + change
+            drift = 0.0 if abs(drift) < 1e-12 else drift
+            self.loop.retime(host, lambda: host.clock.set_drift(drift, self.loop.now))
+
+    def _clock_proof(self, host: Host) -> Evidence:
+        now, clock = self.loop.now, host.clock
+        ahead = clock.wall(now) - self.loop.controller.host.clock.wall(now)
+        return installed(
+            f"wall clock of {host.name} read at {now:.3f} s: {ahead:+.3f} s, drift"
+            f" {clock.drift:+.2%}",
+            offset=ahead,
+            drift=clock.drift,
+        )
+
+    async def set_disk(self, node: str, rule: DiskRule) -> FaultHandle:
+        disk = self._known(node).host.disk
+        before = dict(disk.counts)
+        disk.add(rule)
+
+        def undo() -> Evidence:
+            disk.remove(rule)
+            self._known(node).host.healed_at = self.loop.now
+            counts = {name: n - before.get(name, 0) for name, n in sorted(disk.counts.items())}
+            effect = fault_effects.of_disk(rule, node, counts)
+            free = f"disk of {node} healed at {self.loop.now:.3f} s: {effect.told}"
+            return replace(_qualify_evidence(disk, installed(free, **counts)), effect=effect)
+
+        proof = f"disk of {node} since {self.loop.now:.3f} s: {_describe_disk_rule(rule)}"
+        return self._keep(SimFaultHandle(installed(proof), undo))
+
+    async def lose_unsynced(self, node: str) -> Evidence:
+        """Simulate a power loss on a host whose node is down; see `HasDisks`."""
+        target = self._known(node)
+        if target.running is not None:
+            return skipped(
+                f"{node} is running; only a node that is down can lose its unsynced writes"
+            )
+        lost = target.host.disk.lose_unsynced()
+        if target.host.disk.unmodelled and self.loop.behaviour.strict_files:
+            reasons = "; ".join(target.host.disk.unmodelled[:_SHOWN])
+            refusal = NotSupported(
+                "sim",
+                f"model a power cut of node {node!r}: {reasons}",
+                help="run the plan with --on local, which sees every system call",
+            )
+            self.loop.refused.append(refusal)
+            raise refusal
+        cut = installed(
+            f"{node} lost {lost.bytes} unsynced bytes in {lost.files} files and"
+            f" {lost.names} names that no directory sync had made durable",
+            files=lost.files,
+            bytes=lost.bytes,
+            names=lost.names,
+        )
+        cut = _qualify_evidence(target.host.disk, cut)
+        return replace(cut, effect=fault_effects.of_power_cut(node, lost.seen))
+
+    async def flip_bits(self, node: str, glob: str, count: int) -> Evidence:
+        disk = self._known(node).host.disk
+        draw = random.Random(f"{self.seed}/{node}/bits/{disk.flips}")
+        flipped = disk.flip_bits(glob, count, draw)
+        if not flipped:
+            return skipped(f"no non-empty file matches {glob!r} in the data directory of {node}")
+        places = ", ".join(f"{name} bit {bit}" for name, bit in flipped[:_SHOWN])
+        return installed(f"{len(flipped)} bits flipped on {node}: {places}", flipped=flipped)
+
+    async def damage_files(
+        self, node: str, glob: str, damage: Damage, draw: random.Random
+    ) -> Evidence:
+        disk = self._known(node).host.disk
+        changes = damaged(Path(disk.root), glob, damage, draw)
+        disk.damaged(changes)
+        return proof(node, glob, changes)
+
+    async def set_resources(self, node: str, rule: ResourceRule) -> FaultHandle:
+        if rule.memory is not None:
+            raise NotSupported("sim", "limit memory", help="all nodes share one interpreter")
+        target = self._known(node)
+        target.host.rules.append(rule)
+        self._apply_resources(target)
+        before = Counter(target.host.counts)
+
+        def undo() -> Evidence:
+            target.host.rules.remove(rule)
+            target.host.healed_at = self.loop.now
+            self._apply_resources(target)
+            counts = {name: target.host.counts[name] - before[name] for name in _LIMITED}
+            effect = fault_effects.of_limits(rule, node, counts)
+            return replace(self._resource_proof(target), effect=effect)
+
+        return self._keep(SimFaultHandle(self._resource_proof(target), undo))
+
+    def _apply_resources(self, target: SimNode) -> None:
+        target.host.cost = callback_cost(target.host.rules)
+        if target.running is not None:
+            target.running.throttle(target.host.cost)
+
+    def _resource_proof(self, target: SimNode) -> Evidence:
+        host = target.host
+        speed = FULL_SPEED / host.cost if host.cost else 1.0
+        files = "no further file can be opened" if host.files_exhausted else "files can be opened"
+        return installed(
+            f"{host.name} at {self.loop.now:.3f} s: CPU at {speed:.0%}, {files}",
+            cpu=speed,
+            files_exhausted=host.files_exhausted,
+        )
+
+    async def fail_names(self, node: str) -> FaultHandle:
+        host = self._known(node).host
+        host.names_failing += 1
+        before = host.counts["unresolved"]
+
+        def undo() -> Evidence:
+            host.names_failing -= 1
+            host.healed_at = self.loop.now
+            again = "resolves names again" if host.resolves else "still cannot resolve"
+            effect = fault_effects.of_names(node, host.counts["unresolved"] - before)
+            return replace(installed(f"{node} {again} at {self.loop.now:.3f} s"), effect=effect)
+
+        proof = f"{node} cannot resolve names since {self.loop.now:.3f} s"
+        return self._keep(SimFaultHandle(installed(proof), undo))
+
+    async def probe(self, node: str) -> dict[str, Any]:
+        incarnation = self._known(node).running
+        if incarnation is None:
+            return {"files": 0, "processes": 0, "tasks": 0}
+        return {
+            "files": len(incarnation.resources),
+            "processes": 1,
+            "tasks": len(self.loop.tasks_of(incarnation)),
+        }
+
+
+def callback_cost(rules: list[ResourceRule]) -> float:
+    """Return the seconds that a callback takes under the strictest rule, or 0 at full speed."""
+    shares = [rule.cpu for rule in rules if rule.cpu is not None and rule.cpu < 1.0]
+    return FULL_SPEED / max(min(shares), 0.001) if shares else 0.0
+
+
+_SHOWN = 4
+
+
+def _qualify_evidence(disk: Disk, proof: Evidence) -> Evidence:
+    """Mark a disk fault's evidence as indeterminate if some writes bypass the disk model."""
+    if not disk.unseen:
+        return proof
+    names = ", ".join(sorted(disk.unseen))
+    return indeterminate(
+        f"{proof.proof}; it did not reach {names}: this Python's sqlite3 cannot use the simulated "
+        "disk",
+        **proof.data,
+    )
+
+
+def _describe_disk_rule(rule: DiskRule) -> str:
+    parts = [
+        "it is full" if rule.full else "",
+        f"every sync takes {rule.delay * 1000:g} ms longer" if rule.delay else "",
+        "every sync fails with EIO" if rule.fail_sync else "",
+    ]
+    return ", ".join(part for part in parts if part)

@@ -1,0 +1,283 @@
+"""File descriptors and file objects of simulated nodes.
+
+They report writes and syncs to the disk model, and raise the errors of disk faults.
+"""
+
+from __future__ import annotations
+
+import errno
+import io
+import os
+import stat
+from collections.abc import Callable
+from fcntl import F_GETFL, fcntl
+from typing import Any
+
+from planc_runtime.backends.sim import blocking_retries
+from planc_runtime.backends.sim.disk_file import File
+from planc_runtime.backends.sim.process import Process
+from planc_runtime.backends.sim.real_filesystem import key_of, proc_fd_path, real, status
+
+WRITING_MODES = frozenset("wax+")
+WRITING_FLAGS = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
+
+descriptors: dict[int, Descriptor] = {}
+"""The open descriptors of all nodes in the running simulation, by number."""
+
+
+class Descriptor:
+    """An open descriptor of a node. The constructor raises EBADF if it is closed."""
+
+    def __init__(self, process: Process, number: int) -> None:
+        self.process = process
+        self.disk = process.host.disk
+        self.number = number
+        found, flags = real.fstat(number), fcntl(number, F_GETFL)
+        self.key = key_of(found)
+        self.mode: int = found.st_mode
+        self.appends = bool(flags & os.O_APPEND)
+        self.syncs = bool(flags & os.O_DSYNC)
+        """True if every write is durable when it returns. O_SYNC includes O_DSYNC."""
+        self._file = self.disk.known(self.key)
+
+    @property
+    def file(self) -> File | None:
+        """The tracked file, or None until some descriptor has changed it."""
+        if self._file is None:
+            self._file = self.disk.known(self.key)
+        return self._file
+
+    def duplicate(self, number: int) -> Descriptor:
+        """Wrap a duplicate of this descriptor. It keeps the tracked file even if that is
+        unlinked.
+        """
+        copy = Descriptor(self.process, number)
+        copy._file = self.file
+        return copy
+
+    def register(self) -> Descriptor:
+        """Register the descriptor, so that it is closed when its process ends."""
+        descriptors[self.number] = self
+        self.process.adopt(self)
+        return self
+
+    def unregister(self) -> None:
+        if descriptors.get(self.number) is self:
+            del descriptors[self.number]
+        self.process.disown(self)
+
+    def release(self) -> None:
+        """Close the descriptor because its process has ended."""
+        if descriptors.get(self.number) is self:
+            del descriptors[self.number]
+            # A file object may have taken over the number and closed it, as Python does when it
+            # caches bytecode. The number may then belong to another file.
+            if (found := status(self.number)) is not None and key_of(found) == self.key:
+                real.close(self.number)
+
+    def size(self) -> int:
+        return int(real.fstat(self.number).st_size)
+
+    def sync(self) -> None:
+        """Implement fsync, fdatasync and msync."""
+        if not begin_sync(self.process, self._drop_dirty_pages):
+            return
+        if stat.S_ISDIR(self.mode):
+            self.disk.sync_folder(proc_fd_path(self.number))
+        elif self.file is not None:
+            self.disk.sync_file(self.file, self.number)
+
+    def _drop_dirty_pages(self) -> None:
+        if self.file is not None and self.process.loop.behaviour.strict_files:
+            self.file.fail_sync(proc_fd_path(self.number), self.size())
+
+    def require_space(self, length: int, offset: int | None = None) -> None:
+        """Raise ENOSPC where a write would grow the file; None is the descriptor's own offset."""
+        if not self.disk.full or not stat.S_ISREG(self.mode):
+            return
+        size = self.size()
+        if offset is None:
+            offset = real.lseek(self.number, 0, os.SEEK_CUR)
+        if self.appends and self.process.loop.behaviour.strict_files:
+            offset = size
+        try:
+            self.disk.require_space(offset + length, size)
+        except OSError:
+            blocking_retries.denied(self.process)
+            raise
+
+    def wrote(self, count: int, data: Any = None, offset: int | None = None) -> None:
+        """Record that `count` bytes were written, at an offset or up to the descriptor's own."""
+        file = self._file or self.file
+        if file is None or not count:
+            return
+        if offset is None:
+            offset = real.lseek(self.number, 0, os.SEEK_CUR) - count
+        elif self.appends:
+            offset = self.size() - count
+        if data is None:
+            file.changed(offset, offset + count)
+        elif type(data) is bytes and count == len(data):
+            file.wrote(offset, data)
+        else:
+            file.wrote(offset, memoryview(data).tobytes()[:count])
+        file.modified = self.process.wall_now()
+        if self.syncs:
+            self.sync_write()
+
+    def sync_write(self) -> None:
+        """Complete a synchronous write."""
+        if self.process.loop.behaviour.strict_files:
+            self.sync()
+        elif self.file is not None:
+            self.disk.sync_file(self.file, self.number)
+
+    def truncated(self) -> None:
+        """Record a size change. A hole needs no disk space."""
+        if self.file is not None:
+            self.file.truncated(self.size())
+            self.file.modified = self.process.wall_now()
+
+
+def begin_sync(process: Process, on_failure: Callable[[], None] = lambda: None) -> bool:
+    """Wait on a slow disk and raise EIO on a failing one. Returns False if the process is dead."""
+    disk = process.host.disk
+    if disk.delay:
+        disk.counts["delayed"] += 1
+        process.occupy(disk.delay)
+    if disk.fails_sync:
+        disk.counts["failed"] += 1
+        on_failure()
+        blocking_retries.denied(process)
+        raise OSError(errno.EIO, os.strerror(errno.EIO))
+    disk.counts["syncs"] += not process.dead
+    return not process.dead
+
+
+def descriptor_of(process: Process, number: int, *, syncing: bool = False) -> Descriptor | None:
+    """Return a node's descriptor, also one that C code has opened on the node's disk."""
+    known = descriptors.get(number)
+    disk = process.host.disk
+    if known is None and disk.touch(proc_fd_path(number), real.fstat(number), trusted=syncing):
+        return Descriptor(process, number)
+    return known
+
+
+def open_path(process: Process, path: str, flags: int, mode: int = 0o666) -> int:
+    """Implement open(2), and record the file that it creates or truncates."""
+    if not flags & WRITING_FLAGS:
+        return int(real.open(path, flags, mode))
+    disk, found = process.host.disk, status(path)
+    file = None if found is None else disk.touch(path, found)
+    exclusive = flags & os.O_CREAT and flags & os.O_EXCL
+    if found is not None and file is not None and flags & os.O_TRUNC and not exclusive:
+        removed = unlink_before_truncate(path)
+        number = real.open(path, flags | (os.O_CREAT if removed else 0), mode)
+        if removed:
+            real.fchmod(number, stat.S_IMODE(found.st_mode))
+            disk.replaced(key_of(found), number)
+        file.truncated(0)
+    else:
+        number = real.open(path, flags, mode)
+        is_new = found is None or flags & os.O_TMPFILE == os.O_TMPFILE
+        file = disk.created(number) if is_new else None
+    if file is not None:
+        file.modified = process.wall_now()
+    return int(number)
+
+
+def unlink_before_truncate(path: str) -> bool:
+    """Unlink a file that is about to be truncated, if that is unobservable. Returns whether it did.
+
+    Real file systems flush a file immediately after it is truncated or replaces another. On a busy
+    disk that is a hundred times slower than the rest, and real durability does not matter here.
+    """
+    found = real.lstat(path)
+    plain = stat.S_ISREG(found.st_mode) and found.st_nlink == 1 and found.st_size > 0
+    ours = found.st_uid == os.geteuid() and found.st_mode & stat.S_IWUSR
+    if not (plain and ours) or any(one.key == key_of(found) for one in descriptors.values()):
+        return False
+    real.unlink(path)
+    return True
+
+
+def unlink_before_rename(old: str, new: str) -> None:
+    """Unlink a file that a rename is about to replace; see `unlink_before_truncate`."""
+    coming, there = status(old, follow=False), status(new, follow=False)
+    if coming is None or there is None:
+        return
+    both = stat.S_ISREG(coming.st_mode) and stat.S_ISREG(there.st_mode)
+    if both and coming.st_dev == there.st_dev and coming.st_ino != there.st_ino:
+        real.unlink(new)
+
+
+class NodeFile(io.FileIO):
+    """An open file of a node. After the node has died, writes are discarded."""
+
+    def __init__(self, process: Process, file: Any, mode: str, closefd: bool, opener: Any) -> None:
+        def open_itself(path: str, flags: int) -> int:
+            return open_path(process, path, flags)
+
+        super().__init__(file, mode, closefd, opener or open_itself)
+        number = self.fileno()
+        before = descriptors.get(number) if opener or isinstance(file, int) else None
+        self._descriptor = before or Descriptor(process, number)
+        if closefd:
+            process.disown(self._descriptor)
+            descriptors[number] = self._descriptor
+        process.adopt(self)
+
+    def write(self, data: Any) -> int:
+        descriptor = self._descriptor
+        if descriptor.process.dead:
+            return memoryview(data).nbytes
+        if descriptor.disk.full:
+            offset = descriptor.size() if "a" in self.mode else None
+            descriptor.require_space(memoryview(data).nbytes, offset)
+        count = super().write(data)
+        descriptor.wrote(count, data)
+        return count
+
+    def truncate(self, size: int | None = None) -> int:
+        if self._descriptor.process.dead:
+            return 0
+        end = super().truncate(size)
+        self._descriptor.truncated()
+        return end
+
+    def close(self) -> None:
+        if not self.closed:
+            if self.closefd:
+                self._descriptor.unregister()
+            self._descriptor.process.disown(self)
+        super().close()
+
+    def release(self) -> None:
+        """Close the file because its process has ended. Data in Python's buffers is lost."""
+        self.close()
+
+    def __hash__(self) -> int:
+        return object.__hash__(self)
+
+
+def wrap_raw_file(
+    raw: NodeFile, mode: str, buffering: int, text: tuple[str | None, str | None, str | None]
+) -> Any:
+    """Wrap a node's raw file in the buffering and text layers that `open()` uses."""
+    binary = "b" in mode
+    if buffering == 0:
+        if not binary:
+            raise ValueError("can't have unbuffered text I/O")
+        return raw
+    size = buffering if buffering > 1 else io.DEFAULT_BUFFER_SIZE
+    buffer: Any
+    if "+" in mode:
+        buffer = io.BufferedRandom(raw, size)
+    else:
+        buffer = (io.BufferedWriter if WRITING_MODES & set(mode) else io.BufferedReader)(raw, size)
+    if binary:
+        return buffer
+    encoding, errors, newline = text
+    wrapper = io.TextIOWrapper(buffer, encoding, errors, newline, line_buffering=buffering == 1)
+    wrapper.mode = mode  # type: ignore[misc]
+    return wrapper

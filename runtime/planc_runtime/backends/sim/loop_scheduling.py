@@ -1,0 +1,178 @@
+"""Event loop mixin with the ready queue and the timer heap.
+
+Callbacks are totally ordered by due time and then by scheduling order. A process's timers follow
+its host's clock, whereas network events follow virtual time.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+from collections.abc import Callable
+from contextvars import Context, copy_context
+from heapq import heapify, heappop, heappush
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.backends.sim.callbacks import Callback, Timer
+from planc_runtime.backends.sim.errors import NothingScheduled
+from planc_runtime.backends.sim.host import Host
+from planc_runtime.backends.sim.process import PROCESS, Process
+
+if TYPE_CHECKING:
+
+    class _Base(asyncio.BaseEventLoop):
+        kernel: Process
+        controller: Process
+else:
+    _Base = object
+
+QUANTUM = 1e-9
+"""The minimum delay of a future timer, so that rounding cannot stop the clock."""
+_PURGE_ABOVE = 256
+
+
+class SchedulingMixin(_Base):
+    """The scheduling methods of SimLoop. `now` is the virtual time in seconds."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.now = 0.0
+        self._due: deque[Callback] = deque()
+        self._timers: list[tuple[float, int, Callback]] = []
+        self._cancelled = 0
+        self._sequence = 0
+
+    def time(self) -> float:
+        """Return the monotonic clock of the calling process's host."""
+        return (PROCESS.get() or self.controller).monotonic()
+
+    def call_soon(  # type: ignore[override]
+        self, callback: Callable[..., object], *args: Any, context: Context | None = None
+    ) -> Callback:
+        if context is None:
+            context = copy_context()
+        process = context.get(PROCESS) or self.controller
+        handle = Callback(callback, args, context, process, self.now, False)
+        self._due.append(handle)
+        return handle
+
+    call_soon_threadsafe = call_soon  # type: ignore[assignment]
+
+    def call_later(  # type: ignore[override]
+        self,
+        delay: float,
+        callback: Callable[..., object],
+        *args: Any,
+        context: Context | None = None,
+    ) -> Callback:
+        if context is None:
+            context = copy_context()
+        process = context.get(PROCESS) or self.controller
+        start = process.busy_until
+        if start < self.now:
+            start = self.now
+        clock = process.host.clock
+        due = start + (clock.span(delay) if clock.drift else delay)
+        if process.is_node:
+            # The node's clock must show that the delay has elapsed, despite rounding.
+            due += QUANTUM
+        handle = Timer(callback, args, context, process, due, True)
+        self._sequence += 1
+        heappush(self._timers, (due, self._sequence, handle))
+        return handle
+
+    def call_at(  # type: ignore[override]
+        self,
+        when: float,
+        callback: Callable[..., object],
+        *args: Any,
+        context: Context | None = None,
+    ) -> Callback:
+        if context is None:
+            context = copy_context()
+        process = context.get(PROCESS) or self.controller
+        clock = process.host.clock
+        due = clock.virtual(when) if clock.drift else clock.anchor + (when - clock.base)
+        if due <= self.now and when > process.monotonic():
+            due = self.now + QUANTUM
+        handle = Timer(callback, args, context, process, due, True)
+        self._sequence += 1
+        heappush(self._timers, (due, self._sequence, handle))
+        return handle
+
+    def at(
+        self,
+        due: float,
+        callback: Callable[..., object],
+        args: tuple[Any, ...],
+        context: Context,
+        process: Process,
+    ) -> Callback:
+        """Schedule a callback at a virtual time, ignoring host clocks. A past time means now."""
+        handle = Callback(callback, args, context, process, due, True)
+        self._sequence += 1
+        heappush(self._timers, (due, self._sequence, handle))
+        return handle
+
+    def kernel_at(self, due: float, callback: Callable[..., object], *args: Any) -> Callback:
+        """Schedule a kernel callback, which belongs to no node and is never held."""
+        return self.at(due, callback, args, self.kernel.context, self.kernel)
+
+    def has_due(self) -> bool:
+        """Return whether other callbacks are ready at this instant."""
+        return bool(self._due)
+
+    def timer_cancelled(self) -> None:
+        self._cancelled += 1
+        if self._cancelled > _PURGE_ABOVE and self._cancelled * 2 > len(self._timers):
+            self.rearrange(lambda timer: None if timer.dropped else timer.due)
+
+    def rearrange(self, due: Callable[[Callback], float | None]) -> list[Callback]:
+        """Reschedule each timer at `due(timer)`. Remove and return those for which it returns
+        None.
+        """
+        kept: list[tuple[float, int, Callback]] = []
+        out: list[Callback] = []
+        for _, sequence, timer in sorted(self._timers):
+            instant = due(timer)
+            if instant is None:
+                timer.queued = False
+                out.append(timer)
+            else:
+                timer.due = instant
+                kept.append((instant, sequence, timer))
+        heapify(kept)
+        self._timers[:] = kept
+        self._cancelled = sum(timer.dropped for _, _, timer in kept)
+        return out
+
+    def retime(self, host: Host, change: Callable[[], None]) -> None:
+        """Change a host's clock rate. Its timers keep their deadlines on that host's clock."""
+        shown = {
+            id(timer): timer.when()
+            for _, _, timer in self._timers
+            if isinstance(timer, Timer) and timer.process.host is host
+        }
+        change()
+
+        def due(timer: Callback) -> float:
+            if id(timer) in shown:
+                return max(host.clock.virtual(shown[id(timer)]), self.now)
+            return timer.due
+
+        self.rearrange(due)
+
+    def drop(self, process: Process) -> list[Callback]:
+        """Remove and return every timer of a process that is about to die."""
+        return self.rearrange(lambda timer: None if timer.process is process else timer.due)
+
+    def _next_timer(self) -> Callback:
+        """Pop the next timer. Raises NothingScheduled if there is none."""
+        timers = self._timers
+        while timers:
+            handle = heappop(timers)[2]
+            handle.queued = False
+            if not handle.dropped:
+                return handle
+            self._cancelled -= 1
+        raise NothingScheduled

@@ -1,0 +1,107 @@
+"""Event loop mixin that creates tasks and assigns each to a process."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Coroutine, Generator
+from contextvars import Context
+from typing import TYPE_CHECKING, Any, TypeVar
+from weakref import WeakKeyDictionary, ref
+
+from planc_runtime.backends.sim.ordered_tasks import EagerTask, SimFuture, SimTask, remember
+from planc_runtime.backends.sim.process import PROCESS, Process
+
+if TYPE_CHECKING:
+
+    class _Base(asyncio.BaseEventLoop):
+        controller: Process
+else:
+    _Base = object
+
+T = TypeVar("T")
+
+_EAGER = getattr(asyncio, "eager_task_factory", None)
+"""Available since Python 3.12. Its tasks are created here so that they are ordered, too."""
+
+
+class TaskMixin(_Base):
+    """The task methods of SimLoop."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._task_number = 0
+        self._factories: dict[Process, Any] = {}
+        self._foreign: WeakKeyDictionary[asyncio.Task[Any], tuple[int, Process]] = (
+            WeakKeyDictionary()
+        )
+        """The sequence number and owner of each task that a program's own factory created."""
+
+    def create_future(self) -> asyncio.Future[Any]:
+        return SimFuture(loop=self)
+
+    def create_task(
+        self,
+        coro: Generator[Any, None, T] | Coroutine[Any, Any, T],
+        *,
+        name: object = None,
+        context: Context | None = None,
+        **options: Any,
+    ) -> asyncio.Task[T]:
+        """Create a task for the process of its context, using that process's task factory."""
+        self._task_number += 1
+        label = f"Task-{self._task_number}" if name is None else str(name)
+        process = (PROCESS.get() if context is None else context.get(PROCESS)) or self.controller
+        if self._factories and (factory := self._factories.get(process)) is not None:
+            if factory is not _EAGER:
+                return self._made_by(factory, process, coro, label, context, options)
+            options.setdefault("eager_start", True)
+        if options:
+            options |= {"loop": self, "name": label, "context": context}
+            task: SimTask[T] = EagerTask(coro, process=process, **options)
+        else:
+            task = SimTask(coro, loop=self, name=label, context=context)
+            task.process = process
+        # Assign the task's number now, whether or not this Python version hashes new tasks.
+        hash(task)
+        remember(ref(task))
+        return task
+
+    def _made_by(
+        self,
+        factory: Any,
+        process: Process,
+        coro: Any,
+        name: str,
+        context: Context | None,
+        options: dict[str, Any],
+    ) -> asyncio.Task[Any]:
+        if context is not None:
+            options["context"] = context
+        task: asyncio.Task[Any] = factory(self, coro, **options)
+        if hasattr(task, "set_name"):
+            task.set_name(name)
+        self._foreign[task] = self._task_number, process
+        return task
+
+    def set_task_factory(self, factory: Any) -> None:
+        """Set the task factory of the calling process."""
+        if factory is not None and not callable(factory):
+            raise TypeError("task factory must be a callable or None")
+        self._factories[PROCESS.get() or self.controller] = factory
+
+    def get_task_factory(self) -> Any:
+        return self._factories.get(PROCESS.get() or self.controller)
+
+    def tasks_of(self, process: Process | None = None) -> list[asyncio.Task[Any]]:
+        """Return the unfinished tasks of one process, or of all live ones, in creation order."""
+        found = []
+        for task in asyncio.all_tasks(self):
+            if isinstance(task, SimTask):
+                number, owner = hash(task), task.process
+            elif task in self._foreign:
+                number, owner = self._foreign[task]
+            else:
+                continue
+            if owner is process if process is not None else not owner.dead:
+                found.append((isinstance(task, SimTask), number, task))
+        return [task for *_, task in sorted(found, key=lambda each: each[:2])]

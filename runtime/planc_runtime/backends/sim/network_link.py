@@ -1,0 +1,192 @@
+"""Model of a one-way network link between two hosts: latency, loss and other impairments.
+
+Rules combine: delays and jitters add up, probabilities combine as independent events, and the
+lowest rate applies. TCP never loses a segment permanently. Loss and corruption become
+retransmission delay, and a partition becomes a wait until it is healed. Datagrams are actually
+lost, duplicated, reordered or corrupted.
+"""
+
+from __future__ import annotations
+
+import random
+from collections import Counter
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from typing import Any
+
+from planc_runtime.backend_support.delay_threshold import FELT
+from planc_runtime.interfaces.fault_rules import LinkRule
+
+RTO = 0.2
+"""Linux's minimum retransmission timeout in seconds. It doubles with each attempt."""
+RTO_MAX = 1.0
+"""Cap of the back-off. Linux waits up to 120 s, which hides how fast a system itself recovers."""
+SEGMENT = 1460
+"""Bytes of payload in one Ethernet frame."""
+NEAR = (0.000_02, 0.000_05)
+FAR = (0.000_2, 0.001)
+"""Minimum and maximum latency in seconds, within a host and between hosts of one data centre."""
+
+
+@dataclass(slots=True)
+class StalledSegments:
+    """Segments of one connection that wait for a partition to be healed."""
+
+    since: float
+    segments: list[tuple[Callable[..., object], tuple[Any, ...]]] = field(default_factory=list)
+
+
+class Link:
+    """The link from one host to another. The reverse direction is a separate link."""
+
+    def __init__(self, source: str, target: str, seed: str) -> None:
+        self.source = source
+        self.target = target
+        self.random = random.Random(f"{seed}/link/{source}/{target}")
+        self.boundaries = random.Random(f"{seed}/link/{source}/{target}/boundaries")
+        """Random source for read boundaries. It is separate so that it does not change
+        latencies.
+        """
+        self.counts: Counter[str] = Counter()
+        """Packet counts (sent, cut off, dropped, delayed, held up, duplicated, reordered,
+        corrupted), and the number of refused connections.
+        """
+        self.stalled: dict[Any, StalledSegments] = {}
+        self._rules: list[LinkRule] = []
+        self._least, greatest = NEAR if source == target else FAR
+        self._spread = greatest - self._least
+        self._free_at = 0.0
+        self.impaired = False
+        self._merge()
+
+    def add(self, rule: LinkRule) -> None:
+        self._rules.append(rule)
+        self._merge()
+
+    def remove(self, rule: LinkRule) -> None:
+        for index, one in enumerate(self._rules):
+            if one is rule:
+                del self._rules[index]
+                break
+        self._merge()
+
+    def _merge(self) -> None:
+        rules = self._rules
+        self.impaired = bool(rules)
+        self.cut = any(rule.cut for rule in rules)
+        self.refuse = any(rule.refuse for rule in rules)
+        self.delay = sum(rule.delay for rule in rules)
+        self.jitter = sum(rule.jitter for rule in rules)
+        self.loss = any_of([rule.loss for rule in rules])
+        self.duplicate = any_of([rule.duplicate for rule in rules])
+        self.reorder = any_of([rule.reorder for rule in rules])
+        self.corrupt = any_of([rule.corrupt for rule in rules])
+        self.lost = any_of([self.loss, self.corrupt])
+        """The probability that a segment does not arrive. TCP treats a corrupted one as lost."""
+        self.stops = self.cut or self.lost >= 1.0
+        self.rate = min((rule.rate for rule in rules if rule.rate is not None), default=None)
+        caps = [rule.retransmit for rule in rules if rule.retransmit is not None]
+        self.longest = min(caps, default=RTO_MAX)
+        """The upper limit of the retransmission back-off, in seconds."""
+
+    def latency(self, now: float, size: int) -> float:
+        """Return the transit time in seconds of a packet that is neither lost nor stalled."""
+        seconds = self._least + self._spread * self.random.random()
+        if self.impaired:
+            if self.delay or self.jitter:
+                self.counts["delayed"] += 1
+                seconds += max(0.0, self.delay + self.jitter * self.random.uniform(-1.0, 1.0))
+            if self.rate is not None:
+                self._free_at = max(now, self._free_at) + size * 8 / self.rate
+                seconds += self._free_at - now
+                self.counts["held up"] += self._free_at - now >= FELT
+        return seconds
+
+    def segment(self, now: float, size: int) -> float:
+        """Return the seconds until a TCP segment of `size` bytes arrives, including
+        retransmissions.
+
+        Do not call this on a link that delivers nothing.
+        """
+        self.counts["sent"] += 1
+        if not self.impaired:
+            return self._least + self._spread * self.random.random()
+        seconds = self.latency(now, size)
+        if self.lost:
+            seconds += self._repetitions(max(1, -(-size // SEGMENT)))
+        if self.reorder and self.random.random() < self.reorder:
+            self.counts["reordered"] += 1
+            seconds += self._least + self._spread
+        # The receiver discards a duplicate segment, so it is only counted.
+        self._hit("duplicated", self.duplicate)
+        return seconds
+
+    def _repetitions(self, frames: int) -> float:
+        """Return the seconds that exponential back-off adds until all frames have arrived."""
+        seconds, timeout = 0.0, min(RTO, self.longest)
+        while True:
+            frames = sum(self.random.random() < self.lost for _ in range(frames))
+            if not frames:
+                return seconds
+            self.lose(frames)
+            seconds += timeout
+            timeout = min(timeout * 2, self.longest)
+
+    def lose(self, packets: int = 1) -> None:
+        """Count lost packets under the impairment that caused the loss."""
+        if self.cut:
+            self.counts["cut off"] += packets
+            return
+        if self.loss:
+            self.counts["dropped"] += packets
+        if self.corrupt:
+            self.counts["corrupted"] += packets
+
+    def datagrams(self, now: float, data: bytes) -> list[tuple[float, bytes]]:
+        """Return the copies of a datagram that arrive, as (transit seconds, content) pairs."""
+        self.counts["sent"] += 1
+        if not self.impaired:
+            return [(self._least + self._spread * self.random.random(), data)]
+        if self.cut or self._hit("dropped", self.loss):
+            if self.cut:
+                self.lose()
+            return []
+        arrivals = []
+        for _ in range(2 if self._hit("duplicated", self.duplicate) else 1):
+            seconds = self.latency(now, len(data))
+            if self._hit("reordered", self.reorder):
+                seconds += self.random.uniform(1.0, 4.0) * (self._least + self._spread)
+            content = self._flipped(data) if self._hit("corrupted", self.corrupt) else data
+            arrivals.append((seconds, content))
+        return arrivals
+
+    def _hit(self, name: str, probability: float) -> bool:
+        if probability and self.random.random() < probability:
+            self.counts[name] += 1
+            return True
+        return False
+
+    def _flipped(self, data: bytes) -> bytes:
+        if not data:
+            return data
+        position = self.random.randrange(len(data) * 8)
+        changed = bytearray(data)
+        changed[position // 8] ^= 1 << position % 8
+        return bytes(changed)
+
+
+def any_of(probabilities: list[float]) -> float:
+    """Return the probability that at least one of several independent events occurs."""
+    none = 1.0
+    for probability in probabilities:
+        none *= 1.0 - probability
+    return 1.0 - none
+
+
+def next_attempt(since: float, healed: float, longest: float = RTO_MAX) -> float:
+    """Return the time of the first retransmission after a heal, for a segment sent at `since`."""
+    instant, timeout = since, min(RTO, longest)
+    while instant < healed:
+        instant += timeout
+        timeout = min(timeout * 2, longest)
+    return instant

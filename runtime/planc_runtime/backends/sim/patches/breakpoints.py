@@ -1,0 +1,43 @@
+"""Patch for `breakpoint()` in simulated code. Virtual time stops while the debugger is open."""
+
+from __future__ import annotations
+
+import os
+import pdb
+import sys
+from collections.abc import Callable
+from typing import Any
+
+from planc_runtime.backends.sim.errors import program_line
+from planc_runtime.backends.sim.patches.patcher import Patches
+from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.debugger import stop
+
+
+def apply(patches: Patches) -> None:
+    patches.set(sys, "breakpointhook", _stopping(sys.breakpointhook))
+    patches.set(pdb, "set_trace", _stopping(pdb.set_trace))
+
+
+def _stopping(real: Callable[..., Any]) -> Callable[..., Any]:
+    def set_trace(*args: Any, **keywords: Any) -> Any:
+        process = PROCESS.get()
+        if process is None:
+            return real(*args, **keywords)
+        if os.environ.get("PYTHONBREAKPOINT") == "0":
+            return None
+        frame = sys._getframe(1)
+        text = f"planc: {process.name} at {process.now():.6f} s, virtual time is stopped"
+        return (
+            None if stop(frame, f"{text}; c continues, q ends the run") else _skip(process, frame)
+        )
+
+    return set_trace
+
+
+def _skip(process: Process, frame: Any) -> None:
+    """Report, once per line, a breakpoint that was skipped because there is no terminal."""
+    told = f"{process.name} skipped the breakpoint at {program_line(frame)}: there is no terminal"
+    if told not in process.loop.background.told:
+        process.loop.background.told.append(told)
+        process.log_text(f"planc: {told}\n")

@@ -1,0 +1,143 @@
+"""Monkey-patching helper that replaces and restores functions wherever they are referenced."""
+
+from __future__ import annotations
+
+import ctypes
+import functools
+import gc
+import sys
+from collections.abc import Callable
+from contextlib import ExitStack
+from importlib.abc import MetaPathFinder
+from importlib.machinery import ModuleSpec, PathFinder
+from typing import Any
+
+from planc_runtime.backends.sim.errors import ProcessGone
+from planc_runtime.backends.sim.process import PROCESS
+
+_SIM_PACKAGE = "planc_runtime.backends.sim"
+
+
+class Patches:
+    """The active patches. `close` undoes them in reverse order."""
+
+    def __init__(self) -> None:
+        self._undo = ExitStack()
+        self._replaced: dict[int, tuple[Any, Any]] = {}
+        """Maps the id of an original to (original, replacement), for references in other
+        modules.
+        """
+
+    def set(self, holder: Any, name: str, value: Any) -> None:
+        """Replace an attribute of a module or class."""
+        original = vars(holder)[name]
+        setattr(holder, name, value)
+        self._undo.callback(setattr, holder, name, original)
+
+    def add(self, type_: type, name: str, value: Callable[..., Any]) -> None:
+        """Override a method that a class only inherits."""
+        setattr(type_, name, value)
+        self._undo.callback(delattr, type_, name)
+
+    def held(self, type_: type, name: str, value: Callable[..., Any]) -> None:
+        """Replace a function that a class stores as an attribute, if this Python version has it."""
+        if name in vars(type_):
+            self.set(type_, name, staticmethod(value))
+
+    def function(self, module: Any, name: str, value: Callable[..., Any]) -> None:
+        """Replace a function, also in modules that did `from module import name`."""
+        original = vars(module).get(name)
+        if original is not None:
+            functools.update_wrapper(value, original)
+            self._replaced[id(original)] = (original, value)
+            self.set(module, name, value)
+
+    def method_of_type(self, type_: type, name: str, value: Any) -> None:
+        """Replace a method of a C type, which does not allow `setattr`."""
+        namespace = gc.get_referents(type_.__dict__)[0]
+
+        def put(method: Any) -> None:
+            namespace[name] = method
+            ctypes.pythonapi.PyType_Modified(ctypes.py_object(type_))
+
+        self._undo.callback(put, namespace[name])
+        put(value)
+
+    def undo(self, callback: Callable[..., object], *args: Any) -> None:
+        self._undo.callback(callback, *args)
+
+    def when_imported(self, name: str, patch: Callable[[Any], None]) -> None:
+        """Patch a module now if it is loaded, or else when it is first imported."""
+        if name in sys.modules:
+            patch(sys.modules[name])
+        else:
+            watch = _ImportWatch(name, patch)
+            sys.meta_path.insert(0, watch)
+            self._undo.callback(sys.meta_path.remove, watch)
+
+    def update_references(self) -> None:
+        """Replace the references to patched functions in all other modules."""
+        self._exchange({key: new for key, (_, new) in self._replaced.items()})
+
+    def close(self) -> None:
+        self._undo.close()
+        self._exchange({id(new): old for old, new in self._replaced.values()})
+
+    def _exchange(self, wanted: dict[int, Any]) -> None:
+        for name, module in list(sys.modules.items()):
+            if name.startswith(_SIM_PACKAGE) or not hasattr(module, "__dict__"):
+                continue
+            namespace = module.__dict__
+            if wanted.keys().isdisjoint(map(id, namespace.values())):
+                continue
+            for key in [key for key, value in namespace.items() if id(value) in wanted]:
+                namespace[key] = wanted[id(namespace[key])]
+
+
+class _ImportWatch(MetaPathFinder):
+    """Import hook that runs a callback after a module has been executed."""
+
+    def __init__(self, name: str, done: Callable[[Any], None]) -> None:
+        self._name = name
+        self._done = done
+
+    def find_spec(self, name: str, path: Any, target: Any = None) -> ModuleSpec | None:
+        if name != self._name:
+            return None
+        spec = PathFinder.find_spec(name, path)
+        if spec is None or spec.loader is None:
+            return None
+        execute = spec.loader.exec_module
+
+        def execute_and_tell(module: Any) -> None:
+            execute(module)
+            self._done(module)
+
+        spec.loader.exec_module = execute_and_tell  # type: ignore[method-assign]
+        return spec
+
+
+def per_process(
+    real: Callable[..., Any], simulated: Callable[..., Any], *, nodes_only: bool = False
+) -> Callable[..., Any]:
+    """Return a function that calls `simulated(process, ...)` in simulated code and `real`
+    elsewhere.
+
+    A `nodes_only` function has effects outside the node, so it raises ProcessGone for a dead node.
+    """
+
+    def answer(*args: Any, **keywords: Any) -> Any:
+        process = PROCESS.get()
+        if process is None:
+            return real(*args, **keywords)
+        return simulated(process, *args, **keywords)
+
+    def answer_node(*args: Any, **keywords: Any) -> Any:
+        process = PROCESS.get()
+        if process is None or not process.is_node:
+            return real(*args, **keywords)
+        if process.dead:
+            raise ProcessGone
+        return simulated(process, *args, **keywords)
+
+    return answer_node if nodes_only else answer

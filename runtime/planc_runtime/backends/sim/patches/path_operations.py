@@ -1,0 +1,215 @@
+"""Patches for path operations: open, rename, link, unlink, mkdir and the working directory.
+
+A node's relative paths start in its data directory, and name changes are reported to the disk
+model.
+"""
+
+from __future__ import annotations
+
+import builtins
+import errno
+import io
+import os
+from collections.abc import Callable
+from typing import Any
+
+from planc_runtime.backends.sim.file_descriptors import (
+    WRITING_FLAGS,
+    WRITING_MODES,
+    Descriptor,
+    NodeFile,
+    descriptors,
+    open_path,
+    unlink_before_rename,
+    wrap_raw_file,
+)
+from planc_runtime.backends.sim.patches.patcher import Patches, per_process
+from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.real_filesystem import (
+    REAL_OPEN,
+    key_of,
+    path_of,
+    real,
+    resolved,
+    status,
+)
+
+_BY_PATH = ("access", "chmod", "readlink", "chown", "lchown", "mkfifo", "pathconf")
+_ATTRIBUTES = ("getxattr", "setxattr", "listxattr", "removexattr")
+_RealFileIO = io.FileIO
+
+
+def apply(patches: Patches) -> None:
+    opened = per_process(_open_outside, _open, nodes_only=True)
+    patches.function(builtins, "open", opened)
+    patches.set(io, "open", opened)
+    patches.set(io, "FileIO", FileIO)
+    patches.function(os, "open", per_process(_os_open_outside, _os_open, nodes_only=True))
+    replaced: dict[str, Callable[..., Any]] = {
+        "rename": _rename,
+        "replace": _rename,
+        "link": _link,
+        "symlink": _symlink,
+        "unlink": _removing(real.unlink),
+        "remove": _removing(real.remove),
+        "rmdir": _removing(real.rmdir),
+        "mkdir": _mkdir,
+        "chdir": _chdir,
+        "fchdir": _chdir,
+        "getcwd": _getcwd,
+    }
+    for name in (*_BY_PATH, *_ATTRIBUTES):
+        replaced[name] = _in_folder(getattr(real, name))
+    for name, simulated in replaced.items():
+        patches.function(os, name, per_process(getattr(real, name), simulated, nodes_only=True))
+    patches.undo(descriptors.clear)
+
+
+def absolute_path(process: Process, path: Any, dir_fd: int | None = None) -> Any:
+    """Make a node's path absolute. A descriptor is returned unchanged."""
+    if isinstance(path, int):
+        return path
+    text = os.fsdecode(path)
+    if not text and process.loop.behaviour.strict_files:
+        return text
+    if not text.startswith("/"):
+        text = f"{_getcwd(process) if dir_fd is None else path_of(dir_fd)}/{text}"
+    # Only the kernel can resolve `..` after a symbolic link.
+    return text if "/.." in text else os.path.normpath(text)
+
+
+def _getcwd(process: Process) -> str:
+    return process.cwd or process.host.disk.root
+
+
+def _chdir(process: Process, path: Any) -> None:
+    process.cwd = resolved(
+        f"{path_of(path) if isinstance(path, int) else absolute_path(process, path)}/"
+    )
+
+
+def _open(
+    process: Process,
+    file: Any,
+    mode: str = "r",
+    buffering: int = -1,
+    encoding: str | None = None,
+    errors: str | None = None,
+    newline: str | None = None,
+    closefd: bool = True,
+    opener: Any = None,
+) -> Any:
+    raw = _open_raw(process, file, mode.replace("t", ""), closefd, opener)
+    return wrap_raw_file(raw, mode, buffering, (encoding, errors, newline))
+
+
+def _open_raw(
+    process: Process, file: Any, mode: str = "r", closefd: bool = True, opener: Any = None
+) -> NodeFile:
+    need_descriptor(process)
+    # An opener may resolve the path relative to its own directory.
+    return NodeFile(
+        process, file if opener else absolute_path(process, file), mode, closefd, opener
+    )
+
+
+class _FileIOType(type(_RealFileIO)):  # type: ignore[misc]
+    def __call__(cls, *args: Any, **keywords: Any) -> Any:
+        if cls is not FileIO:
+            return super().__call__(*args, **keywords)
+        return _make_raw(*args, **keywords)
+
+    def __instancecheck__(cls, instance: object) -> bool:
+        if cls is not FileIO:
+            return bool(super().__instancecheck__(instance))
+        return isinstance(instance, _RealFileIO)
+
+
+class FileIO(_RealFileIO, metaclass=_FileIOType):
+    """Replacement for `io.FileIO` that gives a node a file on its simulated disk."""
+
+
+_make_raw = per_process(_RealFileIO, _open_raw, nodes_only=True)
+
+
+def need_descriptor(process: Process) -> None:
+    if process.host.denies_descriptor():
+        raise OSError(errno.EMFILE, os.strerror(errno.EMFILE))
+
+
+def _os_open(
+    process: Process, path: Any, flags: int, mode: int = 0o777, *, dir_fd: int | None = None
+) -> int:
+    need_descriptor(process)
+    number = open_path(process, absolute_path(process, path, dir_fd), flags, mode)
+    Descriptor(process, number).register()
+    return number
+
+
+def _open_outside(file: Any, mode: str = "r", *args: Any, **keywords: Any) -> Any:
+    stream = REAL_OPEN(file, mode, *args, **keywords)
+    if not WRITING_MODES.isdisjoint(mode):
+        _note_external(stream.fileno())
+    return stream
+
+
+def _os_open_outside(path: Any, flags: int, *args: Any, **keywords: Any) -> int:
+    number = int(real.open(path, flags, *args, **keywords))
+    if flags & WRITING_FLAGS:
+        _note_external(number)
+    return number
+
+
+def _note_external(number: int) -> None:
+    """Record that the scenario, rather than the node, writes a file on a simulated disk."""
+    if (process := PROCESS.get()) is not None:
+        path = path_of(number)
+        for host in process.loop.network.hosts.values():
+            if host.disk.holds(path):
+                host.disk.external.add(key_of(real.fstat(number)))
+
+
+def _rename(process: Process, src: Any, dst: Any, **where: Any) -> None:
+    old = absolute_path(process, src, where.get("src_dir_fd"))
+    new = absolute_path(process, dst, where.get("dst_dir_fd"))
+    with process.host.disk.renaming(old, new):
+        unlink_before_rename(old, new)
+        real.rename(old, new, **where)
+
+
+def _link(process: Process, src: Any, dst: Any, **where: Any) -> None:
+    new = absolute_path(process, dst, where.get("dst_dir_fd"))
+    with process.host.disk.renaming(new):
+        real.link(absolute_path(process, src, where.get("src_dir_fd")), new, **where)
+
+
+def _symlink(process: Process, src: Any, dst: Any, *args: Any, **where: Any) -> None:
+    """Create a symbolic link. The target is unchanged, because it is relative to the link."""
+    new = absolute_path(process, dst, where.get("dir_fd"))
+    with process.host.disk.renaming(new):
+        real.symlink(src, new, *args, **where)
+
+
+def _removing(call: Callable[[str], None]) -> Callable[..., None]:
+    def remove(process: Process, path: Any, *, dir_fd: int | None = None) -> None:
+        name = absolute_path(process, path, dir_fd)
+        with process.host.disk.renaming(name):
+            call(name)
+
+    return remove
+
+
+def _mkdir(process: Process, path: Any, mode: int = 0o777, *, dir_fd: int | None = None) -> None:
+    name, disk = absolute_path(process, path, dir_fd), process.host.disk
+    if disk.holds(name) and status(name) is None:
+        disk.require_space(1, 0)
+    real.mkdir(name, mode)
+    disk.made_folder(name)
+
+
+def _in_folder(call: Callable[..., Any]) -> Callable[..., Any]:
+    def in_folder(process: Process, path: Any, *args: Any, **keywords: Any) -> Any:
+        name = absolute_path(process, path, keywords.get("dir_fd"))
+        return call(os.fsencode(name) if isinstance(path, bytes) else name, *args, **keywords)
+
+    return in_folder

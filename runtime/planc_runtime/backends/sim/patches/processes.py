@@ -1,0 +1,138 @@
+"""Patches for process ids, host names, signals and child processes."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import platform
+import signal
+import subprocess
+from typing import Any
+
+from planc_runtime.backends.sim.errors import ProcessGone
+from planc_runtime.backends.sim.patches.patcher import Patches, per_process
+from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.unsupported import unsupported_function
+
+_CHILDREN = "run the plan with --on local, where nodes are real processes"
+_HOST = os.uname()
+
+
+def apply(patches: Patches) -> None:
+    for module, name, simulated in (
+        (os, "getpid", lambda process: process.pid),
+        (os, "uname", _uname),
+        (platform, "uname", _platform),
+        (os, "kill", _kill),
+        (os, "_exit", _exit),
+        (signal, "signal", _signal),
+        (signal, "getsignal", _getsignal),
+        (signal, "raise_signal", _raise_signal),
+        (os, "system", unsupported_function("start a subprocess", _CHILDREN)),
+        (os, "fork", unsupported_function("fork", _CHILDREN)),
+        (os, "getloadavg", lambda process: (0.0, 0.0, 0.0)),
+        (os, "times", _times),
+        (os, "putenv", _keep_inside),
+        (os, "unsetenv", _keep_inside),
+        (os, "posix_spawn", unsupported_function("start a subprocess", _CHILDREN)),
+    ):
+        real = getattr(module, name)
+        patches.function(module, name, per_process(real, simulated, nodes_only=True))
+    _guard_method(patches, subprocess.Popen, "__init__", "start a subprocess", _CHILDREN)
+    patches.function(asyncio, "as_completed", _as_completed(asyncio.as_completed))
+    _run_workers_by_the_loop(patches)
+
+
+def _keep_inside(process: Process, name: Any, value: Any = None) -> None:
+    """Do nothing. A node's variables exist only in its `os.environ`, so C code cannot see them."""
+
+
+def _uname(process: Process) -> os.uname_result:
+    system, _, release, version, host = _HOST
+    return os.uname_result((system, process.host.name, release, version, host))
+
+
+def _platform(process: Process) -> platform.uname_result:
+    """Implement `platform.uname`. The real one caches globally and runs a program for
+    `processor`.
+    """
+    found = platform.uname_result(*_uname(process))
+    vars(found)["processor"] = ""
+    return found
+
+
+def _kill(process: Process, pid: int, number: int) -> None:
+    if pid not in (process.pid, 0):
+        raise ProcessLookupError(3, "No such process")
+    if number:
+        _raise_signal(process, number)
+
+
+def _times(process: Process) -> os.times_result:
+    return os.times_result((process.now(), 0.0, 0.0, 0.0, process.monotonic()))
+
+
+def _exit(process: Process, status: int) -> None:
+    process.exit(status & 0xFF)
+    raise ProcessGone
+
+
+def _raise_signal(process: Process, number: int) -> None:
+    process.deliver(int(number))
+    if process.dead:
+        raise ProcessGone
+
+
+def _signal(process: Process, number: int, handler: Any) -> Any:
+    before = _getsignal(process, number)
+    process.handlers[int(number)] = handler
+    if callable(handler):
+        context = process.context
+        process.signals[int(number)] = lambda: context.copy().run(handler, int(number), None)
+    elif handler == signal.SIG_IGN:
+        process.signals[int(number)] = lambda: None
+    else:
+        process.signals.pop(int(number), None)
+    return before
+
+
+def _getsignal(process: Process, number: int) -> Any:
+    return process.handlers.get(int(number), signal.SIG_DFL)
+
+
+def _guard_method(patches: Patches, type_: Any, name: str, what: str, help: str) -> None:
+    real, refuse = getattr(type_, name), unsupported_function(what, help)
+
+    def method(self: Any, *args: Any, **keywords: Any) -> Any:
+        process = PROCESS.get()
+        if process is not None and process.is_node:
+            refuse(process)
+        return real(self, *args, **keywords)
+
+    patches.set(type_, name, method)
+
+
+def _as_completed(real: Any) -> Any:
+    """Wrap `as_completed`, which would start bare coroutines in the order of their addresses."""
+
+    def simulated(process: Process, fs: Any, **keywords: Any) -> Any:
+        return real([asyncio.ensure_future(one) for one in fs], **keywords)
+
+    return per_process(real, simulated)
+
+
+def _run_workers_by_the_loop(patches: Patches) -> None:
+    """Route anyio's worker threads, which run Starlette's sync handlers, through the loop."""
+
+    def patch(module: Any) -> None:
+        backend = module.AsyncIOBackend
+        real = vars(backend)["run_sync_in_worker_thread"].__func__
+
+        async def run_sync(cls: Any, func: Any, args: Any, *rest: Any, **keywords: Any) -> Any:
+            if PROCESS.get() is None:
+                return await real(cls, func, args, *rest, **keywords)
+            return await asyncio.get_running_loop().run_in_executor(None, func, *args)
+
+        patches.set(backend, "run_sync_in_worker_thread", classmethod(run_sync))
+
+    patches.when_imported("anyio._backends._asyncio", patch)

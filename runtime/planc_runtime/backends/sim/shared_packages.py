@@ -1,0 +1,62 @@
+"""Policy that decides which installed packages are shared by all nodes and which are per node.
+
+A package with module-level state must be imported once per node. However, importing is slow, and a
+C extension can be loaded only once per interpreter. These packages are therefore shared: the
+standard library, planc and pytest with their dependencies, packages with C extensions, and packages
+that are known to hold no application state.
+"""
+
+from __future__ import annotations
+
+import os
+import sys
+from functools import cache
+from importlib.machinery import EXTENSION_SUFFIXES, ModuleSpec
+
+PLANC = frozenset({"planc", "planc_grammar", "planc_runtime", "planc_vocabulary"})
+_TEST_TOOLS = frozenset(
+    {"__main__", "_pytest", "coverage", "hypothesis", "iniconfig", "pluggy", "pytest", "xdist"}
+)
+_STATELESS = frozenset({
+    "aiohappyeyeballs", "aiohttp", "aiosignal", "annotated_types", "anyio", "attr", "attrs",
+    "certifi", "charset_normalizer", "click", "dns", "exceptiongroup", "fastapi", "frozenlist",
+    "google", "greenlet", "grpc", "h11", "h2", "hpack", "httpcore", "httptools", "httpx",
+    "hyperframe", "idna", "markupsafe", "msgpack", "multidict", "orjson", "propcache",
+    "pydantic", "pydantic_core", "rpds", "sniffio", "starlette", "typing_extensions",
+    "typing_inspection", "ujson", "uvicorn", "uvloop", "websockets", "wsproto", "yaml", "yarl",
+    "zstandard",
+})  # fmt: skip
+"""These packages keep only caches and constants in their modules."""
+_FORK_UNSAFE = frozenset({"google", "grpc", "uvloop"})
+"""These packages start threads or hold state that a fork breaks."""
+
+
+def is_fork_safe(top: str) -> bool:
+    """Return whether a fork server can import a package once for all of its runs."""
+    return top in _STATELESS and top not in _FORK_UNSAFE
+
+
+def is_always_shared(top: str) -> bool:
+    """Return whether a top-level module is shared even if it is pure Python."""
+    return top in PLANC or top in _TEST_TOOLS or top in _STATELESS or top in sys.stdlib_module_names
+
+
+def has_c_extension(spec: ModuleSpec) -> bool:
+    """Return whether a top-level module or package contains C extensions."""
+    if spec.origin and spec.origin.endswith(tuple(EXTENSION_SUFFIXES)):
+        return True
+    return any(_has_extensions(folder) for folder in spec.submodule_search_locations or ())
+
+
+@cache
+def _has_extensions(folder: str) -> bool:
+    return any(
+        name.endswith(tuple(EXTENSION_SUFFIXES))
+        for _, _, names in os.walk(folder)
+        for name in names
+    )
+
+
+def is_installed(path: str) -> bool:
+    """Return whether a file belongs to an installed package, as opposed to the user's project."""
+    return f"{os.sep}site-packages{os.sep}" in path or f"{os.sep}dist-packages{os.sep}" in path

@@ -1,0 +1,188 @@
+"""Simulated TCP handshake, which ends in a pair of transports or in the kernel's error."""
+
+from __future__ import annotations
+
+import asyncio
+import errno
+import os
+from asyncio import sslproto
+from collections.abc import Callable
+from contextvars import copy_context
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.backends.sim.host import Host
+from planc_runtime.backends.sim.process import Process
+from planc_runtime.backends.sim.sockets import Listener, SimSocket
+from planc_runtime.backends.sim.tcp_transport import StreamTransport
+
+if TYPE_CHECKING:
+    from planc_runtime.backends.sim.event_loop import SimLoop
+    from planc_runtime.backends.sim.network_link import Link
+
+ATTEMPTS = 7
+"""Number of SYNs, sent at 0, 1, 3, 7, 15, 31 and 63 s. Linux gives up after 127 s."""
+ACCEPT_RETRY = 1.0
+"""Seconds that asyncio waits before it retries an accept that failed with EMFILE."""
+_HEADERS = 66
+
+
+class Handshake:
+    """One connection attempt. `connected` resolves to the client's transport."""
+
+    def __init__(self, loop: SimLoop, process: Process, address: str, port: int) -> None:
+        self.loop = loop
+        self.process = process
+        self.address = address
+        self.port = port
+        self.connected: asyncio.Future[StreamTransport] = loop.create_future()
+        self._attempt = 0
+        self._target = loop.network.at(address, process.host)
+
+    def begin(self) -> None:
+        self._send_syn(self.process.now())
+
+    def _send_syn(self, now: float) -> None:
+        if self.connected.done() or self.process.dead:
+            return
+        if self._attempt == ATTEMPTS:
+            self._fail(now, errno.ETIMEDOUT)
+            return
+        timeout = 2.0**self._attempt
+        self._attempt += 1
+        arrival = None
+        if self._target is not None:
+            link = self.loop.network.link(self.process.host.name, self._target.name)
+            arrival = _arrival_time(link, now)
+            if arrival is None:
+                self._note(link, now, None, f"connect to port {self.port}")
+        if arrival is None:
+            self.loop.kernel_at(now + timeout, self._send_syn, now + timeout)
+        else:
+            self.loop.kernel_at(arrival, self._syn_arrived, self._target, now + timeout)
+
+    def _syn_arrived(self, target: Host, retry: float) -> None:
+        """Handle a SYN at the server: refuse it, or create both ends and respond."""
+        if self.process.dead:
+            return
+        network, client = self.loop.network, self.process.host
+        there, back = network.link(client.name, target.name), network.link(target.name, client.name)
+        answer = _arrival_time(back, self.loop.now)
+        if answer is None:
+            self.loop.kernel_at(max(retry, self.loop.now), self._send_syn, retry)
+            return
+        flow = (network.seed, client.name, client.ports.next_ephemeral)
+        listener = target.ports.find("tcp", self.address, self.port, flow)
+        if there.refuse:
+            there.counts["refused"] += 1
+        if listener is None or there.refuse:
+            self._note(back, self.loop.now, answer, f"port {self.port} refuses")
+            self._fail(answer, errno.ECONNREFUSED)
+            return
+        assert isinstance(listener, Listener)
+        if listener.is_full:
+            self.loop.kernel_at(max(retry, self.loop.now), self._send_syn, retry)
+            return
+        near, far = self._pair(listener, target)
+        far.last_arrival = answer
+        listener.queue[far] = None
+        if listener.factory is not None:
+            self.loop.call_soon(accept, listener, far, context=listener.context.copy())
+        self.loop.at(answer, self._established, (near,), self.process.context, self.process)
+
+    def _note(self, link: Link, sent: float, arrived: float | None, about: str) -> None:
+        """Log a failed attempt. A successful one is visible through its data."""
+        if self.loop.network.messages.between_nodes(link):
+            self.loop.network.messages.note(link, sent, arrived, b"", about)
+
+    def _pair(self, listener: Listener, target: Host) -> tuple[StreamTransport, StreamTransport]:
+        network, host = self.loop.network, self.process.host
+        there = network.link(host.name, target.name)
+        back = network.link(target.name, host.name)
+        source = "127.0.0.1" if self.address.startswith("127.") else host.address
+        local, remote = (source, host.ports.ephemeral("tcp")), (self.address, self.port)
+        near = StreamTransport(network, self.process, there, back, SimSocket(local, remote))
+        far = StreamTransport(network, listener.process, back, there, SimSocket(remote, local))
+        near.peer, far.peer = far, near
+        if self.loop.behaviour.socket_states:
+            far.sock.inherit(listener.sock)
+            far.port = target.ports.accept(self.address, self.port, listener.reuse, self.loop.now)
+        self.process.adopt(near)
+        listener.process.adopt(far)
+        return near, far
+
+    def _established(self, near: StreamTransport) -> None:
+        if self.connected.done():
+            near.abandon()
+        else:
+            self.connected.set_result(near)
+
+    def _fail(self, when: float, number: int) -> None:
+        def tell() -> None:
+            if not self.connected.done():
+                text = f"Connect call failed {(self.address, self.port)}"
+                if number == errno.ETIMEDOUT:
+                    text = os.strerror(number)
+                self.connected.set_exception(OSError(number, text))
+
+        self.loop.at(max(when, self.loop.now), tell, (), self.process.context, self.process)
+
+
+def _arrival_time(link: Any, now: float) -> float | None:
+    """Return the arrival time of a single packet, or None if it is lost."""
+    link.counts["sent"] += 1
+    if link.cut or (link.lost and link.random.random() < link.lost):
+        link.lose()
+        return None
+    return now + float(link.latency(now, _HEADERS))
+
+
+def accept(listener: Listener, transport: StreamTransport) -> None:
+    """Attach a protocol to a queued connection. This runs in the server's process."""
+    loop = listener.process.loop
+    if transport not in listener.queue:
+        return
+    if listener.process.host.denies_descriptor():
+        loop.call_later(ACCEPT_RETRY, accept, listener, transport)
+        return
+    del listener.queue[transport]
+    protocol = listener.factory()
+    if listener.tls is not None:
+        shaken: asyncio.Future[None] = loop.create_future()
+        # As with a real socket, a client's failed handshake is not an error for the server.
+        shaken.add_done_callback(lambda done: done.cancelled() or done.exception())
+        protocol = tls_protocol(loop, protocol, listener.tls, shaken, listener.tls_timeouts)
+    transport.attach(protocol, copy_context(), listener.server)
+    protocol.connection_made(transport)
+
+
+class _AlertingSSLProtocol(sslproto.SSLProtocol):
+    """Sends the TLS alert when a handshake fails. Real servers do this, but asyncio does not."""
+
+    _process_outgoing: Callable[[], None]
+
+    def _on_handshake_complete(self, handshake_exc: BaseException | None) -> None:
+        if handshake_exc is not None:
+            self._process_outgoing()
+        super()._on_handshake_complete(handshake_exc)
+
+
+def tls_protocol(
+    loop: SimLoop,
+    protocol: Any,
+    context: Any,
+    waiter: asyncio.Future[Any],
+    timeouts: tuple[float | None, float | None],
+    server_hostname: str | None = None,
+) -> Any:
+    """Insert asyncio's TLS layer between a transport and a protocol."""
+    protocol_type: Any = _AlertingSSLProtocol
+    return protocol_type(
+        loop,
+        protocol,
+        context,
+        waiter,
+        server_hostname is None,
+        server_hostname,
+        ssl_handshake_timeout=timeouts[0],
+        ssl_shutdown_timeout=timeouts[1],
+    )

@@ -1,0 +1,27 @@
+"""Suggested fixes for operations that failed at the TLS handshake or at login."""
+
+from __future__ import annotations
+
+_USE_NODE_CERTIFICATE = (
+    "start the server with {tls.cert} and {tls.key}, which are valid for its node's name and "
+    "addresses"
+)
+_TLS_FIXES = {
+    "the server's certificate": _USE_NODE_CERTIFICATE,
+    "does not speak TLS": "start the server with TLS, or remove `tls` from its port",
+    "none is shown": 'give the client a certificate with `tls mutual` or `tls as "NAME"`',
+    "does not know the authority": "configure the server to trust {tls.ca}",
+    "this version of TLS": "enable the version in the server, or remove it from the client's `tls`",
+}
+_LOGIN_FIX = "check the name and the password in the client's `auth call`"
+
+
+def suggest_fix(message: str | None) -> str:
+    """Return a suggested fix for an error message, or an empty string if there is none."""
+    if message is None:
+        return ""
+    if "no token: " in message:
+        return _LOGIN_FIX
+    if "no TLS: " not in message:
+        return ""
+    return next((way for part, way in _TLS_FIXES.items() if part in message), "")

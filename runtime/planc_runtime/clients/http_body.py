@@ -1,0 +1,180 @@
+"""Decoding of HTTP response bodies: content codings, charsets and JSON."""
+
+from __future__ import annotations
+
+import codecs
+import json
+import zlib
+from collections.abc import Callable, Mapping
+from email.message import Message
+from functools import lru_cache
+from typing import Any
+
+from planc_runtime.clients.http_parser import HttpResponse
+from planc_runtime.interfaces.http_headers import Headers
+from planc_runtime.plan.undecodable_body import Undecodable
+
+MAX_DECODED = 64 << 20
+"""The largest size in bytes to which a compressed body may expand."""
+MAX_CODINGS = 4
+TRUNCATED = "the connection ended without a TLS close_notify, so the body may be incomplete"
+scan_json: Callable[[str, int], tuple[Any, int]] = vars(json.JSONDecoder())["scan_once"]
+"""Equivalent to `json.loads`, but does not skip whitespace around the value."""
+
+_BODY_FIELDS = frozenset({"text", "json"})
+_GZIP, _ZLIB, _RAW = 16 + zlib.MAX_WBITS, zlib.MAX_WBITS, -zlib.MAX_WBITS
+_CHUNK = 1 << 14
+_WIDE_MARKS = (
+    (codecs.BOM_UTF32_LE, "utf-32"),
+    (codecs.BOM_UTF32_BE, "utf-32"),
+    (codecs.BOM_UTF16_LE, "utf-16"),
+    (codecs.BOM_UTF16_BE, "utf-16"),
+)
+
+
+def fields_of(answer: HttpResponse, used_names: frozenset[str] | None = None) -> dict[str, Any]:
+    """Return the fields that a plan can use: status, code, headers, text and json.
+
+    `json` is None for a body that is not JSON. Both `text` and `json` are `Undecodable` if the
+    content is unknown. If `used_fields` is given, only those fields are computed.
+    """
+    fields: dict[str, Any] = {"status": answer.status, "code": answer.status}
+    if used_names is None or "headers" in used_names:
+        fields["headers"] = Headers(answer.headers)
+    wanted = _BODY_FIELDS if used_names is None else _BODY_FIELDS & used_names
+    if not wanted:
+        return fields
+    content = content_of(answer)
+    if isinstance(content, Undecodable):
+        return fields | dict.fromkeys(sorted(wanted), content)
+    if "text" in wanted:
+        fields["text"] = content.decode(_charset(answer.headers, content) or "utf-8", "replace")
+    if "json" in wanted:
+        try:
+            fields["json"] = _parsed(content, answer.headers)
+        except (ValueError, RecursionError):
+            fields["json"] = None
+    return fields
+
+
+def lossy_fields(
+    answer: HttpResponse, fields: Mapping[str, Any], *, is_data: bool
+) -> dict[str, Any]:
+    """Return `Undecodable` for each field whose value only substitutes for what the body holds.
+
+    A condition may use such a field, but an operation must not return it as its value. `is_data`
+    says that checkers read the value; then any body that is not JSON has no `json`.
+    """
+    text = fields.get("text")
+    has_replacements = type(text) is str and "\ufffd" in text
+    lacks_json = fields.get("json", False) is None
+    if not (has_replacements or lacks_json) or not 200 <= answer.status < 300:
+        return {}
+    content = content_of(answer)
+    assert isinstance(content, bytes)
+    lossy = {}
+    if has_replacements and (charset := _charset(answer.headers, content)):
+        try:
+            content.decode(charset)
+        except UnicodeError:
+            lossy["text"] = Undecodable(f"it is not valid {charset}")
+    if lacks_json and content.strip() and (is_data or _claims_json(answer.headers, content)):
+        try:
+            _parsed(content, answer.headers)
+        except (ValueError, RecursionError):
+            lossy["json"] = Undecodable("it is not JSON")
+    return lossy
+
+
+def content_of(answer: HttpResponse) -> bytes | Undecodable:
+    """Return the body with its content codings removed."""
+    if not answer.complete:
+        return Undecodable(TRUNCATED)
+    content, header = answer.body, answer.headers.get("content-encoding")
+    if not header or not content:
+        return content
+    names = (name.strip().lower() for name in header.split(","))
+    # Some servers put a charset or "none" here. Other clients ignore such names, too.
+    codings = [name for name in names if name not in ("", "identity", "none", "utf-8", "utf8")]
+    if len(codings) > MAX_CODINGS:
+        return Undecodable(f"it has more than {MAX_CODINGS} content codings")
+    for coding in reversed(codings):
+        if coding not in ("gzip", "x-gzip", "deflate"):
+            reason = f"its content coding {coding!r} is not supported; accept gzip or deflate"
+            return Undecodable(reason, damaged=False)
+        try:
+            content = _inflated(content, _deflate_format(content) if coding == "deflate" else _GZIP)
+        except zlib.error:
+            return Undecodable(f"it is not valid {coding}")
+        except OverflowError:
+            return Undecodable(f"it expands to more than {MAX_DECODED >> 20} MiB")
+    return content
+
+
+def _deflate_format(data: bytes) -> int:
+    """RFC 9110 asks for a zlib header before deflate data, and some servers omit it."""
+    has_header = len(data) > 1 and data[0] & 0x0F == 8 and int.from_bytes(data[:2]) % 31 == 0
+    return _ZLIB if has_header else _RAW
+
+
+def _inflated(data: bytes, window: int) -> bytes:
+    """Decompress all members; raises zlib.error, and OverflowError beyond MAX_DECODED."""
+    result = bytearray()
+    stream = zlib.decompressobj(window)
+    # Each member copies the rest of its input, so small pieces keep many members linear.
+    for start in range(0, len(data), _CHUNK):
+        piece = data[start : start + _CHUNK]
+        while piece:
+            if stream.eof:
+                stream = zlib.decompressobj(window)
+            result += stream.decompress(piece, MAX_DECODED + 1 - len(result))
+            if len(result) > MAX_DECODED:
+                raise OverflowError
+            piece = stream.unused_data
+    if not stream.eof:
+        raise zlib.error("the stream is truncated")
+    return bytes(result)
+
+
+def _charset(headers: Mapping[str, str], content: bytes) -> str | None:
+    """Return the charset that the Content-Type or a byte order mark declares."""
+    declared = _declared_charset(headers.get("content-type", ""))
+    return declared or next((name for mark, name in _WIDE_MARKS if content.startswith(mark)), None)
+
+
+@lru_cache(maxsize=256)
+def _declared_charset(content_type: str) -> str | None:
+    message = Message()
+    message["content-type"] = content_type
+    try:
+        charset = message.get_content_charset()
+        # Python also has codecs that are not charsets, such as hex and idna.
+        b"\xff".decode(charset or "utf-8", "replace")
+    except (LookupError, ValueError):
+        return None
+    return charset
+
+
+def _parsed(content: bytes, headers: Mapping[str, str]) -> Any:
+    """Parse JSON; raises ValueError and RecursionError.
+
+    JSON is Unicode whatever the header says (RFC 8259, 8.1), so the charset is the last resort.
+    """
+    try:
+        text = content.decode()
+        value, end = scan_json(text, 0)
+        if end == len(text):
+            return value
+    except (StopIteration, ValueError):
+        pass
+    try:
+        return json.loads(content)
+    except ValueError:
+        if (charset := _charset(headers, content)) is None:
+            raise
+    return json.loads(content.decode(charset))
+
+
+def _claims_json(headers: Mapping[str, str], content: bytes) -> bool:
+    media_type = headers.get("content-type", "").partition(";")[0].strip().lower()
+    return media_type.endswith(("/json", "+json")) or content.lstrip()[:1] in (b"{", b"[")

@@ -1,0 +1,50 @@
+"""One-shot HTTP client for `http` steps. It uses its own connection, without proxies or
+redirects.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Any
+
+from planc_runtime.clients.errors import NoResponse
+from planc_runtime.clients.http_body import fields_of
+from planc_runtime.clients.http_encoder import RequestEncoder
+from planc_runtime.clients.http_parser import ResponseParser
+from planc_runtime.clients.http_urls import SystemTrust, split_url
+from planc_runtime.clients.spec import HttpRequest
+from planc_runtime.clients.tcp_connection import TcpConnection, open_connection
+from planc_runtime.clients.tls.config import TlsConfig
+from planc_runtime.plan.undecodable_body import Undecodable
+
+STEP_HEADERS = {"Accept": "*/*", "Accept-Encoding": "gzip, deflate", "User-Agent": "planc"}
+"""A step sends these unless it sets them itself, as general-purpose clients do."""
+
+
+async def send(
+    request: HttpRequest, seconds: float, tls: TlsConfig | None = None
+) -> dict[str, Any]:
+    """Return the fields of the response; raises NotSent, NoAnswer and TimeoutError.
+
+    `seconds` limits the whole exchange. The authority of `tls` is trusted beside the host's own.
+    """
+    endpoint, host, request = split_url(request, tls and SystemTrust(tls.ca))
+    data = RequestEncoder(STEP_HEADERS).encode(host, request)
+    reader = ResponseParser()
+    reader.expect(request.method)
+    connection = TcpConnection(reader, host)
+    try:
+        async with asyncio.timeout(seconds):
+            await open_connection(connection, endpoint.address, endpoint.port, None, endpoint.tls)
+            if not connection.idle:
+                raise NoResponse("the server closed the connection before the request was sent")
+            head, end, body = data.partition(b"\r\n\r\n")
+            if body:
+                # The simulator draws a delay for each write, and pinned seeds rely on these two.
+                connection.write(head + end)
+            fields = fields_of(await connection.ask(body or data))
+    finally:
+        connection.abort()
+    if isinstance(text := fields["text"], Undecodable) and text.damaged:
+        raise NoResponse(text.describe())
+    return fields

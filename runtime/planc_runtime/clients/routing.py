@@ -1,0 +1,222 @@
+"""Request routing: node selection, timeouts and failover within an operation.
+
+An operation moves to another node only after a definite failure. A request that may have arrived is
+never sent twice.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import random
+from collections.abc import Callable, Sequence
+from typing import Any
+
+from planc_runtime.clients import http_redirects
+from planc_runtime.clients.errors import NoResponse, NotSent
+from planc_runtime.clients.fast_path import Sender
+from planc_runtime.clients.outcome import reply_for_error
+from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec, Scope
+from planc_runtime.clients.tcp_connection import TcpConnection
+from planc_runtime.clients.transport import (
+    FastPathTransport,
+    PreparableTransport,
+    RedirectingTransport,
+    ShardedTransport,
+    Transport,
+)
+from planc_runtime.interfaces.client import FastSender, OperationObserver, Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
+
+PAUSE = 0.02
+"""Seconds to wait after every node has refused, to avoid a busy loop against a dead cluster."""
+
+
+MISDIRECTED = frozenset(
+    {*http_redirects.MISDIRECTED, "MOVED", "ASK", "TRYAGAIN", "READONLY", "25006"}
+)
+"""HTTP statuses, Redis errors and SQLSTATEs that mean that another node is responsible."""
+_UNREACHED = ("connection refused", "no connection", "timeout")
+
+
+class RoutedConnection:
+    """A Connection that selects nodes, enforces the timeout and turns network errors into
+    replies.
+    """
+
+    def __init__(
+        self,
+        spec: ClientSpec,
+        endpoints: Sequence[Endpoint],
+        transport: Transport,
+        *,
+        clock: Callable[[], float],
+        rng: random.Random,
+        start: int = 0,
+    ) -> None:
+        """`start` is the index of the first node, which spreads clients across the cluster."""
+        self._spec = spec
+        self._endpoints = list(endpoints)
+        self._transport = transport
+        if isinstance(transport, RedirectingTransport):
+            transport.meet(self._endpoints if spec.route != "each" else ())
+        self._clock = clock
+        self._rng = rng
+        self.at = start % max(1, len(self._endpoints))
+        self._fast_path = transport if isinstance(transport, FastPathTransport) else None
+        self._permanent = False
+        """True if the last refusal was permanent."""
+        self._chosen = False
+        """True if the node for the next operation is already selected."""
+        self.sticky = spec.route == "sticky"
+        """True if operations stay on the same node until one fails."""
+        self.seconds = spec.timeout
+
+    async def prepare(self) -> None:
+        """Set up before a workload starts, so that setup time does not count as system latency."""
+        if not isinstance(self._transport, PreparableTransport):
+            return
+        first = self._endpoints[self.at : self.at + 1]
+        with contextlib.suppress(TimeoutError, NotSent, NoResponse):
+            async with asyncio.timeout(self._spec.timeout):
+                for endpoint in first if self._spec.route == "sticky" else self._endpoints:
+                    await self._transport.prepare(endpoint)
+
+    async def invoke(self, operation: str, args: Sequence[Any]) -> Reply:
+        operation_spec = self._spec.operations[operation]
+        scope = dict(zip(operation_spec.parameters, args, strict=True))
+        if not self._chosen:
+            self._choose()
+        self._chosen = False
+        return await self._try_nodes(operation_spec, scope, self._clock() + self._spec.timeout)
+
+    def sender(self, operation: str, observer: OperationObserver) -> FastSender | None:
+        """Return a fast-path sender for an operation, if the transport supports one."""
+        operation_spec, transport = self._spec.operations[operation], self._fast_path
+        compiled = None if transport is None else transport.compiled(operation_spec)
+        return None if compiled is None else Sender(self, operation_spec, compiled, observer)
+
+    def ready(self) -> tuple[Endpoint, TcpConnection] | None:
+        """Return the node and connection for the next operation, if it can be sent immediately."""
+        assert self._fast_path is not None
+        if not self.sticky:
+            self._choose()
+        endpoint = self._endpoints[self.at]
+        connection = self._fast_path.ready(endpoint)
+        if connection is None:
+            self._chosen = True
+            return None
+        connection.clock = self._clock
+        return endpoint, connection
+
+    def keep_node(self) -> None:
+        """Keep the node that `ready` selected, although the operation takes the slow path."""
+        self._chosen = True
+
+    def handle_slow_result(
+        self,
+        answer: Any,
+        operation_spec: OperationSpec,
+        args: tuple[Any, ...],
+        deadline: float,
+        observer: OperationObserver,
+    ) -> None:
+        """Handle a response or error that the fast path could not process."""
+        assert self._fast_path is not None
+        scope, reply = dict(zip(operation_spec.parameters, args, strict=True)), None
+        if not isinstance(answer, Exception):
+            reply = self._fast_path.interpret(answer, operation_spec, scope)
+        if reply is None:
+            self._fast_path.resume(answer)
+            observer.defer(self._try_nodes(operation_spec, scope, deadline))
+        else:
+            reply.node = self._endpoints[self.at].node
+            observer.ended(reply)
+
+    async def _try_nodes(
+        self, operation_spec: OperationSpec, scope: Scope, deadline: float
+    ) -> Reply:
+        """Try one node after another while the failures are definite."""
+        last = Reply(Outcome.FAIL, error="no node to ask")
+        tokenless: Reply | None = None
+        for tries in range(1, 1_000_000):
+            endpoint = self._endpoints[self.at]
+            last, go_on = await self._try_node(endpoint, operation_spec, scope, deadline)
+            if (last.error or "").startswith("no token:"):
+                tokenless = last
+            elif tokenless and last.outcome is Outcome.FAIL and last.error in _UNREACHED:
+                # An unreachable node must not hide the login failure on the other nodes.
+                last = tokenless
+            if not go_on:
+                return last
+            self._next()
+            if tries % len(self._endpoints) == 0:
+                if self._permanent or self._clock() + PAUSE >= deadline:
+                    return last
+                await asyncio.sleep(PAUSE)
+        return last
+
+    async def close(self) -> None:
+        await self._transport.close()
+
+    async def _try_node(
+        self, endpoint: Endpoint, operation_spec: OperationSpec, scope: Scope, deadline: float
+    ) -> tuple[Reply, bool]:
+        """Send to one node. Return the reply, and whether a retry on another node is safe."""
+        try:
+            async with asyncio.timeout(max(0.0, deadline - self._clock())):
+                reply = await self._transport.ask(endpoint, operation_spec, scope)
+        except TimeoutError:
+            reply, go_on = reply_for_error(self._spec, "timeout", sent=self._transport.sent), False
+            self._next()
+        except NotSent as error:
+            of_refusal = reply_for_error(self._spec, "connection refused", sent=False)
+            reply, go_on = Reply(of_refusal.outcome, error=error.word), True
+            self._permanent = error.lasting
+        except NoResponse as error:
+            of_loss = reply_for_error(self._spec, "connection lost", sent=True)
+            reply, go_on = Reply(of_loss.outcome, error=error.word), False
+            self._next()
+        else:
+            node = reply.node or endpoint.node
+            if node != endpoint.node:
+                self.at = next(i for i, each in enumerate(self._endpoints) if each.node == node)
+            answered = Reply(reply.outcome, reply.value, reply.error, node, reply.fields)
+            return answered, self._misdirected(reply)
+        if isinstance(self._transport, ShardedTransport):
+            endpoint = self._transport.asked or endpoint
+        await self._transport.drop(endpoint)
+        moves_on = go_on and reply.outcome is Outcome.FAIL and len(self._endpoints) > 1
+        return Reply(reply.outcome, error=reply.error, node=endpoint.node), moves_on
+
+    def _misdirected(self, reply: Reply) -> bool:
+        """Return whether the node refused because another one is responsible (RFC 9110, 421)."""
+        return (
+            self._spec.route != "each"
+            and reply.outcome is Outcome.FAIL
+            and reply.fields.get("status") in MISDIRECTED
+        )
+
+    def _choose(self) -> None:
+        if self._spec.route == "any":
+            self.at = self._rng.randrange(len(self._endpoints))
+        elif self._spec.route == "each":
+            self._next()
+        elif self._spec.route == "leader":
+            self.at = self._leader_index()
+
+    def _leader_index(self) -> int:
+        """Return the index of a leader, searching from the current node to skip one that just
+        failed.
+
+        If no leader is known, the current node is used and may redirect the request.
+        """
+        count = len(self._endpoints)
+        for place in ((self.at + steps) % count for steps in range(count)):
+            leads = self._endpoints[place].leads
+            if leads is not None and leads():
+                return place
+        return self.at
+
+    def _next(self) -> None:
+        self.at = (self.at + 1) % len(self._endpoints)

@@ -1,0 +1,111 @@
+"""Transport that runs one command per operation, such as etcdctl or a vendor's CLI."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import errno
+import os
+import shutil
+import signal
+from pathlib import Path
+from typing import Any
+
+from planc_runtime.clients.errors import NotSent, Unsendable
+from planc_runtime.clients.outcome import build_reply
+from planc_runtime.clients.spec import ClientSpec, Command, Endpoint, OperationSpec, Scope
+from planc_runtime.interfaces.backend import PROGRAM_PREFIX
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
+
+LIMIT = 1 << 20
+"""Maximum number of output bytes that are kept."""
+
+
+class CommandTransport:
+    """Runs a command for each operation.
+
+    A non-zero exit code is unknown unless the plan says `fails when exit == 1`, because a tool that
+    timed out may have done its work. An exit code that `returns` tests is ok.
+    """
+
+    def __init__(self, spec: ClientSpec) -> None:
+        self._spec = spec
+        self.sent = False
+
+    async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
+        assert operation.build is not None
+        request = operation.build(
+            {"node": node_fields(endpoint), "tls": tls_files(endpoint), **scope}
+        )
+        assert isinstance(request, Command)
+        self.sent = False
+        fields = await run(request.argv, self)
+        good = fields["exit"] == 0 or fields["exit"] in operation.value_statuses
+        outcome = Outcome.OK if good else Outcome.UNKNOWN
+        return build_reply(operation, outcome, {**fields, **scope}, fields)
+
+    async def drop(self, endpoint: Endpoint) -> None:
+        return
+
+    async def close(self) -> None:
+        return
+
+
+def node_fields(endpoint: Endpoint) -> dict[str, Any]:
+    """Return the fields of `node` that a command can use."""
+    return {
+        "name": endpoint.node,
+        "ip": endpoint.address,
+        "ip6": endpoint.address6,
+        "port": endpoint.port,
+        "data": endpoint.data,
+    }
+
+
+def tls_files(endpoint: Endpoint) -> dict[str, str]:
+    """Return the TLS file paths that a command or a driver can use."""
+    config = endpoint.tls
+    found = {"ca": config.ca, "cert": config.cert, "key": config.key} if config else {}
+    return {word: path for word, path in found.items() if path}
+
+
+async def run(
+    argv: tuple[str, ...], transport: CommandTransport | None = None, folder: Path | None = None
+) -> dict[str, Any]:
+    """Run a program to completion, and return exit, output and errors.
+
+    Raises NotSent if it cannot be started. Cancellation kills its whole process group.
+    """
+    prefix = PROGRAM_PREFIX.get()
+    if prefix and shutil.which(argv[0]) is None:
+        raise NotSent(f"{argv[0]}: {os.strerror(errno.ENOENT)}")
+    if transport is not None:
+        # The program can be running before the call below returns.
+        transport.sent = True
+    try:
+        process = await asyncio.create_subprocess_exec(
+            *prefix,
+            *argv,
+            stdin=asyncio.subprocess.DEVNULL,
+            stdout=asyncio.subprocess.PIPE,
+            stderr=asyncio.subprocess.PIPE,
+            start_new_session=True,
+            cwd=folder,
+        )
+    except OSError as error:
+        raise NotSent(f"{argv[0]}: {error.strerror}") from error
+    except ValueError as error:
+        raise Unsendable(f"{argv[0]}: {error}") from error
+    try:
+        output, errors = await process.communicate()
+    except asyncio.CancelledError:
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(process.pid, signal.SIGKILL)
+        await process.wait()
+        raise
+    return {
+        "exit": process.returncode,
+        "output": output[:LIMIT].decode("utf-8", "replace"),
+        "errors": errors[:LIMIT].decode("utf-8", "replace"),
+    }

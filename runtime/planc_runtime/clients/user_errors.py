@@ -1,0 +1,49 @@
+"""Short descriptions of exceptions in user code: a file and line instead of a traceback."""
+
+from __future__ import annotations
+
+import sysconfig
+import traceback
+from functools import lru_cache
+from pathlib import Path
+from types import FrameType
+
+_RUNTIME_DIR = str(Path(__file__).resolve().parents[1])
+
+
+def describe_exception(error: BaseException) -> str:
+    """Return the exception's type and message, and the innermost line of user code."""
+    message = error.msg if isinstance(error, SyntaxError) else str(error).strip()
+    kind = type(error).__name__
+    where = user_code_location(error)
+    return (f"{kind}: {message}" if message else kind) + (f" ({where})" if where else "")
+
+
+def user_code_location(error: BaseException) -> str | None:
+    """Return `file:line` of the innermost frame of user code, or None if there is none.
+
+    The file is named by its import path, such as `systems/where.py`, which is the same on every
+    host.
+    """
+    if isinstance(error, SyntaxError) and error.filename:
+        return f"{Path(error.filename).name}:{error.lineno}"
+    for frame, line in reversed(list(traceback.walk_tb(error.__traceback__))):
+        if _is_user_code(frame.f_code.co_filename):
+            return f"{_imported_as(frame)}:{line}"
+    return None
+
+
+def _imported_as(frame: FrameType) -> str:
+    file = Path(frame.f_code.co_filename)
+    package = str(frame.f_globals.get("__name__", "")).count(".")
+    depth = package + (2 if file.name == "__init__.py" else 1)
+    return "/".join(file.parts[-depth:])
+
+
+@lru_cache(maxsize=1024)
+def _is_user_code(file: str) -> bool:
+    if file.startswith("<"):
+        return False
+    paths = sysconfig.get_paths()
+    installed = {paths[name] for name in ("stdlib", "platstdlib", "purelib", "platlib")}
+    return not any(Path(file).is_relative_to(folder) for folder in (*installed, _RUNTIME_DIR))

@@ -1,0 +1,223 @@
+"""Derivation of the controls that history properties and measures must detect."""
+
+from __future__ import annotations
+
+from collections import Counter
+from dataclasses import replace
+from typing import Any
+
+from planc_runtime.controls.condition_requirements import CallLog, condition_requirements
+from planc_runtime.controls.requirement import Requirement, Requirements, Subject
+from planc_runtime.controls.run_interface import STOPPING_FAULTS, Run, injected_faults
+from planc_runtime.history.windows import Window, WindowKind
+from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.expectations import (
+    AcknowledgedWrites,
+    HistoryIs,
+    IllegalRefused,
+    Measure,
+    Near,
+    NotSlower,
+    RunExpectation,
+)
+from planc_runtime.plan.expr import Binary, subexpressions, value_of
+from planc_runtime.plan.scope import Missing
+from planc_vocabulary.controls.catalog import CONTROLS
+from planc_vocabulary.controls.declarations import (
+    MEASURE_CONTROLS,
+    PROPERTY_CONTROLS,
+    MeasureControls,
+)
+from planc_vocabulary.controls.settings import ControlSettings
+
+_EXPECTS_VIOLATION = Requirements(exempt="it expects a violation, which a defect cannot remove")
+_NO_LOST_WRITES = "no-lost-writes"
+_NO_FAULT = "the scenario injects no fault"
+_MARGIN = 1.2
+"""A late response exceeds the limit by this factor."""
+_SLOWDOWN = 3
+_LEAST_DELAY = 0.001
+
+
+class Derivation:
+    """Derives the requirements of an expectation from the run up to the moment of its check."""
+
+    def __init__(self, run: Run, calls: CallLog, line: int, measured: Any) -> None:
+        """`measured` is the value that the expectation has measured, if it has one."""
+        self._run = run
+        self._calls = calls
+        self._line = line
+        self._measured = measured
+
+    def of(self, expectation: Any, window: Window | None) -> Requirements:
+        if not any(isinstance(part, RunExpectation) for part in subexpressions(expectation)):
+            return condition_requirements(expectation, self._line, self._calls, self._run)
+        match expectation:
+            case HistoryIs(holds=True):
+                return self._property(expectation.prop, expectation.workload, window)
+            case AcknowledgedWrites(lost=False):
+                return self._property(_NO_LOST_WRITES, None, None)
+            case HistoryIs() | AcknowledgedWrites():
+                return _EXPECTS_VIOLATION
+            case Binary(symbol=symbol, left=Measure() as measure, right=limit):
+                return self._limit(measure, symbol, limit, window)
+            case Near(measure=Measure() as measure, target=target, share=share):
+                return self._limit(measure, "==", target, window, share)
+            case NotSlower(measure=Measure() as measure):
+                return self._baseline(measure, expectation.by, window)
+            case IllegalRefused():
+                lines = self._calls.explorations
+                settings = ControlSettings("false-successes", load=False, lines=lines)
+                return Requirements((Requirement(settings, Subject(lines=lines)),))
+        return Requirements()
+
+    def _property(
+        self, name: str, workload: Workload | None, window: Window | None
+    ) -> Requirements:
+        workloads = [
+            w for w in self._run.workloads if workload is None or _shares_keys(w, workload)
+        ]
+        verbs = {
+            w.client.operations[operation].meaning.verb
+            for w in workloads
+            for operation in w.mix or w.client.operations
+        }
+        if not workloads or name == _NO_LOST_WRITES:
+            verbs |= {call.verb for call in self._calls.calls}
+        # Calls made during a workload are often outside its history, so only its effects count.
+        scoped = frozenset(w.name for w in workloads if name != _NO_LOST_WRITES)
+        items = tuple(
+            Requirement(
+                ControlSettings(control),
+                Subject(scoped, window=window),
+                obstacle=self._obstacle(control, name, window),
+                relevant=not CONTROLS[control].verbs or bool(CONTROLS[control].verbs & verbs),
+            )
+            for control in PROPERTY_CONTROLS.get(name, ())
+        )
+        return Requirements(items, "its controls act on operations that the scenario does not send")
+
+    def _obstacle(self, control: str, name: str, window: Window | None) -> str:
+        kinds = {fault.kind for fault in injected_faults(self._run)}
+        if control == "isolated-replicas":
+            sizes = Counter(node.cluster for node in self._run.patients())
+            return "" if max(sizes.values(), default=0) > 1 else "no cluster has several nodes"
+        if control != "lost-data":
+            return ""
+        if not kinds:
+            return _NO_FAULT
+        if name != _NO_LOST_WRITES and kinds.isdisjoint(STOPPING_FAULTS):
+            return "no fault of the scenario stops a node"
+        if window and window.kind not in (WindowKind.ALL, WindowKind.AFTER_HEAL):
+            return f"it does not check the reads after the faults, only {window}"
+        return ""
+
+    def _limit(
+        self, measure: Measure, symbol: str, limit: Any, window: Window | None, tolerance: Any = 0
+    ) -> Requirements:
+        declared = _declaration(measure)
+        if declared.exempt:
+            return Requirements(exempt=declared.exempt)
+        if (number := self._number(limit)) is None:
+            return Requirements(exempt="its limit is not a number")
+        subject = self._subject(measure, window)
+        names = _controls_against(declared, measure, symbol, number)
+        highest = number * (1 + (self._number(tolerance) or 0))
+        found = (self._sized(name, measure, highest, subject) for name in names)
+        exempt = f"no control moves the {measure.name} in the direction that would violate it"
+        return Requirements(tuple(found), exempt)
+
+    def _sized(self, name: str, measure: Measure, limit: float, subject: Subject) -> Requirement:
+        match name:
+            case "late-responses":
+                delay = max(limit * _MARGIN, _LEAST_DELAY)
+                return Requirement(ControlSettings(name, delay, _late_share(measure.stat)), subject)
+            case "no-recovery":
+                return self._no_recovery(measure, subject)
+            case "error-responses" | "false-successes":
+                return Requirement(ControlSettings(name, lines=frozenset()), subject)
+        return Requirement(ControlSettings(name), subject)
+
+    def _no_recovery(self, measure: Measure, subject: Subject) -> Requirement:
+        load = self._run.timeline()
+        starts = [fault.record.start for fault in injected_faults(self._run)]
+        ordinal = next((n for n, at in enumerate(starts, 1) if load.start <= at < load.end), 0)
+        kind = (subject.window or Window()).kind
+        # A limit on the whole run tolerates some outage, so another expectation may detect it.
+        of_outages = measure.name in ("recovery", "downtime")
+        return Requirement(
+            ControlSettings("no-recovery", fault=ordinal or 1),
+            Subject(),
+            shared=not of_outages and kind is not WindowKind.AFTER_HEAL,
+            obstacle="" if ordinal else f"{_NO_FAULT} while the load runs",
+            relevant=measure.name == "recovery"
+            or (bool(ordinal) and kind in (WindowKind.ALL, WindowKind.AFTER_HEAL)),
+        )
+
+    def _baseline(self, measure: Measure, by: Any, window: Window | None) -> Requirements:
+        subject = self._subject(measure, window)
+        kind = (subject.window or Window()).kind
+        onset = "mark" if kind is WindowKind.BETWEEN else "start"
+        if self._run.timeline().faults:
+            onset = "start" if kind is WindowKind.BEFORE_FAULTS else "fault"
+        usual = self._measured if isinstance(self._measured, int | float) else 0.0
+        delay = max(_LEAST_DELAY, usual * _SLOWDOWN * (1 + (self._number(by) or 0)))
+        items = []
+        for name in _declaration(measure).regressed_by:
+            settings = ControlSettings(name, onset=onset)
+            sized = replace(settings, delay=delay) if name == "slowdown" else settings
+            items.append(Requirement(sized, subject))
+        return Requirements(tuple(items))
+
+    def _subject(self, measure: Measure, window: Window | None) -> Subject:
+        loads = [measure.on] if measure.on is not None else self._run.workloads
+        operation = "" if measure.of is None else str(value_of(measure.of, self._run.scope()))
+        return Subject(frozenset(w.name for w in loads), operation, measure.window or window)
+
+    def _number(self, value: Any) -> float | None:
+        try:
+            return float(value_of(value, self._run.scope()))
+        except (Missing, TypeError, ValueError):
+            return None
+
+
+def property_of(expectation: Any) -> str | None:
+    """Return the name of the history property that an expectation checks, if it checks one."""
+    if isinstance(expectation, AcknowledgedWrites):
+        return _NO_LOST_WRITES
+    return expectation.prop if isinstance(expectation, HistoryIs) else None
+
+
+def _declaration(measure: Measure) -> MeasureControls:
+    return MEASURE_CONTROLS["share" if measure.name == "share of requests" else measure.name]
+
+
+def _shares_keys(one: Workload, other: Workload) -> bool:
+    return one.key_name == other.key_name
+
+
+def _controls_against(
+    declared: MeasureControls, measure: Measure, symbol: str, limit: float
+) -> tuple[str, ...]:
+    """Return the controls that move a measure to the wrong side of a comparison."""
+    if symbol in ("<", "<="):
+        return declared.raised_by
+    if symbol in (">", ">=") or (symbol == "!=" and limit == 0):
+        return declared.lowered_by
+    is_share = measure.name in ("error rate", "availability", "availability over time")
+    at_top = is_share and limit == 1
+    if symbol == "!=":
+        return declared.raised_by if at_top else ()
+    # An equality is broken by a worse value, unless it already asks for the worst.
+    lowers = at_top or (declared.higher_is_better and limit > 0)
+    return declared.lowered_by if lowers else declared.raised_by
+
+
+def _late_share(stat: str | None) -> float:
+    """Return how many responses have to be late to move a statistic.
+
+    A percentile needs many samples, which a closed loop would not reach if all were late.
+    """
+    if stat is None or not stat.startswith("p"):
+        return 1.0
+    return min(1.0, max(0.001, round(5 * (1 - float(stat[1:]) / 100), 6)))

@@ -1,0 +1,295 @@
+"""Logical workload client, which sends operations and records them in the history.
+
+The common path runs in callbacks, without an asyncio task.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Coroutine, Iterator
+from contextvars import Context
+from dataclasses import dataclass, field
+from typing import Any, Protocol
+
+from planc_runtime.history.columnar_buffer import Columns, Completion
+from planc_runtime.interfaces.client import Connection, FastSender, HasFastPath, Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.workloads.operation_generator import GeneratedOperation, OperationGenerator
+from planc_runtime.workloads.spec import LoadSpec
+
+
+@dataclass(slots=True)
+class LoadStats:
+    """Counters of a workload run. Rates are computed over `seconds`."""
+
+    name: str
+    seconds: float = 0.0
+    offered: int = 0
+    """Operations that were due. In a closed loop, this equals `sent`."""
+    sent: int = 0
+    given_up: int = 0
+    """Operations that were never sent, because no client was free before their timeout."""
+    lags: list[float] = field(default_factory=list)
+    """The load generator's own delay for each due operation, in seconds."""
+    outcomes: dict[Outcome, int] = field(default_factory=lambda: dict.fromkeys(Outcome, 0))
+
+    @property
+    def open_loop(self) -> bool:
+        return bool(self.lags)
+
+    def add(self, part: LoadStats) -> None:
+        """Merge the counters of another process that ran concurrently."""
+        self.seconds = max(self.seconds, part.seconds)
+        self.offered += part.offered
+        self.sent += part.sent
+        self.given_up += part.given_up
+        self.lags += part.lags
+        for outcome, count in part.outcomes.items():
+            self.outcomes[outcome] += count
+
+
+@dataclass(slots=True)
+class LoadContext:
+    """The state that all clients of one workload run share."""
+
+    spec: LoadSpec
+    columns: Columns
+    clock: Callable[[], float]
+    arguments: OperationGenerator
+    processes: Iterator[int]
+    load: LoadStats
+    tasks: asyncio.TaskGroup
+    """The task group for operations on the slow path."""
+    done: asyncio.Future[None]
+    """Completes when all clients have finished."""
+
+    def fail(self, error: Exception) -> None:
+        """Abort the workload with an unexpected exception."""
+        if not self.done.done():
+            self.tasks.create_task(_raise(error))
+
+
+class Scheduler(Protocol):
+    """Assigns operations to idle clients."""
+
+    until: float
+    """Before this time, a client may send its next operation without consulting the scheduler."""
+
+    def on_wake(self, client: Client) -> None:
+        """Assign the next operation to a client that has just woken up."""
+
+    def idle(self, client: Client, now: float) -> None:
+        """Assign the next operation to a client whose operation succeeded."""
+
+    def failed(self, client: Client, now: float) -> None:
+        """Assign the next operation to a client whose operation did not succeed."""
+
+
+class Client:
+    """One logical client, with at most one operation in flight."""
+
+    __slots__ = (
+        "_begin",
+        "_clock",
+        "_connection",
+        "_drawn",
+        "_end",
+        "_ending",
+        "_host",
+        "_index",
+        "_needs_replies",
+        "_next",
+        "_ok_completion",
+        "_process",
+        "_run",
+        "_scheduler",
+        "_sender",
+        "_senders",
+        "on_data",
+        "served_ok",
+    )  # fmt: skip
+
+    def __init__(
+        self, run: LoadContext, scheduler: Scheduler, connection: Connection, host: Context
+    ) -> None:
+        self._run = run
+        self._scheduler = scheduler
+        self._connection = connection
+        self._host = host
+        self._process = next(run.processes)
+        self._drawn: GeneratedOperation
+        self._index = 0
+        self._ok_completion = Completion(Outcome.OK)
+        self._ending = Completion()
+        """Cached completion records for ok and other outcomes. Most operations repeat the last
+        one.
+        """
+        self.served_ok = 0
+        """Operations that ended ok."""
+        self._sender: FastSender
+        """The fast-path sender of the operation in flight, if it has one."""
+        self._senders: dict[str, FastSender] = {}
+        if isinstance(connection, HasFastPath):
+            for name in run.spec.mix:
+                if (sends := connection.sender(name, self)) is not None:
+                    self._senders[name] = sends
+        # Attributes that every operation needs are looked up once.
+        self._clock, self._next = run.clock, run.arguments.next
+        self._begin, self._end = run.columns.begin, run.columns.end
+        self._needs_replies = run.arguments.needs_replies
+        self.on_data = self._response_handler()
+        """Part of the caller interface that the fast path requires."""
+
+    def wake(self, pause: float = 0.0) -> None:
+        """Invoke the scheduler after a pause in seconds, in the context of this client's host."""
+        loop = asyncio.get_running_loop()
+        if pause > 0:
+            loop.call_later(pause, self._run_scheduler, context=self._host)
+        else:
+            loop.call_soon(self._run_scheduler, context=self._host)
+
+    def wake_now(self) -> None:
+        """Invoke the scheduler immediately, in the context of this client's host."""
+        self._host.run(self._run_scheduler)
+
+    def _run_scheduler(self) -> None:
+        try:
+            self._scheduler.on_wake(self)
+        except Exception as error:
+            self._run.fail(error)
+
+    def send_next(self, intended: float, now: float) -> None:
+        """Send an operation and record it."""
+        process = self._process
+        kind, args = self._drawn = self._next(process)
+        self._index = self._begin(kind.said, process, args, intended, now)
+        self._run.load.sent += 1
+        self._send(kind.name, args, now)
+
+    def _send(self, name: str, args: tuple[Any, ...], now: float) -> None:
+        sender = self._senders.get(name)
+        if sender is not None and sender.send(args, now):
+            self._sender = sender
+        else:
+            self.defer(self._connection.invoke(name, args))
+
+    def give_up(self, intended: float, now: float) -> None:
+        """Record an operation that is not sent."""
+        run, process = self._run, self._process
+        kind, args = drawn = run.arguments.next(process)
+        index = run.columns.begin(kind.said, process, args, intended, now)
+        run.load.given_up += 1
+        run.load.outcomes[Outcome.FAIL] += 1
+        reply = Reply(Outcome.FAIL, error="never sent: no client was free")
+        run.columns.end(index, now, Completion(reply.outcome, reply.error), None)
+        run.arguments.ended(drawn, process, reply)
+
+    def defer(self, rest: Coroutine[Any, Any, Reply]) -> None:
+        """Part of the caller interface that the fast path requires."""
+        if self._run.done.done():
+            rest.close()
+        else:
+            self._run.tasks.create_task(self._wait(rest), context=self._host)
+
+    async def _wait(self, rest: Coroutine[Any, Any, Reply]) -> None:
+        self.ended(await rest)
+
+    def _response_handler(self) -> Callable[[bytes], bool]:
+        """Build the response handler of the fast path, which most operations of a fast workload
+        take.
+
+        It records the completion, then generates, records and sends the next operation. It inlines
+        `_complete_ok` and `send_next`, because Python's call overhead exceeds the work that they
+        do.
+        """
+        run, scheduler, clock, senders = self._run, self._scheduler, self._clock, self._senders
+        choose, go_on, needs_replies = run.arguments.kind, run.columns.go_on, self._needs_replies
+        load, most = run.load, run.spec.most
+
+        def on_data(data: bytes) -> bool:
+            sender = self._sender
+            try:
+                value = sender.value(data, sender.args)
+            except Exception:
+                return False
+            connection = sender.connection
+            now = clock()
+            if now >= scheduler.until or load.sent >= most or needs_replies or not sender.sticky:
+                connection.idle = True
+                self._complete_ok(value, sender.node)
+                return True
+            try:
+                if (ending := self._ok_completion).node != sender.node:
+                    ending = self._ok_completion = Completion(Outcome.OK, None, sender.node)
+                kind, process = choose(), self._process
+                args = kind.arguments(process)
+                self._index = go_on(self._index, now, ending, value, kind.said, process, args)
+                self.served_ok += 1
+                load.sent += 1
+                following = senders.get(kind.name)
+                if following is not None and following.connection is connection:
+                    try:
+                        request = following.request(args)
+                    except Exception:
+                        request = None
+                    if request is not None:
+                        self._sender, following.args = following, args
+                        connection.on_result, connection.until = (
+                            following.on_result,
+                            now + following.seconds,
+                        )
+                        connection.write(request)
+                        return True
+                connection.idle = True
+                self._send(kind.name, args, now)
+            except Exception as error:
+                run.fail(error)
+            return True
+
+        return on_data
+
+    def _complete_ok(self, value: Any, node: str | None) -> None:
+        """Record an operation that ended ok."""
+        now, ending = self._clock(), self._ok_completion
+        if ending.node != node:
+            ending = self._ok_completion = Completion(Outcome.OK, None, node)
+        try:
+            self._end(self._index, now, ending, value)
+            self.served_ok += 1
+            if self._needs_replies:
+                self._run.arguments.ended(self._drawn, self._process, Reply(Outcome.OK, value))
+            self._scheduler.idle(self, now)
+        except Exception as error:
+            self._run.fail(error)
+
+    def ended(self, reply: Reply) -> None:
+        """Record the reply to the operation in flight.
+
+        After an unknown outcome, the operation may still take effect, so the client continues under
+        a new process number.
+        """
+        outcome = reply.outcome
+        if outcome is Outcome.OK:
+            self._complete_ok(reply.value, reply.node)
+            return
+        run, now, ending = self._run, self._clock(), self._ending
+        if (latest := Completion(outcome, reply.error, reply.node)) != ending:
+            ending = self._ending = latest
+        try:
+            self._end(self._index, now, ending, reply.value)
+            run.load.outcomes[outcome] += 1
+            if self._needs_replies:
+                run.arguments.ended(self._drawn, self._process, reply)
+            if outcome is Outcome.UNKNOWN:
+                process, self._process = self._process, next(run.processes)
+                run.arguments.replaced(process, self._process)
+            if reply.succeeded:
+                self._scheduler.idle(self, now)
+            else:
+                self._scheduler.failed(self, now)
+        except Exception as error:
+            run.fail(error)
+
+
+async def _raise(error: Exception) -> None:
+    raise error

@@ -1,0 +1,299 @@
+"""Random generator of a workload's operations, keys and values.
+
+Every generated value is unique within its scenario. A history with distinct values can be checked
+in near-linear time, and each read identifies its writer (Gibbons and Korach, 1997).
+"""
+
+from __future__ import annotations
+
+import itertools
+import random
+import time
+from bisect import bisect_right
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any
+
+from planc_runtime.history.columnar_buffer import Invocation
+from planc_runtime.history.value_padding import FILL
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.workloads.fencing_tokens import FencingTokens
+from planc_runtime.workloads.operation_rules import (
+    GeneratedOperation,
+    OperationKind,
+    Rule,
+    with_key,
+)
+from planc_runtime.workloads.queue_backlog import Backlog
+from planc_runtime.workloads.reserved_keys import ReservedElements, ReservedKeys
+from planc_runtime.workloads.spec import KeySpace, LoadSpec, OperationShape, ValueShape
+from planc_runtime.workloads.value_pool import ValuePool
+from planc_vocabulary import STEPS, Meaning, canonical_verb
+from planc_vocabulary.operation_semantics import GENERATED_ROLES
+
+_MAX_CACHED_KEYS = 1 << 16
+"""Maximum number of precomputed key names."""
+
+
+class OperationGenerator:
+    """The operation generator of one workload run. It is deterministic for a given random
+    source.
+    """
+
+    def __init__(
+        self,
+        spec: LoadSpec,
+        rng: random.Random,
+        values: Iterator[int],
+        clock: Callable[[], float] = time.monotonic,
+    ) -> None:
+        self._spec = spec
+        self._rng = rng
+        self._values = values
+        turns = itertools.count(spec.part, spec.parts)
+        self._keys = KeyGenerator(spec.keys.name or spec.name, spec.keys, rng, turns)
+        self._generated = (
+            spec.values.generated[turn % len(spec.values.generated)]
+            for turn in itertools.count(spec.part, spec.parts)
+        )
+        self._known: dict[str, Any] = {}
+        self._sequences: dict[int, Iterator[int]] = {}
+        shares = list(itertools.accumulate(spec.mix.values()))
+        self._steps = [STEPS[verb] for verb in spec.steps.shares]
+        self._step_shares = list(itertools.accumulate(spec.steps.shares.values()))
+        self._value_pool = ValuePool(spec, rng)
+        kinds = [self._kind(name) for name in spec.mix]
+        self.kind = _chooser(kinds, shares, rng.random)
+        """Returns the kind of the next operation."""
+        self._by_verb = {k.meaning.verb: k for k in reversed(kinds) if spec.mix[k.name]}
+        self._elements: ReservedElements | None = None
+        self._rules = list(self._rules_for(spec, clock))
+        swaps = any("old" in k.meaning.roles for k in kinds)
+        self.needs_replies = bool(self._value_pool or self._rules or swaps)
+        """True if the generator needs the replies to earlier operations."""
+
+    def next(self, process: int) -> GeneratedOperation:
+        """Return the next operation of a process."""
+        kind = self.kind()
+        drawn = kind, kind.arguments(process)
+        for rule in self._rules:
+            drawn = rule.adjust(drawn, process)
+        return drawn
+
+    def _rules_for(self, spec: LoadSpec, clock: Callable[[], float]) -> Iterator[Rule]:
+        if spec.grants is not None:
+            yield FencingTokens(spec, spec.grants, self._substitute)
+        if spec.backlog and Backlog.applies_to(spec):
+            yield Backlog(spec, self._substitute)
+        if spec.reservation is not None and ReservedKeys.applies_to(spec):
+            yield ReservedKeys(spec, spec.reservation, clock)
+        elif spec.reservation is not None and ReservedElements.applies_to(spec):
+            self._elements = ReservedElements(spec, spec.reservation, clock)
+            yield self._elements
+
+    def _substitute(self, verb: str, key: Any, process: int) -> GeneratedOperation:
+        kind = self._by_verb[verb]
+        drawn = kind, kind.arguments(process)
+        return drawn if key is None else with_key(drawn, key)
+
+    def ended(self, drawn: GeneratedOperation, process: int, reply: Reply) -> None:
+        """Record the response to the operation that `next` returned for a process."""
+        if reply.outcome is Outcome.OK and not (self._elements and self._elements.keeps(process)):
+            self.record_success(drawn, reply.value)
+        for rule in self._rules:
+            rule.ended(drawn, process, reply)
+
+    def replaced(self, process: int, successor: int) -> None:
+        """Record that a client continues as a new process."""
+        for rule in self._rules:
+            rule.replaced(process, successor)
+
+    def _kind(self, name: str) -> OperationKind:
+        meaning = self._spec.operations[name].meaning
+        said = Invocation(name, self._spec.name, explicit_meaning(name, meaning))
+        return OperationKind(name, meaning, said, self._argument_generator(name, meaning))
+
+    def _argument_generator(self, name: str, meaning: Meaning) -> Callable[[int], tuple[Any, ...]]:
+        """Return the argument generator of an operation. Common signatures have specialized
+        ones.
+        """
+        if meaning.verb == "txn":
+            return lambda process: (self._transaction(),)
+        roles, values = meaning.roles, self._values
+        writes = "old" in roles or meaning.verb in ("write", "append")
+        draw = self._keys.key_generator(for_write=writes)
+        if roles == ("key",):
+            return self._keys.key_only_generator(for_write=writes)
+        refers = self._value_pool.refers(name)
+        if roles == ("key", "value") and not refers and self._spec.values == ValueShape():
+            return lambda process: (draw(), str(next(values)))
+
+        def arguments(process: int) -> tuple[Any, ...]:
+            key = draw()
+            args = [self._argument(role, key, process) for role in roles]
+            if refers:
+                self._value_pool.draw(name, meaning, args)
+            return tuple(args)
+
+        return arguments
+
+    def record_success(self, drawn: GeneratedOperation, value: Any) -> None:
+        """Record a successful operation for later ones to refer to.
+
+        The generator keeps the latest known value of each key, so that a cas can succeed, and the
+        values that the operation added.
+        """
+        kind, drawn_args = drawn
+        self._value_pool.record_success(kind.name, kind.meaning, drawn_args)
+        args = [drawn_args[place] for place in kind.meaning.order]
+        match kind.meaning.verb:
+            case "read" if args:
+                self._known[args[0]] = value
+            case "write" | "cas" if len(args) > 1:
+                self._known[args[0]] = args[-1]
+
+    def _argument(self, role: str, key: str, process: int) -> Any:
+        if role == "key":
+            return key
+        if self._spec.values.generated and role in GENERATED_ROLES:
+            return next(self._generated)
+        match role:
+            case "part":
+                return key
+            case "target":
+                return self._keys.draw(for_write=True)
+            case "old":
+                return self._known.get(key)
+            case "amount" | "ttl":
+                return self._rng.randint(1, 10)
+            case "client":
+                return f"c{process}"
+            case "sequence":
+                return next(self._sequences.setdefault(process, itertools.count(1)))
+            case "number":
+                return next(self._values)
+            case _:
+                return self._value()
+
+    def _value(self) -> str:
+        return padded_value(next(self._values), self._spec.values, self._rng)
+
+    def _transaction(self) -> list[list[Any]]:
+        """Generate micro-operations on lists or registers, in Elle's form: [f, key, value]."""
+        steps: list[list[Any]] = []
+        shape = self._spec.steps
+        for _ in range(self._rng.randint(shape.low, shape.high)):
+            key = self._keys.draw(for_write=True)
+            at = bisect_right(self._step_shares, self._rng.random())
+            f = self._steps[min(at, len(self._steps) - 1)]
+            steps.append([f, key, None if f == "r" else next(self._values)])
+        return steps
+
+
+def _chooser(
+    kinds: Sequence[OperationKind], shares: Sequence[float], random: Callable[[], float]
+) -> Callable[[], OperationKind]:
+    """Return a function that chooses an operation kind by cumulative weights."""
+    whole = shares[-1]
+    # If rounding exceeds the total weight, the last kind is chosen.
+    every = (*kinds, kinds[-1])
+    return lambda: every[bisect_right(shares, random() * whole)]
+
+
+def explicit_meaning(name: str, meaning: Meaning) -> Meaning | None:
+    plain = meaning.in_order and canonical_verb(name) == meaning.verb
+    return None if plain else meaning
+
+
+def padded_value(number: int, shape: ValueShape, rng: random.Random) -> str:
+    """Return a string that contains `number`, padded to a random size within the shape."""
+    text = str(number)
+    if shape.low is None:
+        return text
+    size = rng.randint(shape.low, max(shape.low, shape.high or shape.low))
+    return text if size <= len(text) + 1 else text + "." + FILL * (size - len(text) - 1)
+
+
+class KeyGenerator:
+    """Generator of key names that follow a distribution. The first key is `name-0`."""
+
+    def __init__(
+        self, prefix: str, space: KeySpace, rng: random.Random, turns: Iterator[int] | None = None
+    ) -> None:
+        self._space = space
+        self._rng = rng
+        self._turn = turns or itertools.count()
+        self._recent: list[int] = []
+        self._prefix = prefix
+        few = range(min(space.count, _MAX_CACHED_KEYS))
+        self._names = [f"{prefix}-{index}" for index in few]
+        self._uniform = space.distribution not in ("sequential", "zipf", "latest")
+        weights = (1 / (i + 1) ** space.parameter for i in range(space.count))
+        self._ranks = (
+            list(itertools.accumulate(weights)) if space.distribution in ("zipf", "latest") else []
+        )
+
+    def key_generator(self, *, for_write: bool) -> Callable[[], str]:
+        """Return a function that generates the keys of one operation."""
+        names, count, bits = self._names, self._space.count, self._space.count.bit_length()
+        random = self._rng.getrandbits
+        if not self._uniform or count > _MAX_CACHED_KEYS:
+            return lambda: self.draw(for_write=for_write)
+
+        def draw() -> str:
+            # This is `randrange` without its argument checks.
+            while (index := random(bits)) >= count:
+                pass
+            return names[index]
+
+        return draw
+
+    def key_only_generator(self, *, for_write: bool) -> Callable[[int], tuple[str]]:
+        """Return an argument generator for operations whose only parameter is a key."""
+        every, count, bits = [(name,) for name in self._names], self._space.count, 0
+        random = self._rng.getrandbits
+        if not self._uniform or count > _MAX_CACHED_KEYS:
+            return lambda process: (self.draw(for_write=for_write),)
+        bits = count.bit_length()
+
+        def draw(process: int) -> tuple[str]:
+            while (index := random(bits)) >= count:
+                pass
+            return every[index]
+
+        return draw
+
+    def draw(self, *, for_write: bool) -> str:
+        """Return the next key."""
+        index = self._rng.randrange(self._space.count) if self._uniform else self._index(for_write)
+        return self._names[index] if index < _MAX_CACHED_KEYS else f"{self._prefix}-{index}"
+
+    def _index(self, for_write: bool) -> int:
+        match self._space.distribution:
+            case "sequential":
+                return next(self._turn) % self._space.count
+            case "zipf":
+                return self._ranked()
+            case _:
+                return self._latest(for_write)
+
+    def _ranked(self) -> int:
+        point = self._rng.random() * self._ranks[-1]
+        return min(bisect_right(self._ranks, point), self._space.count - 1)
+
+    def _latest(self, for_write: bool) -> int:
+        """Choose a key index: writes go round robin, and reads prefer recently written keys."""
+        if for_write or not self._recent:
+            index = next(self._turn) % self._space.count
+            self._recent = [i for i in self._recent if i != index] + [index]
+            return index
+        return self._recent[-1 - (self._ranked() % len(self._recent))]
+
+
+__all__ = [
+    "GeneratedOperation",
+    "KeyGenerator",
+    "OperationGenerator",
+    "OperationShape",
+    "padded_value",
+]

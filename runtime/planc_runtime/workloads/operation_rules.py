@@ -1,0 +1,57 @@
+"""Generated operations, and the interface of the rules that adjust them before sending."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any
+
+from planc_runtime.history.columnar_buffer import Invocation
+from planc_runtime.interfaces.client import Reply
+from planc_vocabulary import Meaning
+
+
+@dataclass(frozen=True, slots=True)
+class OperationKind:
+    """The data that all operations of one name share."""
+
+    name: str
+    meaning: Meaning
+    said: Invocation
+    """The history's descriptor. It includes the meaning only if the name does not imply it."""
+    arguments: Callable[[int], tuple[Any, ...]]
+    """Generates the arguments of the next operation for a process."""
+
+
+GeneratedOperation = tuple[OperationKind, tuple[Any, ...]]
+"""An operation kind and its arguments."""
+
+Substitute = Callable[[str, Any, int], GeneratedOperation]
+"""Generates an operation of the mix by its verb, for a given key and process."""
+
+
+class Rule:
+    """Adjusts generated operations based on earlier responses. It uses no random numbers."""
+
+    def adjust(self, drawn: GeneratedOperation, process: int) -> GeneratedOperation:
+        """Return the operation to send instead of the generated one."""
+        return drawn
+
+    def ended(self, drawn: GeneratedOperation, process: int, reply: Reply) -> None:
+        """Record the response to an operation that `adjust` returned."""
+
+    def replaced(self, process: int, successor: int) -> None:
+        """Record that a client continues as a new process after an unknown outcome."""
+
+
+def key_of(drawn: GeneratedOperation) -> Any:
+    """Return the key of an operation, or None if it has none."""
+    place = drawn[0].meaning.key
+    return None if place is None else drawn[1][place]
+
+
+def with_key(drawn: GeneratedOperation, key: Any) -> GeneratedOperation:
+    """Return the same operation on another key."""
+    kind, args = drawn
+    pairs = zip(kind.meaning.roles, args, strict=True)
+    return kind, tuple(key if role in ("key", "part") else arg for role, arg in pairs)
