@@ -1,4 +1,4 @@
-"""How people say things who come from elsewhere; the schema stands in habits.toml."""
+"""How people say things who come from elsewhere; the schema stands in foreign_syntax.toml."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def load_foreign_keywords() -> tuple[ForeignKeyword, ...]:
 
 
 def _read() -> str:
-    return Path(__file__).with_name("habits.toml").read_text("utf-8")
+    return Path(__file__).with_name("foreign_syntax.toml").read_text("utf-8")
 
 
 @cache

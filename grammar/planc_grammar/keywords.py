@@ -1,6 +1,6 @@
 """The keywords by their role, for those who show plans and do not parse them.
 
-`words.json` is made from the grammar: `python -m planc_grammar.editors`.
+`keywords.json` is made from the grammar: `python -m planc_grammar.editors`.
 """
 
 from __future__ import annotations
@@ -13,5 +13,5 @@ from pathlib import Path
 @cache
 def load_keywords() -> dict[str, tuple[str, ...]]:
     """Return the keywords of each role; see `planc_grammar.editors.keyword_roles`."""
-    raw = json.loads(Path(__file__).with_name("words.json").read_text("utf-8"))
+    raw = json.loads(Path(__file__).with_name("keywords.json").read_text("utf-8"))
     return {role: tuple(words) for role, words in raw.items()}

@@ -134,14 +134,14 @@ def test_a_plan_with_errors_shows_its_diagnostics(project: Path) -> None:
     assert "plans/small.plan:9:8" in done.stdout
     assert "did you mean `moment`?" in done.stdout
     assert "Traceback" not in done.stdout
-    assert "pytest_files.py" not in done.stdout
+    assert "pytest_collector.py" not in done.stdout
 
 
 def test_a_bad_configuration_is_a_message(project: Path) -> None:
     (project / "planc.yaml").write_text("plans: [")
     done = run(project, "plans")
     assert "planc.yaml:1: is not YAML" in done.stdout
-    assert "pytest_files.py" not in done.stdout
+    assert "pytest_collector.py" not in done.stdout
 
 
 def test_a_changed_plan_is_never_stale(project: Path) -> None:

@@ -15,7 +15,7 @@ from planc.diagnostics import (
     Severity,
     all_codes,
     find_code,
-    spelling,
+    nearest,
 )
 from planc.source import Span
 
@@ -78,7 +78,7 @@ def test_unknown_code_is_none() -> None:
     ],
 )
 def test_nearest_word(word: str, known: list[str], meant: str | None) -> None:
-    assert spelling(word, known) == meant
+    assert nearest(word, known) == meant
 
 
 @given(st.text("abcd", min_size=3, max_size=9), st.integers(0, 7))
@@ -86,7 +86,7 @@ def test_one_swap_is_near(word: str, place: int) -> None:
     place = min(place, len(word) - 2)
     swapped = word[:place] + word[place + 1] + word[place] + word[place + 2 :]
 
-    assert spelling(swapped, [word]) == word
+    assert nearest(swapped, [word]) == word
 
 
 @pytest.mark.parametrize(
@@ -94,4 +94,4 @@ def test_one_swap_is_near(word: str, place: int) -> None:
     [("per-sender-order", "ordered-per-sender"), ("lost-writes-no", None), ("order", None)],
 )
 def test_words_of_several_parts_are_known_in_another_order(word: str, found: str | None) -> None:
-    assert spelling(word, ["ordered-per-sender", "read-your-writes", "serializable"]) == found
+    assert nearest(word, ["ordered-per-sender", "read-your-writes", "serializable"]) == found

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable
 from functools import cache
 from itertools import islice
 
-from planc.diagnostics import Diagnostic, Diagnostics, Edit, Related, Severity, all_codes, spelling
+from planc.diagnostics import Diagnostic, Diagnostics, Edit, Related, Severity, all_codes, nearest
 from planc.source.span import Span
 
 
@@ -105,7 +105,7 @@ class DiagnosticSink:
         """
         listable = list(islice(known, _CANDIDATES if self.many <= _MAX_WITH_SUGGESTIONS else 8))
         candidates = [each for each in (*listable, *also) if each != word]
-        meant = spelling(word, candidates)
+        meant = nearest(word, candidates)
         fix = (Edit(span, meant),) if meant and span.end - span.start == len(word) else ()
         listed = ", ".join(f"`{each}`" for each in listable[:8])
         guess = f"did you mean `{meant}`?" if meant else help or (listed and f"available: {listed}")

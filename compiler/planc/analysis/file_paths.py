@@ -12,7 +12,7 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 
-from planc.diagnostics import spelling
+from planc.diagnostics import nearest
 
 _DRIVE = re.compile(r"[A-Za-z]:|\\\\|~")
 
@@ -93,7 +93,7 @@ def _suggestion(root: Path, tried: list[str]) -> str:
         for path in sorted(folder.glob("*.plan"))[:200] if folder.is_dir() else ():
             known.setdefault(path.name, path.relative_to(root).as_posix())
     wanted = posixpath.basename(tried[0])
-    meant = spelling(wanted, known) or spelling(wanted + ".plan", known)
+    meant = nearest(wanted, known) or nearest(wanted + ".plan", known)
     if meant:
         return (
             f"did you mean `{known[meant]}`? (a path is relative to this file or to the "

@@ -6,7 +6,7 @@ import posixpath
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from planc.diagnostics import Severity, spelling
+from planc.diagnostics import Severity, nearest
 from planc.source.span import Span
 from planc_vocabulary.program_lookup import find_module
 
@@ -49,7 +49,7 @@ class PythonModules:
         if self._beside_a_user(file, path):
             return
         known = [file.stem for folder in (root / own, root) for file in folder.glob("*.py")]
-        meant = spelling(module, known)
+        meant = nearest(module, known)
         places = " and ".join(f"`{each}`" for each in looked[:4:2])
         self.project.problems.report(
             "missing-python",

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 _CACHE_FILE = os.path.join(".planc", "config.json")
-_RULES = ("__init__.py", "reading.py", "schema.py", "shares.py")
+_RULES = ("__init__.py", "validation.py", "schema.py", "percentages.py")
 """The files that decide what is good and what it means."""
 
 

@@ -15,7 +15,7 @@ from planc_grammar.editors.treesitter import grammar_js, highlights_scm
 
 TREE_SITTER = FOLDER.parent / "tree-sitter"
 TEXTMATE = FOLDER.parent / "textmate"
-WORDS = FOLDER / "words.json"
+WORDS = FOLDER / "keywords.json"
 STAMP = TREE_SITTER / "src" / "grammar.sha256"
 """Says which grammar.js the committed parser was made from."""
 INSTALL = "cargo install tree-sitter-cli --version 0.25.10 --no-default-features"

@@ -16,7 +16,7 @@ from planc_grammar.reference import read_pages
 
 HERE = Path(__file__).parent
 SAMPLE = (HERE / "sample.plan.txt").read_text("utf-8")
-GROUPS = tomllib.loads((HERE / "said.toml").read_text("utf-8"))["said"]
+GROUPS = tomllib.loads((HERE / "cases.toml").read_text("utf-8"))["said"]
 ROWS = [(group["inside"], *row) for group in GROUPS for row in group["lines"]]
 RIGHT = [each.plan for page in read_pages() for each in page.entries if each.place != "expression"]
 
