@@ -37,7 +37,7 @@ PRELOADED = (
     "planc_runtime.clients.connect",
     "planc_runtime.clients.http",
     "planc_runtime.backends.sim",
-    "planc_runtime.backends.sim.patches.patcher",
+    "planc_runtime.backends.sim.stdlib_patching",
     "planc_runtime.engine.options",
     "planc_runtime.engine.run",
     "planc_runtime.parent_watchdog",

@@ -122,8 +122,8 @@ def test_no_number_is_drawn_twice_however_they_are_lent():
     chance, own, lent, drawn = random.Random(1), UniqueCounter(), [], []
     for _ in range(3000):
         if chance.random() < 0.02:
-            lent += own.lend(chance.randint(1, 3))
+            lent += own.fork(chance.randint(1, 3))
         elif lent and chance.random() < 0.1:
-            own.take_back(lent.pop(chance.randrange(len(lent))))
+            own.merge(lent.pop(chance.randrange(len(lent))))
         drawn.append(next(chance.choice([own, *lent])))
     assert len(set(drawn)) == len(drawn)

@@ -36,7 +36,7 @@ async def main(node):
     await server.serve_forever()
 """
 WIRE = """
-from planc_runtime.clients.outcome import judged
+from planc_runtime.clients.outcome import build_reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 
 
@@ -49,7 +49,7 @@ class Shout:
         request = operation.build(scope)
         said = request.text if hasattr(request, "text") else " ".join(map(str, request.words))
         fields = {"reply": said.upper()}
-        return judged(operation, Outcome.OK, {**fields, **scope}, fields)
+        return build_reply(operation, Outcome.OK, {**fields, **scope}, fields)
 
     async def drop(self, endpoint): ...
     async def close(self): ...

@@ -41,14 +41,14 @@ def transport_class(over: str) -> Callable[[ClientSpec], Transport]:
     if over in TRANSPORTS:
         module, _, name = TRANSPORTS[over].partition(":")
         try:
-            return cast("Callable[[ClientSpec], Wire]", getattr(load(module), name))
+            return cast("Callable[[ClientSpec], Transport]", getattr(load(module), name))
         except ModuleNotFoundError as missing:
             raise CannotRun(
                 f"a client over {over} needs the Python package {missing.name!r}",
                 help=f"pip install {missing.name}",
             ) from missing
     for point in entry_points(group=GROUP, name=over):
-        return cast("Callable[[ClientSpec], Wire]", point.load())
+        return cast("Callable[[ClientSpec], Transport]", point.load())
     raise CannotRun(
         f"unknown client protocol {over!r}", help=f"known: {', '.join(sorted(TRANSPORTS))}"
     )

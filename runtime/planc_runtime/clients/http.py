@@ -290,16 +290,16 @@ class HttpTransport:
             self._pending_result, self.sent = None, True
             if isinstance(result, Exception):
                 raise result
-            return cast("Answer", result)
+            return cast("HttpResponse", result)
         host, self._origin = host_port(endpoint.address, endpoint.port), None
         if is_url(request.path):
             endpoint, host, request = split_url(request, endpoint.tls)
             self._origin = endpoint
         data = self._requests.encode(host, request)
         connection = await self._pool.to(endpoint, endpoint.port)
-        cast("Reader", connection.reader).expect(request.method)
+        cast("ResponseParser", connection.reader).expect(request.method)
         self.sent = True
-        answer = cast("Answer", await connection.ask(data))
+        answer = cast("HttpResponse", await connection.ask(data))
         if self._requests.closes(host, request):
             self._pool.drop(endpoint)
         return answer

@@ -122,7 +122,7 @@ class RedisTransport:
             error.lasting = error.lasting or self._slots.owner(request) is node
             raise
         self.sent = True
-        response = cast("Said", await connection.ask(request))
+        response = cast("RedisReply", await connection.ask(request))
         self._slots.suspects.discard(node.node)
         return response
 

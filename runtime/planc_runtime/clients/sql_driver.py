@@ -94,8 +94,8 @@ class Driver:
             self._dialect = _dialect(module, self._connection)
             _enable_autocommit(self._connection)
             return self._isolate(isolation) if isolation else None
-        except (TypeError, self._module.ProgrammingError) as mistake:
-            return _to_sql_error(mistake, lost=self._connection is None)._replace(lasting=True)
+        except (TypeError, self._module.ProgrammingError) as invalid:
+            return _to_sql_error(invalid, lost=self._connection is None)._replace(lasting=True)
         except Exception as error:
             found = _to_sql_error(error, lost=True)
             self.close()

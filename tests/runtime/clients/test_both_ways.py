@@ -135,7 +135,7 @@ async def seen(
     server = await asyncio.start_server(serve, "127.0.0.1", 0)
     port = server.sockets[0].getsockname()[1]
     bound = factory._operation(operation, Scope()) if compiled else by_tree(operation)
-    assert compiled == (bound.form is not None)
+    assert compiled == (bound.template is not None)
     spec = ClientSpec(
         "kv", "http", {operation.name: bound}, timeout=0.3, headers={"X-All": "1"},
         fail_on=frozenset({"418"}), unknown_on=frozenset({"299"}),

@@ -22,7 +22,7 @@ def ended(script: str) -> Reply:
         (),
         lambda _: Command(("sh", "-c", script)),
         returns=compile_expr(RETURNS, None)[0],
-        answers=statuses_in(RETURNS),
+        value_statuses=statuses_in(RETURNS),
     )
     transport = CommandTransport(ClientSpec("tool", "exec", {"read": read}))
     return asyncio.run(transport.ask(Endpoint("n1", "127.0.0.1", 1), read, {}))

@@ -24,7 +24,7 @@ class FailedTasks:
     """Tracks the failed tasks of one world."""
 
     def __init__(self) -> None:
-        self.told: list[str] = []
+        self.remarks: list[str] = []
         """Remarks for the report, one per failed task or other notable event."""
         self._seen: dict[SimTask[Any], float] = {}
         """The time at which each failure was first seen."""
@@ -50,7 +50,7 @@ class FailedTasks:
         text = "".join(traceback.format_exception_only(error)).strip()
         name = getattr(task.get_coro(), "__qualname__", task.get_name())
         told = f"the background task {name} of {process.name} died by {by:.3f} s: {text}"
-        self.told.append(told)
+        self.remarks.append(told)
         stack = "".join(traceback.format_exception(error))
         process.log_text(f"planc: {told}; its exception was never retrieved\n{stack}")
 

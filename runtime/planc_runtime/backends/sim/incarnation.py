@@ -40,7 +40,7 @@ class Incarnation(Process):
         self.log = log
         self.wrote: Callable[[int, float], None] = lambda size, now: None
         """Called after each complete log line with the log's size and the time."""
-        self._size = log.report()
+        self._size = log.tell()
         self.exited: asyncio.Future[int] = loop.create_future()
         self.began = loop.now
         self.leftovers = Leftovers()

@@ -128,7 +128,7 @@ class _ProbeExchange(TcpConnection):
     def expect(self, method: str) -> None:
         """Prepare the parser for the response to a request with this method."""
         if method != "GET":
-            cast("Reader", self.reader).expect(method)
+            cast("ResponseParser", self.reader).expect(method)
 
     def eof_received(self) -> None:
         self._over = True

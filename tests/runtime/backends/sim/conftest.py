@@ -63,7 +63,7 @@ class Stage:
         return SimBackend().execute(Settings(seed, directory, simulator=simulator), main)
 
     def node(self, name: str) -> SimNode:
-        if name not in self.world.network.machines:
+        if name not in self.world.network.hosts:
             self.world.place(name, {"main": 7000})
         return self.world._nodes[name]
 

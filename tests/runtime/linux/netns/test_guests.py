@@ -105,7 +105,7 @@ def test_a_blocking_client_of_a_plan_is_on_its_host(play: Play) -> None:
         asked = transport.ask(endpoint, operation, {"text": "x"})
         reply = await asyncio.create_task(asked, context=scene.world.host("client"))
         assert reply.value == ("ok x", address_of(scene, "client"))
-        assert (await transport._object(endpoint)).made.made == (
+        assert (await transport._instance(endpoint)).made.made == (
             "ok made",
             address_of(scene, "client"),
         )
