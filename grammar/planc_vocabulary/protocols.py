@@ -10,6 +10,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 GROUP = "planc.clients"
+_HTTP_STATUS = r"[1-5]\d\d"
 
 
 @dataclass(frozen=True, slots=True)
@@ -19,7 +20,7 @@ class Protocol:
     """A description of an operation, for messages."""
     example: str
     actions: tuple[str, ...]
-    """The kinds of action that an operation can have. "" is an operation without an action."""
+    """The request forms that an operation can have. "" is an operation without a request."""
     answer: tuple[str, ...]
     """The response fields that `returns`, `fails when` and `unknown when` can use."""
     transport: str = ""
@@ -29,26 +30,36 @@ class Protocol:
     """Whether the plan declares what an operation returns. Otherwise user code determines it."""
     settings: frozenset[str] = frozenset()
     """The client settings that only this protocol has."""
+    error_codes: str = _HTTP_STATUS
+    """A regular expression for the codes that `fail on` and `unknown on` can name."""
 
 
 PROTOCOLS: dict[str, Protocol] = {
     protocol.name: protocol
     for protocol in (
         Protocol("http", "a request", 'read(k) GET "/{k}"', ("http",),
-                 ("json", "text", "headers", "code"), "planc_runtime.clients.http:HttpTransport", needs_port=True),
-        Protocol("redis", "a command", 'read(k) command ["GET", k]', ("redis",),
-                 ("reply",), "planc_runtime.clients.redis:RedisTransport", needs_port=True),
-        Protocol("tcp", "a line", 'read(k) line "GET {k}"', ("line",),
-                 ("reply",), "planc_runtime.clients.tcp_lines:LineTransport", needs_port=True),
-        Protocol("exec", "a command", 'read(k) run "get {k}"', ("exec",),
-                 ("output", "exit"), "planc_runtime.clients.subprocesses:CommandTransport"),
+                 ("json", "text", "headers", "code"),
+                 "planc_runtime.clients.http:HttpTransport", needs_port=True),
+        Protocol("redis", "a command", 'read(k) command ["GET", k]', ("redis",), ("reply",),
+                 "planc_runtime.clients.redis:RedisTransport", needs_port=True,
+                 error_codes=rf"{_HTTP_STATUS}|[A-Z][A-Z0-9_]+"),
+        Protocol("tcp", "a line", 'read(k) line "GET {k}"', ("line",), ("reply",),
+                 "planc_runtime.clients.tcp_lines:LineTransport", needs_port=True),
+        Protocol("exec", "a command", 'read(k) run "get {k}"', ("exec",), ("output", "exit"),
+                 "planc_runtime.clients.subprocesses:CommandTransport"),
+        # The codes are SQLSTATEs, their classes, and codes such as 1213 or SQLITE_BUSY.
         Protocol("sql", "a query", 'read(k) query "select v from registers where k = {k}"',
-                 ("query", "transaction"), ("rows", "changed"), "planc_runtime.clients.sql:SqlTransport",
-                 settings=frozenset({"connect", "isolation"})),
-        Protocol("python", "only a signature; the class has the method", "read(k)", ("",),
-                 (), "planc_runtime.clients.python:PythonTransport", answers=False),
+                 ("query", "transaction"), ("rows", "changed"),
+                 "planc_runtime.clients.sql:SqlTransport",
+                 settings=frozenset({"connect", "isolation"}),
+                 error_codes=r"[0-9A-Z]{2,5}|\d+|[A-Z]+(_[A-Z]+)+"),
+        Protocol("python", "only a signature; the class has the method", "read(k)", ("",), (),
+                 "planc_runtime.clients.python:PythonTransport", answers=False),
     )
 }  # fmt: skip
+
+REQUEST_FORMS = {form: name for name, row in PROTOCOLS.items() for form in row.actions if form}
+"""The protocol that defines each request form."""
 
 
 def plugin_protocol(name: str) -> Protocol:

@@ -223,6 +223,7 @@ from planc_runtime.plan.requests import (
     python,
     query,
     redis,
+    request,
     tcp_open,
     transaction,
 )
@@ -418,6 +419,7 @@ __all__ = [
     "repeat_every",
     "replay",
     "reply",
+    "request",
     "restart",
     "resume",
     "role",

@@ -15,6 +15,8 @@ from planc.analysis.operation_checks import check_verbs_and_roles
 from planc.analysis.operation_semantics import infer_semantics, shape
 from planc.analysis.operators import condition
 from planc.analysis.outcome_overrides import check_overrides
+from planc.analysis.protocols import module_for
+from planc.analysis.protocols.base import ParameterPositions, RequestContext
 from planc.analysis.scope import Local, Scope
 from planc.analysis.settings_block import SettingsBlock
 from planc.analysis.symbols import Symbol
@@ -25,25 +27,15 @@ from planc.vocabulary.plugins import plugin_names
 from planc_vocabulary import PROTOCOLS, get_protocol
 from planc_vocabulary.protocols import GROUP
 
-_KINDS: dict[type[n.Node], str] = {
-    n.HttpCall: "http",
-    n.RedisCommand: "redis",
-    n.TcpLine: "line",
-    n.ExecCall: "exec",
-    n.SqlQuery: "query",
-    n.SqlTransaction: "transaction",
-}
 _TARGET_WORDS = ("name", "ip", "ip6", "port")
 _TARGET = {"node": Local("word", "any", fields=_TARGET_WORDS, what="field of the target node")}
 """The fields of the target node that a command can use."""
-_STATUS = re.compile(r"[1-5]\d\d")
-_CODES = {
-    "sql": re.compile(r"[0-9A-Z]{2,5}|\d+|[A-Z]+(_[A-Z]+)+"),
-    "redis": re.compile(rf"{_STATUS.pattern}|[A-Z][A-Z0-9_]+"),
-}
-"""SQL has SQLSTATEs, their classes, and codes such as 1213 or SQLITE_BUSY. Redis has codes such as
-WRONGTYPE.
-"""
+
+
+def _positions(line: n.Operation, request: m.Action | None) -> ParameterPositions:
+    if line.action is None or request is None:
+        return ParameterPositions()
+    return module_for(line.action.form).parameter_positions(request)
 
 
 def client(of: ExpressionResolver, symbol: Symbol) -> m.Client:
@@ -164,7 +156,10 @@ class _Client:
             )
         made = [self.operation(line) for line in lines]
         check_verbs_and_roles(self.problems, lines)
-        shapes = [shape(line, each.action) for line, each in zip(lines, made, strict=True)]
+        shapes = [
+            shape(line, _positions(line, each.action))
+            for line, each in zip(lines, made, strict=True)
+        ]
         meant = infer_semantics(shapes)
         return tuple(
             each.changed(means=str(means)) for each, means in zip(made, meant, strict=True)
@@ -192,7 +187,7 @@ class _Client:
 
     def action(self, line: n.Operation, scope: Scope) -> m.Action | None:
         action, protocol = line.action, self.node.protocol
-        given = _KINDS[type(action)] if action is not None else ""
+        given = action.form if action is not None else ""
         if not self.strange and given not in self.protocol.actions:
             self.problems.report(
                 "wrong-action",
@@ -201,36 +196,19 @@ class _Client:
                 help=f"for example, {self.protocol.example}",
             )
             return None
-        match action:
-            case n.HttpCall():
-                return self.calls.http(action, scope, (action.port.id,) if action.port else ())
-            case n.ExecCall():
-                return self.calls.exec(action, scope)
-            case n.RedisCommand(words=words):
-                made = tuple(self.of.analyse(word, scope) for word in words)
-                return m.RedisCommand(span=action.span, words=made)
-            case n.TcpLine(line=text):
-                return m.TcpLine(span=action.span, text=self.of.text(text, scope, "a line"))
-            case n.SqlQuery():
-                sql_clients.check_parameters(self.of, line)
-                return sql_clients.query(self.of, action, scope)
-            case n.SqlTransaction():
-                return sql_clients.transaction(self.body, action, self.body.every(n.Operation))
-        return None
+        if action is None:
+            return None
+        return module_for(action.form).resolve(action, RequestContext(self.body, line, scope))
 
-    # --- classification of responses
-    # ----------------------------------------------------------------
-
-    @property
-    def codes(self) -> re.Pattern[str]:
-        """The pattern of the protocol's status and error codes."""
-        return _CODES.get(self.node.protocol, _STATUS)
+    # --- classification of responses ------------------------------------------------------------
 
     def outcomes(self) -> tuple[tuple[str, ...], tuple[str, ...]]:
         fail, unknown = self.body.ids("fail on"), self.body.ids("unknown on")
         wrong = []
         for name in (*fail, *unknown):
-            if name.id not in OUTCOME_WORDS and not self.codes.fullmatch(name.id):
+            if name.id not in OUTCOME_WORDS and not re.fullmatch(
+                self.protocol.error_codes, name.id
+            ):
                 wrong.append(name)
                 self.problems.unknown(
                     "unknown-outcome",

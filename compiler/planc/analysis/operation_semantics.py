@@ -7,16 +7,14 @@ key. The remaining parameters fill the verb's remaining roles in order.
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
-from planc import model as m
+from planc.analysis.protocols.base import ParameterPositions
 from planc.syntax import nodes as n
 from planc_vocabulary import CERTAIN_KEYS, VALUES, VERBS, Meaning, canonical_verb, implied_role
 
-_CHOOSES = re.compile(r"\bwhere\b[^;]*=\s*$", re.IGNORECASE)
 _NUMBERS = frozenset({"amount", "sequence"})
 _OPTIONAL_ROLES = frozenset({"client", "sequence", "ttl", "token", "other"})
 """The roles that an operation may have in addition to its required ones."""
@@ -31,7 +29,7 @@ class OperationShape:
     said: tuple[str | None, ...]
     """The explicit role of each parameter, or None."""
     address: frozenset[str] = frozenset()
-    """The parameters in the request's path, or directly after a Redis command's name."""
+    """The parameters that select the data, such as those in a URL path."""
     content: frozenset[str] = frozenset()
     """The parameters elsewhere in the request."""
     roles: dict[str, str] = field(default_factory=dict)
@@ -47,15 +45,14 @@ class OperationShape:
         return [name for name in self.parameters if name not in self.roles]
 
 
-def shape(line: n.Operation, action: m.Action | None) -> OperationShape:
+def shape(line: n.Operation, positions: ParameterPositions) -> OperationShape:
     """Collect an operation's explicit roles and the positions of its parameters in the request."""
-    address, content = _places(action)
     return OperationShape(
         canonical_verb(line.name.id if line.verb is None else line.verb.id),
         tuple(each.id for each in line.parameters),
         tuple(each.id if each is not None else None for each in line.roles),
-        address,
-        content,
+        positions.address,
+        positions.content,
     )
 
 
@@ -139,46 +136,3 @@ def _find_others(shape: OperationShape) -> None:
     for name in shape.open:
         role = implied_role(name)
         shape.roles[name] = "value" if role in (None, "key") else str(role)
-
-
-# --- positions of parameters --------------------------------------------------------------------
-
-
-def _places(action: m.Action | None) -> tuple[frozenset[str], frozenset[str]]:
-    match action:
-        case m.HttpCall(url=url):
-            path, query = _path(url)
-            rest = _named((action.headers, action.json_body, action.body))
-            return path, rest | query
-        case m.RedisCommand(words=words):
-            return _named(words[1:2]), _named(words[2:])
-        case m.SqlQuery(texts=texts):
-            return _compared(texts), frozenset()
-    return frozenset(), frozenset()
-
-
-def _compared(texts: Sequence[m.Expression]) -> frozenset[str]:
-    """Return the parameters that select rows, which follow `where ... =`."""
-    found: set[str] = set()
-    for text in texts:
-        before = ""
-        for part in text.parts if isinstance(text, m.Template) else ():
-            if isinstance(part, str):
-                before += part
-            elif _CHOOSES.search(before):
-                found |= _named(part)
-    return frozenset(found)
-
-
-def _path(url: m.Expression) -> tuple[frozenset[str], frozenset[str]]:
-    """Return the parameters in the path and those in the query string."""
-    if not isinstance(url, m.Template):
-        return _named(url), frozenset()
-    parts = url.parts
-    end = next((i for i, p in enumerate(parts) if isinstance(p, str) and "?" in p), len(parts))
-    return _named(parts[:end]), _named(parts[end:])
-
-
-def _named(part: object) -> frozenset[str]:
-    found = (each for each in m.walk(part) if isinstance(each, m.Reference))
-    return frozenset(each.name for each in found if each.means == "parameter")

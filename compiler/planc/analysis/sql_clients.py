@@ -1,24 +1,17 @@
-"""Resolver for the SQL parts of a client: its driver, connection arguments and queries."""
+"""Resolver for the SQL parts of a client: its driver, connection arguments and query texts."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
 
 from planc import model as m
-from planc.analysis.calls import with_words
-from planc.analysis.dependencies import parts
 from planc.analysis.expressions import ExpressionResolver
 from planc.analysis.scope import Local, Scope
 from planc.analysis.settings_block import SettingsBlock
 from planc.analysis.tls import tls_words
 from planc.syntax import nodes as n
-from planc_vocabulary import PROTOCOLS, STEPS, canonical_verb
 
 _MODULE = re.compile(r"[A-Za-z_]\w*(\.[A-Za-z_]\w*)*", re.ASCII)
-_DRIVERS_SIGN = re.compile(r"%s|%\(\w+\)s|\$\d+|\?|(?<![:\w]):[A-Za-z]\w*")
-"""The placeholders that database drivers use for bound parameters."""
-_QUOTED = re.compile(r"'[^']*'")
 _NODE = Local("word", "any", fields=("name", "ip", "ip6", "port", "data"), what="field of the node")
 """The fields of the target node that connection arguments can use."""
 
@@ -73,38 +66,11 @@ def isolation(body: SettingsBlock, scope: Scope) -> m.Expression | None:
     return body.of.text(node, scope, "the isolation level") if node else None
 
 
-def query(of: ExpressionResolver, node: n.SqlQuery, scope: Scope) -> m.SqlQuery:
-    """Resolve a sequence of queries. Each can use the rows of the previous one."""
-    after = with_words(scope, PROTOCOLS["sql"].answer)
-    made = []
-    for place, text in enumerate(node.texts):
-        made.append(text_of(of, text, after if place else scope))
-    return m.SqlQuery(span=node.span, texts=tuple(made))
-
-
 def text_of(of: ExpressionResolver, node: n.Expr, scope: Scope) -> m.Expression:
     """Resolve the text of one query."""
     if isinstance(node, n.Text):
         _check_quotes(of, node)
     return of.text(node, scope, "a query")
-
-
-def check_parameters(of: ExpressionResolver, line: n.Operation) -> None:
-    """Report a driver-style placeholder in an operation that leaves a parameter unused."""
-    if not isinstance(line.action, n.SqlQuery):
-        return
-    texts = [each for each in line.action.texts if isinstance(each, n.Text)]
-    used = {part.id for part in parts(line.action) if isinstance(part, n.Name)}
-    unused = [each.id for each in line.parameters if each.id not in used]
-    for text in texts if unused else ():
-        written = "".join(part if isinstance(part, str) else " " for part in text.parts)
-        if sign := _DRIVERS_SIGN.search(_QUOTED.sub("", written)):
-            of.problems.report(
-                "drivers-sign",
-                text.span,
-                f"no value is bound to `{sign.group().strip()}`",
-                help=f"write the parameter in braces: {{{unused[0]}}}",
-            )
 
 
 def _check_quotes(of: ExpressionResolver, text: n.Text) -> None:
@@ -120,29 +86,3 @@ def _check_quotes(of: ExpressionResolver, text: n.Text) -> None:
                 "the value is inside quotes, so SQL treats it as literal text",
                 help="remove the quotes: the driver sends values as bound parameters",
             )
-
-
-def transaction(
-    body: SettingsBlock, node: n.SqlTransaction, lines: Sequence[n.Operation]
-) -> m.SqlTransaction:
-    """Resolve `transaction of read, append`, whose steps are queries of the same client."""
-    known = {line.name.id: line for line in lines if isinstance(line.action, n.SqlQuery)}
-    for name in node.operations:
-        line = known.get(name.id)
-        if line is None:
-            body.problems.unknown(
-                "unknown-operation",
-                name.span,
-                f"{body.what} has no query `{name.id}`",
-                name.id,
-                tuple(known),
-            )
-        elif canonical_verb(line.verb.id if line.verb else name.id) not in STEPS:
-            body.problems.report(
-                "strange-step",
-                name.span,
-                f"`{name.id}` is not a step that the transaction checkers understand",
-                help=f"declare the step as a read, an append or a write: `{name.id}(...) as "
-                "append query ...`",
-            )
-    return m.SqlTransaction(span=node.span, operations=tuple(each.id for each in node.operations))

@@ -34,7 +34,7 @@ PLANC = frozenset(
         "nodes", "links", "client", "operation", "workload", "ramp", "keys", "unique", "sized",
         "generated", "steps", "amount",
         "mock", "route", "reply", "machine", "transition", "schedule",
-        "interleaving", "turn", "http", "tcp_open", "log_line",
+        "interleaving", "turn", "http", "tcp_open", "log_line", "request",
         "command", "redis", "line", "query", "transaction", "python", "let", "var", "text",
         "peers", "both", "either",
         "negate", "is_in", "contains", "matches", "or_none", "if_else", "record", "items",

@@ -30,6 +30,8 @@ def request(of: Expressions, node: m.Probe | m.Action) -> Code:
             return planc("query", *map(of.lower, texts))
         case m.SqlTransaction(operations=operations):
             return planc("transaction", *map(Constant, operations))
+        case m.ProtocolRequest(form=form, arguments=arguments):
+            return planc("request", Constant(form), *map(of.lower, arguments))
 
 
 def python(of: Expressions, node: m.PythonCall) -> Call:

@@ -80,6 +80,18 @@ class SqlTransaction(Item):
     operations: tuple[str, ...]
 
 
+class ProtocolRequest(Item):
+    """A request of any protocol that has no model class of its own.
+
+    Only the protocol's resolver and its transport interpret the arguments. All other tools treat
+    them as ordinary expressions.
+    """
+
+    kind: Literal["request"] = "request"
+    form: str
+    arguments: tuple[Expression, ...]
+
+
 Call = ClientCall | HttpCall | ExecCall | PythonCall
 
 
@@ -96,4 +108,4 @@ class CallOutcome(Item):
 Condition = Expression | CallOutcome
 Request = HttpCall | ExecCall | PythonCall
 Probe = HttpCall | ExecCall | PythonCall | TcpOpen | LogLine
-Action = HttpCall | RedisCommand | TcpLine | ExecCall | SqlQuery | SqlTransaction
+Action = HttpCall | RedisCommand | TcpLine | ExecCall | SqlQuery | SqlTransaction | ProtocolRequest

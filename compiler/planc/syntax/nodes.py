@@ -171,6 +171,7 @@ class ClientCall(Node):
 class HttpCall(Node):
     """Of a step, a probe, a status, a client's operation; `port` only where a node is implied."""
 
+    form: ClassVar[str] = "http"
     method: str
     url: Text
     headers: tuple[tuple[Text, Text], ...] = ()
@@ -182,6 +183,7 @@ class HttpCall(Node):
 
 
 class ExecCall(Node):
+    form: ClassVar[str] = "exec"
     command: Text
     on: Expr | None = None
 
@@ -588,23 +590,42 @@ class NormalLinks(Node):
 
 
 class RedisCommand(Node):
+    form: ClassVar[str] = "redis"
     words: tuple[Expr, ...]
 
 
 class TcpLine(Node):
+    form: ClassVar[str] = "line"
     line: Text
 
 
 class SqlQuery(Node):
     """`query "..."`; several in `[...]` are one transaction."""
 
+    form: ClassVar[str] = "query"
     texts: tuple[Expr, ...]
 
 
 class SqlTransaction(Node):
     """`transaction of read, append`: steps that are these operations."""
 
+    form: ClassVar[str] = "transaction"
     operations: tuple[Name, ...]
+
+
+class ProtocolRequest(Node):
+    """A request in the syntax of any protocol that has no node class of its own.
+
+    The parser builds it for every grammar alias of the form `request_FORM`.
+    """
+
+    form: str
+    arguments: tuple[Node | str | None, ...]
+    """The children of the grammar rule. An absent optional part is None."""
+
+
+Action = HttpCall | RedisCommand | TcpLine | ExecCall | SqlQuery | SqlTransaction | ProtocolRequest
+"""The request of a client operation. Its `form` identifies the protocol that resolves it."""
 
 
 class Named(Node):
@@ -617,7 +638,7 @@ class Named(Node):
 class Operation(Node):
     name: Name
     parameters: tuple[Name, ...]
-    action: HttpCall | RedisCommand | TcpLine | ExecCall | SqlQuery | SqlTransaction | None
+    action: Action | None
     roles: tuple[Name | None, ...] = ()
     """The word before each parameter that says what it means."""
     verb: Name | None = None

@@ -90,7 +90,15 @@ class Command:
     argv: tuple[str, ...]
 
 
-Request = HttpRequest | RedisCommand | Queries | TransactionSteps | Line | Command
+@dataclass(frozen=True, slots=True)
+class ProtocolRequest:
+    """A request of any other protocol, with its arguments evaluated to JSON-like values."""
+
+    form: str
+    arguments: tuple[Any, ...]
+
+
+Request = ProtocolRequest | HttpRequest | RedisCommand | Queries | TransactionSteps | Line | Command
 
 
 @dataclass(frozen=True, slots=True)

@@ -72,6 +72,14 @@ class Line:
 
 
 @dataclass(frozen=True, eq=False, slots=True)
+class ProtocolRequest:
+    """A request of any other protocol. Its transport interprets the evaluated arguments."""
+
+    form: str
+    arguments: tuple[Any, ...]
+
+
+@dataclass(frozen=True, eq=False, slots=True)
 class Python(AsyncExpr):
     """A user function, imported from the plan's folder when it is called.
 
@@ -90,7 +98,18 @@ class Python(AsyncExpr):
         return f"python {self.reference}({', '.join(map(describe, self.arguments))})"
 
 
-Request = Http | TcpOpen | LogLine | Command | Redis | Query | Transaction | Line | Python
+Request = (
+    Http
+    | TcpOpen
+    | LogLine
+    | Command
+    | Redis
+    | Query
+    | Transaction
+    | Line
+    | Python
+    | ProtocolRequest
+)
 
 
 def http(
@@ -140,6 +159,11 @@ def redis(*words: Any) -> Redis:
 def line(text: Any) -> Line:
     """Describe a line sent over TCP."""
     return Line(text)
+
+
+def request(form: str, *arguments: Any) -> ProtocolRequest:
+    """Describe a request by the name of its form in `planc_vocabulary.protocols`."""
+    return ProtocolRequest(form, arguments)
 
 
 def python(reference: str, *arguments: Any) -> Python:

@@ -18,6 +18,9 @@ class Declarations(Statements):
     def method(self, name: str) -> Any:
         if name.startswith("setting_"):
             return _setting(name.removeprefix("setting_"))
+        if name.startswith("request_"):
+            form = name.removeprefix("request_")
+            return lambda span, children: n.ProtocolRequest(span, form, tuple(children))
         return super().method(name)
 
     def file(self, span: Span, children: Children) -> Children:

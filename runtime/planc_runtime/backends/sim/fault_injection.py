@@ -91,8 +91,8 @@ class FaultMixin:
         held = len(incarnation.held)
         incarnation.resume()
         return installed(
-            f"process {incarnation.pid} of {incarnation.name} resumed after {lasted:.3f} s; {held} callbacks "
-            "had waited",
+            f"process {incarnation.pid} of {incarnation.name} resumed after {lasted:.3f} s; "
+            f"{held} callbacks had waited",
             callbacks=held,
             seconds=lasted,
         )

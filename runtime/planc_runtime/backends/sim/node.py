@@ -147,8 +147,8 @@ class SimNode:
     def _ended(self, incarnation: Incarnation, how: str, signal: str) -> Evidence:
         tasks, resources = incarnation.ended_with
         return installed(
-            f"process {incarnation.pid} exited at {self._world.now():.3f} s, {how}: {tasks} tasks and "
-            f"{resources} sockets and files ended with it",
+            f"process {incarnation.pid} exited at {self._world.now():.3f} s, {how}: "
+            f"{tasks} tasks and {resources} sockets and files ended with it",
             pid=incarnation.pid,
             tasks=tasks,
             resources=resources,

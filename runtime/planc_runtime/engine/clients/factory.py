@@ -32,6 +32,7 @@ from planc_runtime.plan.requests import (
     Command,
     Http,
     Line,
+    ProtocolRequest,
     Query,
     Redis,
     Request,
@@ -158,6 +159,8 @@ def _builder(action: Request, scope: Scope) -> Callable[[clients.Scope], clients
                 return clients.Line(render_template(action.text, inner))
             case Command():
                 return clients.Command(render_argv(action.text, inner))
+            case ProtocolRequest(form=form, arguments=arguments):
+                return clients.ProtocolRequest(form, tuple(plain(arguments, inner)))
         raise CannotRun(f"a client cannot send {type(action).__name__}")
 
     return build

@@ -1,0 +1,18 @@
+"""Resolvers for the requests of client operations, with one module per protocol.
+
+Each module has the name of its row in `planc_vocabulary.protocols` and implements
+`base.ProtocolModule`. Modules are found by that name, so a new one needs no registration.
+"""
+
+from __future__ import annotations
+
+from importlib import import_module
+from typing import cast
+
+from planc.analysis.protocols.base import ProtocolModule
+from planc_vocabulary.protocols import REQUEST_FORMS
+
+
+def module_for(form: str) -> ProtocolModule:
+    """Return the module of the protocol that defines a request form."""
+    return cast("ProtocolModule", import_module(f"{__name__}.{REQUEST_FORMS[form]}"))

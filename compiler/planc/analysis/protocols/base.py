@@ -1,0 +1,51 @@
+"""Interface of the protocol modules, and the helpers that they share."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any, NamedTuple, Protocol
+
+from planc import model as m
+from planc.analysis.expressions import ExpressionResolver
+from planc.analysis.scope import Scope
+from planc.analysis.settings_block import SettingsBlock
+from planc.syntax import nodes as n
+
+
+@dataclass(frozen=True, slots=True)
+class RequestContext:
+    """The operation whose request is being resolved."""
+
+    client: SettingsBlock
+    operation: n.Operation
+    scope: Scope
+    """The names that the request can use, including the operation's parameters."""
+
+    @property
+    def expressions(self) -> ExpressionResolver:
+        return self.client.of
+
+
+class ParameterPositions(NamedTuple):
+    """The parts of a request in which parameters appear. Their roles are inferred from this."""
+
+    address: frozenset[str] = frozenset()
+    """The parameters that select the data, such as those in a URL path. They are likely keys."""
+    content: frozenset[str] = frozenset()
+    """The parameters in the rest of the request."""
+
+
+class ProtocolModule(Protocol):
+    """The functions that each protocol module defines for its own request forms."""
+
+    def resolve(self, node: Any, context: RequestContext) -> m.Action:
+        """Check a request's syntax node, report its errors, and return its model."""
+
+    def parameter_positions(self, request: Any) -> ParameterPositions:
+        """Locate the parameters in a request that `resolve` returned."""
+
+
+def parameters_in(part: object) -> frozenset[str]:
+    """Return the names of the operation parameters that a part of the model uses."""
+    references = (each for each in m.walk(part) if isinstance(each, m.Reference))
+    return frozenset(each.name for each in references if each.means == "parameter")

@@ -1,0 +1,17 @@
+"""Resolver for the requests of command-line clients: `run "get {k}"`."""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.analysis.calls import CallResolver
+from planc.analysis.protocols.base import ParameterPositions, RequestContext
+from planc.syntax import nodes as n
+
+
+def resolve(node: n.ExecCall, context: RequestContext) -> m.ExecCall:
+    return CallResolver(context.expressions).exec(node, context.scope)
+
+
+def parameter_positions(request: m.ExecCall) -> ParameterPositions:
+    """Return no positions, because a command line has no known structure."""
+    return ParameterPositions()
