@@ -17,7 +17,16 @@ Form = Any
 Env = Mapping[str, Form]
 """Local names -> what stands for them on both sides."""
 
-_IGNORED = {"span", "written", "key", "folder", "ability", "node_names", "node_services", "counted"}
+_IGNORED = {
+    "span",
+    "written",
+    "key",
+    "folder",
+    "capability",
+    "node_names",
+    "node_services",
+    "counted",
+}
 _UNORDERED = {
     "env",
     "files",

@@ -11,6 +11,8 @@ from typing import Any, ClassVar, Self, dataclass_transform
 
 from planc.source.span import Span
 
+_JSON_KEYS = {"capability": "ability", "capabilities": "abilities"}
+"""The stored keys that differ from the names of their fields."""
 _MISSING = object()
 _KINDS: list[type[Part]] = []
 _FIELDS: dict[type[Part], tuple[tuple[str, Any], ...]] = {}
@@ -24,7 +26,10 @@ class Part:
     In JSON, a node is an object and a span is a list.
     """
 
-    __pydantic_config__: ClassVar[dict[str, Any]] = {"extra": "forbid"}
+    __pydantic_config__: ClassVar[dict[str, Any]] = {
+        "extra": "forbid",
+        "alias_generator": lambda name: _JSON_KEYS.get(name, name),
+    }
 
     def __init_subclass__(cls) -> None:
         _KINDS.append(cls)
@@ -57,7 +62,7 @@ class Part:
 
     def to_json(self) -> str:
         """Serialize the node and its children."""
-        return str(_adapter(type(self)).dump_json(self), "utf-8")
+        return str(_adapter(type(self)).dump_json(self, by_alias=True), "utf-8")
 
     @classmethod
     def from_json(cls, text: str | bytes) -> Self:
