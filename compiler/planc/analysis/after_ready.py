@@ -28,7 +28,7 @@ def after_ready(body: SettingsBlock, scope: Scope) -> m.AfterReady | None:
             )
     steps = tuple(each for each in line.body if isinstance(each, _STEPS))
     inner = scope.inner({"node": Local("loop", "nodes", line.span)})
-    made = StatementResolver(body.of).block(
+    resolved = StatementResolver(body.resolver).block(
         steps, inner, StatementContext("action", block="after ready")
     )
-    return m.AfterReady(span=line.span, body=made)
+    return m.AfterReady(span=line.span, body=resolved)

@@ -66,7 +66,7 @@ class Analyzer:
         header = file.tree.header
         if header is not None and header.kind == "plan":
             plan = self.assemble(file, header, symbols)
-            if self.is_sound(file):
+            if self.is_error_free(file):
                 check_plan(self.problems, plan, self.resolver.names.model)
             return plan
         if header is None:
@@ -92,7 +92,7 @@ class Analyzer:
             if used.node.alias:
                 self.name_library(found, used.node.alias, library)
             else:
-                self.bring(found, used.node, library)
+                self.import_names(found, used.node, library)
         return found
 
     def declare(self, file: FileSymbols, node: Declared) -> None:
@@ -115,7 +115,7 @@ class Analyzer:
             )
         file.aliases[alias.id] = library
 
-    def bring(self, file: FileSymbols, node: n.Use, library: FileSymbols) -> None:
+    def import_names(self, file: FileSymbols, node: n.Use, library: FileSymbols) -> None:
         """Import a library's names, and report those that are already in use."""
         for name, symbol in library.symbols.items():
             earlier = file.find(name)
@@ -138,12 +138,12 @@ class Analyzer:
         symbols = self.symbols(file)
         for symbol in list(symbols.symbols.values()):
             _ = symbol.model
-        if file.path not in self.checked and self.is_sound(file):
+        if file.path not in self.checked and self.is_error_free(file):
             self.checked.add(file.path)
             own = [symbol.key for symbol in symbols.symbols.values()]
             check_declarations(self.problems, file.path, own, self.resolver.names.model)
 
-    def is_sound(self, file: SourceTree) -> bool:
+    def is_error_free(self, file: SourceTree) -> bool:
         """Return whether a file and its libraries are free of errors so far."""
         return not self.problems.has_errors(each.path for each in file.reach())
 
@@ -188,8 +188,8 @@ class Analyzer:
         names = {each.id: Local("parameter", "any", each.span) for each in node.parameters}
         scope = Scope(symbol.file, dict(names))
         scope.nodes = bare_nodes(mentioned_clusters(node, symbol.file), symbol.file, self.registry)
-        place = StatementContext("action", timed=True, block=body.what)
-        made = StatementResolver(self.resolver).block(node.body, scope, place)
+        context = StatementContext("action", timed=True, block=body.what)
+        resolved = StatementResolver(self.resolver).block(node.body, scope, context)
         if not node.body:
             self.problems.report("empty-fault", node.name.span, f"{body.what} has no statements")
         return m.FaultDeclaration(
@@ -197,7 +197,7 @@ class Analyzer:
             key=symbol.key,
             name=symbol.name,
             parameters=tuple(each.id for each in node.parameters),
-            body=made,
+            body=resolved,
         )
 
     # --- the plan -------------------------------------------------------------------------------
@@ -280,6 +280,6 @@ class Analyzer:
         keys = [symbol.key for symbol in symbols.symbols.values()]
         for each in scenarios:
             keys += [*m.references(each), *each.clusters, *each.mocks]
-        own = {each.key for scene in scenarios for each in scene.own_clusters}
+        own = {each.key for parent in scenarios for each in parent.own_clusters}
         order = dependencies_of(keys, self.registry)
         return tuple(each for each in order if isinstance(each, _WRITTEN) and each.key not in own)

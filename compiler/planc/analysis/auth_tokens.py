@@ -19,8 +19,8 @@ def client_token(
     node = body.only(n.ClientToken, "auth call")
     if node is None:
         return None
-    made = calls.client_call(node.call, scope)
-    other = calls.of.names.model(made.client.key) if made else None
+    resolved = calls.client_call(node.call, scope)
+    other = calls.resolver.names.model(resolved.client.key) if resolved else None
     asked = other.over if isinstance(other, m.Client) else over
     if over != "http" or asked != "http":
         calls.problems.report(
@@ -31,14 +31,14 @@ def client_token(
             help="a client over Python can log in from its own class",
         )
         return None
-    if made is not None and calls.returns_nothing(made):
+    if resolved is not None and calls.returns_nothing(resolved):
         calls.problems.report(
             "no-token",
             node.call.span,
-            f"`{made.client.name}.{made.operation}` returns no value to use as a token",
+            f"`{resolved.client.name}.{resolved.operation}` returns no value to use as a token",
             help="add a `returns` clause to the operation, such as `returns json.token`",
         )
-    return made
+    return resolved
 
 
 def with_token(scope: Scope) -> Scope:

@@ -17,11 +17,11 @@ def resolve_condition(
 ) -> m.Condition:
     """Resolve an awaited or expected condition, which is an expression or a call outcome."""
     if not isinstance(node, n.CallOutcome):
-        return condition(calls.of, node, scope, what)
-    made = calls.call(node.call, scope)
-    if made is None:
-        return calls.of.anything(node.span)
-    if isinstance(made, m.ExecCall) and node.form == "late":
+        return condition(calls.resolver, node, scope, what)
+    resolved = calls.call(node.call, scope)
+    if resolved is None:
+        return calls.resolver.placeholder(node.span)
+    if isinstance(resolved, m.ExecCall) and node.form == "late":
         calls.problems.report(
             "never-late",
             node.span,
@@ -31,26 +31,26 @@ def resolve_condition(
     has = None
     if node.has is not None:
         has = condition(
-            calls.of,
+            calls.resolver,
             node.has,
-            scope.inner(_response_fields(calls, made)),
+            scope.inner(_response_fields(calls, resolved)),
             "the condition after `has`",
         )
-    return m.CallOutcome(span=node.span, call=made, form=node.form, has=has)
+    return m.CallOutcome(span=node.span, call=resolved, form=node.form, has=has)
 
 
-def _response_fields(calls: CallResolver, made: m.Call) -> dict[str, Local]:
+def _response_fields(calls: CallResolver, resolved: m.Call) -> dict[str, Local]:
     """Return the fields of a call's response."""
     types: dict[str, str] = {}
     names: tuple[str, ...] = ()
-    match made:
+    match resolved:
         case m.HttpCall():
             names, types = (*HTTP_RESULT, "code"), HTTP_TYPES
         case m.ExecCall():
             names, types = EXEC_RESULT, EXEC_TYPES
         case m.ClientCall():
-            client = calls.of.names.model(made.client.key)
+            client = calls.resolver.names.model(resolved.client.key)
             words = get_protocol(client.over).answer if isinstance(client, m.Client) else ()
-            value = () if calls.returns_nothing(made) else ("value",)
+            value = () if calls.returns_nothing(resolved) else ("value",)
             names = (*value, *_OUTCOME_FIELDS, *words)
     return {name: Local("word", types.get(name, "any")) for name in names}

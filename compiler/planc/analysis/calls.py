@@ -31,11 +31,11 @@ def _type_of(word: str) -> str:
 
 
 class CallResolver:
-    def __init__(self, of: ExpressionResolver, *, unsure: bool = False) -> None:
-        self.of = of
+    def __init__(self, resolver: ExpressionResolver, *, unsure: bool = False) -> None:
+        self.resolver = resolver
         self.unsure = unsure
         """Whether the target service may have ports that were lost to a syntax error."""
-        self.problems = of.problems
+        self.problems = resolver.problems
 
     def call(self, node: n.AnyCall, scope: Scope) -> m.Call | None:
         """Resolve a call in a scenario or a fault."""
@@ -50,21 +50,21 @@ class CallResolver:
             case n.PythonCall():
                 return self.python(node, scope)
 
-    def result(self, node: n.AnyCall, made: m.Call | None) -> Local:
+    def result(self, node: n.AnyCall, resolved: m.Call | None) -> Local:
         """Return the local variable that `let x = CALL` defines."""
         match node:
             case n.HttpCall():
                 return Local("variable", "any", node.span, HTTP_RESULT, types=HTTP_TYPES)
             case n.ExecCall():
                 return Local("variable", "any", node.span, EXEC_RESULT, types=EXEC_TYPES)
-        if isinstance(made, m.ClientCall) and self.returns_nothing(made):
-            of = f"{made.client.name}.{made.operation}"
+        if isinstance(resolved, m.ClientCall) and self.returns_nothing(resolved):
+            of = f"{resolved.client.name}.{resolved.operation}"
             return Local("variable", "nothing", node.span, what=of)
         return Local("variable", "any", node.span)
 
     def returns_nothing(self, call: m.ClientCall) -> bool:
         """Return whether an operation has no return value. Python clients may always return one."""
-        client = self.of.names.model(call.client.key)
+        client = self.resolver.names.model(call.client.key)
         if not isinstance(client, m.Client) or not get_protocol(client.over).answers:
             return False
         operation = client.operation(call.operation)
@@ -77,15 +77,15 @@ class CallResolver:
     # --- clients --------------------------------------------------------------------------------
 
     def client_call(self, node: n.ClientCall, scope: Scope) -> m.ClientCall | None:
-        arguments = tuple(self.of.analyse(each, scope) for each in node.arguments)
-        on = self.of.functions.nodes(node.on, scope) if node.on else None
-        reference = self.of.names.declared(node.client, scope, "client")
-        client = self.of.names.model(reference.key) if reference else None
+        arguments = tuple(self.resolver.analyse(each, scope) for each in node.arguments)
+        on = self.resolver.functions.nodes(node.on, scope) if node.on else None
+        reference = self.resolver.names.declared(node.client, scope, "client")
+        client = self.resolver.names.model(reference.key) if reference else None
         if reference is None or not isinstance(client, m.Client):
             return None
         self.check_operation(client, node.operation, len(node.arguments))
         if on is not None:
-            self.check_client_port(client, self.of.names.services(on), node.client.span)
+            self.check_client_port(client, self.resolver.names.services(on), node.client.span)
         return m.ClientCall(
             span=node.span,
             client=reference,
@@ -99,7 +99,7 @@ class CallResolver:
         """Resolve the origin after `from`."""
         if node is None:
             return None
-        found = self.of.analyse(node, scope)
+        found = self.resolver.analyse(node, scope)
         misnamed = isinstance(found, m.Constant) and not HOST_NAME.fullmatch(str(found.value))
         if misnamed or found.type not in ("text", "nodes", "cluster", "any"):
             self.problems.report(
@@ -124,7 +124,7 @@ class CallResolver:
         """Report an unknown operation or a wrong number of arguments."""
         operation = client.operation(name.id)
         if operation is None:
-            if client.operations and self.of.names.is_whole(client.key):
+            if client.operations and self.resolver.names.is_complete(client.key):
                 self.problems.unknown(
                     "unknown-operation",
                     name.span,
@@ -149,21 +149,21 @@ class CallResolver:
         """Resolve an HTTP request. `ports` are the ports of the implied service, if there is
         one.
         """
-        of = self.of
+        resolver = self.resolver
         if node.port is not None:
             self.check_port(node.port, ports)
         timeout = (
-            of.amount(node.timeout, scope, "duration", "the timeout", positive=True)
+            resolver.amount(node.timeout, scope, "duration", "the timeout", positive=True)
             if node.timeout
             else None
         )
         return m.HttpCall(
             span=node.span,
             method=self.method(node, scope),
-            url=of.text(node.url, scope, "the URL"),
+            url=resolver.text(node.url, scope, "the URL"),
             headers=self.headers(node.headers, scope),
-            json_body=of.analyse(node.json, scope) if node.json else None,
-            body=of.text(node.body, scope, "the body") if node.body else None,
+            json_body=resolver.analyse(node.json, scope) if node.json else None,
+            body=resolver.text(node.body, scope, "the body") if node.body else None,
             timeout=timeout,
             port=node.port.id if node.port else None,
             origin=self.origin(node.origin, scope),
@@ -174,8 +174,8 @@ class CallResolver:
     ) -> tuple[tuple[m.Expression, m.Expression], ...]:
         return tuple(
             (
-                self.of.text(name, scope, "the name of a header"),
-                self.of.text(value, scope, "the value of a header"),
+                self.resolver.text(name, scope, "the name of a header"),
+                self.resolver.text(value, scope, "the value of a header"),
             )
             for name, value in headers
         )
@@ -185,7 +185,7 @@ class CallResolver:
         if node.method in HTTP_METHODS:
             return m.Constant(span=node.span, type="text", value=node.method)
         if scope.find(node.method) is not None:
-            return self.of.names.name(n.Name(node.span, node.method), scope)
+            return self.resolver.names.name(n.Name(node.span, node.method), scope)
         self.problems.unknown(
             "unknown-method",
             node.span,
@@ -193,7 +193,7 @@ class CallResolver:
             node.method,
             HTTP_METHODS,
         )
-        return self.of.anything(node.span)
+        return self.resolver.placeholder(node.span)
 
     def check_url(self, node: n.HttpCall) -> None:
         """Require an absolute URL, because a scenario's request has no implied node."""
@@ -220,16 +220,16 @@ class CallResolver:
     def exec(self, node: n.ExecCall, scope: Scope) -> m.ExecCall:
         return m.ExecCall(
             span=node.span,
-            command=self.of.text(node.command, scope, "a command"),
-            on=self.of.functions.nodes(node.on, scope) if node.on else None,
+            command=self.resolver.text(node.command, scope, "a command"),
+            on=self.resolver.functions.nodes(node.on, scope) if node.on else None,
         )
 
     def python(self, node: n.PythonCall, scope: Scope) -> m.PythonCall:
-        body = SettingsBlock(self.of, "the call", ())
+        body = SettingsBlock(self.resolver, "the call", ())
         return m.PythonCall(
             span=node.span,
             reference=body.python(node.reference, "the Python reference"),
-            arguments=tuple(self.of.analyse(each, scope) for each in node.arguments or ()),
+            arguments=tuple(self.resolver.analyse(each, scope) for each in node.arguments or ()),
         )
 
     def request(
@@ -260,8 +260,8 @@ class CallResolver:
                 self.check_port(port, ports)
                 return m.TcpOpen(span=node.span, port=port.id)
             case n.LogCheck(pattern=pattern):
-                text = self.of.plain(pattern, "the pattern")
-                made = m.Constant(span=pattern.span, type="text", value=text)
-                check_pattern(self.of, made, pattern)
+                text = self.resolver.plain(pattern, "the pattern")
+                resolved = m.Constant(span=pattern.span, type="text", value=text)
+                check_pattern(self.resolver, resolved, pattern)
                 return m.LogLine(span=node.span, pattern=text)
         return self.request(node, scope, ports)

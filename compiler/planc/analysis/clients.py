@@ -38,23 +38,25 @@ def _positions(line: n.Operation, request: m.Action | None) -> ParameterPosition
     return module_for(line.action.form).parameter_positions(request)
 
 
-def client(of: ExpressionResolver, symbol: Symbol) -> m.Client:
+def client(resolver: ExpressionResolver, symbol: Symbol) -> m.Client:
     assert isinstance(symbol.node, n.Client)
-    return _Client(of, symbol, symbol.node).model()
+    return _Client(resolver, symbol, symbol.node).model()
 
 
 class _Client:
-    def __init__(self, of: ExpressionResolver, symbol: Symbol, node: n.Client) -> None:
-        self.of = of
-        self.problems = of.problems
+    def __init__(self, resolver: ExpressionResolver, symbol: Symbol, node: n.Client) -> None:
+        self.resolver = resolver
+        self.problems = resolver.problems
         self.symbol = symbol
         self.node = node
-        self.body = SettingsBlock(of, f"the client `{symbol.name}`", node.body)
-        self.calls = CallResolver(of)
+        self.body = SettingsBlock(resolver, f"the client `{symbol.name}`", node.body)
+        self.calls = CallResolver(resolver)
         # An unknown protocol has been reported already, and its operations cannot be checked.
-        self.strange = node.protocol not in PROTOCOLS and node.protocol not in plugin_names(GROUP)
+        self.unknown_protocol = (
+            node.protocol not in PROTOCOLS and node.protocol not in plugin_names(GROUP)
+        )
         self.protocol = get_protocol(node.protocol)
-        self.scope = Scope(symbol.file, {}, incomplete=self.body.broken or self.strange)
+        self.scope = Scope(symbol.file, {}, incomplete=self.body.broken or self.unknown_protocol)
 
     def model(self) -> m.Client:
         node = self.node
@@ -94,7 +96,7 @@ class _Client:
             }
         for line in self.body.every(n.Setting):
             owner = next((p.name for p in PROTOCOLS.values() if line.word in p.settings), None)
-            if owner is not None and not self.strange:
+            if owner is not None and not self.unknown_protocol:
                 self.problems.report(
                     "foreign-setting",
                     line.span,
@@ -117,7 +119,9 @@ class _Client:
         found = []
         for line in self.body.settings("auth"):
             span = line.span
-            user, password = (self.of.text(each, self.scope, "`auth`") for each in line.arguments)
+            user, password = (
+                self.resolver.text(each, self.scope, "`auth`") for each in line.arguments
+            )
             pair = m.Template(span=span, type="text", parts=(user, ":", password))
             coded = m.Apply(span=span, type="text", function="base64", arguments=(pair,))
             value = m.Template(span=span, type="text", parts=("Basic ", coded))
@@ -138,8 +142,8 @@ class _Client:
         if reference is None:
             return None
         named = self.body.python(reference, "the class of a client")
-        if ":" in named and self.of.modules is not None and not self.strange:
-            self.of.modules.check(named, reference.span)
+        if ":" in named and self.resolver.modules is not None and not self.unknown_protocol:
+            self.resolver.modules.check(named, reference.span)
         return named
 
     # --- operations -----------------------------------------------------------------------------
@@ -147,22 +151,24 @@ class _Client:
     def operations(self) -> tuple[m.Operation, ...]:
         lines = self.body.every(n.Operation)
         self.body.unique([line.name for line in lines], f"{self.body.what} declares the operation")
-        if not lines and not self.strange and self.node.protocol != "sql":  # `play` needs none
+        if (
+            not lines and not self.unknown_protocol and self.node.protocol != "sql"
+        ):  # `play` needs none
             self.body.missing(
                 "no-operations",
                 self.node.name.span,
                 f"{self.body.what} has no operations",
                 f"add an operation, which is {self.protocol.operation}: {self.protocol.example}",
             )
-        made = [self.operation(line) for line in lines]
+        resolved = [self.operation(line) for line in lines]
         check_verbs_and_roles(self.problems, lines)
         shapes = [
             shape(line, _positions(line, each.action))
-            for line, each in zip(lines, made, strict=True)
+            for line, each in zip(lines, resolved, strict=True)
         ]
-        meant = infer_semantics(shapes)
+        semantics = infer_semantics(shapes)
         return tuple(
-            each.changed(means=str(means)) for each, means in zip(made, meant, strict=True)
+            each.changed(means=str(means)) for each, means in zip(resolved, semantics, strict=True)
         )
 
     def operation(self, line: n.Operation) -> m.Operation:
@@ -177,18 +183,18 @@ class _Client:
             name=line.name.id,
             parameters=tuple(each.id for each in line.parameters),
             action=self.action(line, scope),
-            returns=self.of.analyse(line.returns, answer) if line.returns else None,
+            returns=self.resolver.analyse(line.returns, answer) if line.returns else None,
             fails_when=self.when(line.fails_when, answer),
             unknown_when=self.when(line.unknown_when, answer),
         )
 
     def when(self, node: n.Expr | None, scope: Scope) -> m.Expression | None:
-        return condition(self.of, node, scope, "the condition after `when`") if node else None
+        return condition(self.resolver, node, scope, "the condition after `when`") if node else None
 
     def action(self, line: n.Operation, scope: Scope) -> m.Action | None:
         action, protocol = line.action, self.node.protocol
         given = action.form if action is not None else ""
-        if not self.strange and given not in self.protocol.actions:
+        if not self.unknown_protocol and given not in self.protocol.actions:
             self.problems.report(
                 "wrong-action",
                 line.span,
@@ -254,13 +260,13 @@ class _Client:
                 f"`lease` sets the lifetime of a lock, but {self.body.what} acquires no lock",
                 help="write `as acquire` after the operation that takes the lock",
             )
-        return self.of.number(node, self.scope, "duration", "the lease", positive=True)
+        return self.resolver.number(node, self.scope, "duration", "the lease", positive=True)
 
     def timeout(self) -> float | None:
         node = self.body.setting("timeout")
         if node is None:
             return None
-        return self.of.number(node, self.scope, "duration", "the timeout", positive=True)
+        return self.resolver.number(node, self.scope, "duration", "the timeout", positive=True)
 
     def route(self) -> str | None:
         node = self.body.setting("route")

@@ -16,36 +16,38 @@ from planc_vocabulary.limits import NODES
 
 
 def cluster(
-    of: ExpressionResolver, node: n.Cluster, key: str, scope: Scope, *, own: bool
+    resolver: ExpressionResolver, node: n.Cluster, key: str, scope: Scope, *, own: bool
 ) -> m.Cluster:
     """Resolve a cluster. A scenario's `own` cluster may have a node count known only at run
     time.
     """
-    return _Cluster(of, node, key, scope, own).model()
+    return _Cluster(resolver, node, key, scope, own).model()
 
 
 class _Cluster:
     def __init__(
-        self, of: ExpressionResolver, node: n.Cluster, key: str, scope: Scope, own: bool
+        self, resolver: ExpressionResolver, node: n.Cluster, key: str, scope: Scope, own: bool
     ) -> None:
-        self.of = of
-        self.problems = of.problems
+        self.resolver = resolver
+        self.problems = resolver.problems
         self.node = node
         self.key = key
         self.scope = scope
         self.own = own
-        self.body = SettingsBlock(of, f"the cluster `{node.name.id}`", node.body)
+        self.body = SettingsBlock(resolver, f"the cluster `{node.name.id}`", node.body)
         self.names: dict[str, Span] = {}
         self.services: dict[str, str] = {}
         self.numbered = 0
         """The number of unlabelled nodes so far."""
         self.counted = not self.body.broken
         if self.body.broken:
-            of.names.unsure.add("n")
+            resolver.names.unsure.add("n")
 
     def model(self) -> m.Cluster:
         members = tuple(
-            made for line in self.body.every(n.Nodes) if (made := self.member(line)) is not None
+            resolved
+            for line in self.body.every(n.Nodes)
+            if (resolved := self.member(line)) is not None
         )
         if not self.body.every(n.Nodes):
             self.body.missing(
@@ -62,7 +64,7 @@ class _Cluster:
             members=members,
             settings=self.settings(members),
             links=self.links(),
-            retransmit=self.of.number(
+            retransmit=self.resolver.number(
                 retransmit, self.scope, "duration", "`retransmit`", positive=True
             )
             if retransmit
@@ -76,12 +78,12 @@ class _Cluster:
     # --- nodes ----------------------------------------------------------------------------------
 
     def member(self, line: n.Nodes) -> m.Nodes | None:
-        known = self.problems.many
+        known = self.problems.total
         count = self.count(line.count)
-        if self.problems.many > known:
+        if self.problems.total > known:
             # The count is invalid. Do not also report the nodes' names as unknown.
-            self.of.names.unsure.add(line.label.id if line.label else "n")
-        service = self.of.names.declared(line.service, self.scope, "service")
+            self.resolver.names.unsure.add(line.label.id if line.label else "n")
+        service = self.resolver.names.declared(line.service, self.scope, "service")
         before = len(self.names)
         self.name_nodes(line, count)
         key = service.key if service else ""
@@ -101,7 +103,7 @@ class _Cluster:
     def count(self, node: n.Expr) -> m.Expression:
         """Resolve a node count. It must be constant in a file-level cluster."""
         what = "the number of nodes"
-        found = self.of.amount(node, self.scope, "number", what, least=1, most=NODES.most)
+        found = self.resolver.amount(node, self.scope, "number", what, least=1, most=NODES.most)
         if not numbers.known(found) and not self.own and found.type != "any":
             self.problems.report("not-constant", node.span, f"{what} must be known at compile time")
         value = numbers.number_of(found)
@@ -115,14 +117,14 @@ class _Cluster:
         if number is None or not 0 < number <= NODES.most or len(self.names) > NODES.most:
             self.counted = False
             return
-        many = int(number)
+        total = int(number)
         label = line.label.id if line.label else "n"
         first = 0 if line.label else self.numbered
-        self.numbered += 0 if line.label else many
-        if line.label and many == 1:
+        self.numbered += 0 if line.label else total
+        if line.label and total == 1:
             self.take(label, line)
             return
-        names = [f"{label}{index}" for index in range(first + 1, first + many + 1)]
+        names = [f"{label}{index}" for index in range(first + 1, first + total + 1)]
         taken = [name for name in names if name in self.names]
         for name in [*taken[:1], *(name for name in names if name not in self.names)]:
             self.take(name, line)
@@ -150,7 +152,7 @@ class _Cluster:
         """Resolve `set PARAM = VALUE`. One of the services must have that parameter, with that
         type.
         """
-        services = [self.of.names.model(member.service.key) for member in members]
+        services = [self.resolver.names.model(member.service.key) for member in members]
         known = dict(p for s in services if isinstance(s, m.Service) for p in s.params)
         lines = self.body.settings("set")
         names = [line.arguments[0] for line in lines if isinstance(line.arguments[0], n.Name)]
@@ -165,7 +167,9 @@ class _Cluster:
         self, name: n.Name, value: n.Expr, known: dict[str, m.Expression], complete: bool
     ) -> m.Expression:
         if name.id in known:
-            return self.of.like(value, self.scope, known[name.id], f"the parameter `{name.id}`")
+            return self.resolver.like(
+                value, self.scope, known[name.id], f"the parameter `{name.id}`"
+            )
         if complete:
             self.problems.unknown(
                 "unknown-parameter",
@@ -174,14 +178,14 @@ class _Cluster:
                 name.id,
                 known,
             )
-        return self.of.analyse(value, self.scope)
+        return self.resolver.analyse(value, self.scope)
 
     def links(self) -> m.NormalLinks | None:
         line = self.body.only(n.NormalLinks)
         if line is None:
             return None
-        of, scope = self.of, self.scope
-        delay = of.typed(line.delay, scope, "duration", "the delay of a link")
+        resolver, scope = self.resolver, self.scope
+        delay = resolver.typed(line.delay, scope, "duration", "the delay of a link")
         center, spread = (
             (delay.center, delay.spread) if isinstance(delay, m.Spread) else (delay, None)
         )
@@ -198,8 +202,10 @@ class _Cluster:
             span=line.span,
             delay=known or 0.0,
             jitter=numbers.number_of(spread) or 0.0,
-            loss=of.number(line.loss, scope, "percent", "the packet loss") if line.loss else None,
-            rate=of.number(line.rate, scope, "bandwidth", "the rate of a link", positive=True)
+            loss=resolver.number(line.loss, scope, "percent", "the packet loss")
+            if line.loss
+            else None,
+            rate=resolver.number(line.rate, scope, "bandwidth", "the rate of a link", positive=True)
             if line.rate
             else None,
         )

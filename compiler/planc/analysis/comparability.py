@@ -25,7 +25,11 @@ _ONE_NODE = ("leader", "first", "last")
 
 
 def comparable(
-    of: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression, scope: Scope
+    resolver: ExpressionResolver,
+    node: n.Binary,
+    left: m.Expression,
+    right: m.Expression,
+    scope: Scope,
 ) -> bool:
     """Return whether two values are comparable. Report them if they can never be equal or have no
     value.
@@ -35,16 +39,16 @@ def comparable(
         return True
     for written, found in sides:
         if found.type == "nothing":
-            report_nothing(of, written, scope)
+            report_nothing(resolver, written, scope)
             return False
     if not _compatible(left.type, right.type) and not isinstance(right, m.ListOf):
         return True  # Both types are static, so the operator's own check reports the mismatch.
     kinds = [_kind(written, found, scope) for written, found in sides]
     if node.op in ("in", "contains"):
         part, whole = (0, right) if node.op == "in" else (1, left)
-        return not isinstance(whole, m.ListOf) or _may_hold(of, node, kinds[part], whole)
+        return not isinstance(whole, m.ListOf) or _may_hold(resolver, node, kinds[part], whole)
     if node.op in ("==", "!=") and not _compatible(*kinds):
-        of.problems.report(
+        resolver.problems.report(
             "not-comparable",
             node.span,
             f"{describe_type(kinds[0])} is never equal to {describe_type(kinds[1])}",
@@ -53,11 +57,11 @@ def comparable(
     return True
 
 
-def report_nothing(of: ExpressionResolver, node: n.Expr, scope: Scope) -> None:
+def report_nothing(resolver: ExpressionResolver, node: n.Expr, scope: Scope) -> None:
     """Report a use of the result of an operation that returns nothing."""
     local = scope.find(node.id) if isinstance(node, n.Name) else None
     operation = f"`{local.what}`" if local and local.what else "the called operation"
-    of.problems.report(
+    resolver.problems.report(
         "not-comparable",
         node.span,
         f"this has no value: {operation} does not declare what it returns",
@@ -65,10 +69,10 @@ def report_nothing(of: ExpressionResolver, node: n.Expr, scope: Scope) -> None:
     )
 
 
-def _may_hold(of: ExpressionResolver, node: n.Binary, part: str, whole: m.ListOf) -> bool:
+def _may_hold(resolver: ExpressionResolver, node: n.Binary, part: str, whole: m.ListOf) -> bool:
     if not whole.items or any(_compatible(part, item.type) for item in whole.items):
         return True
-    of.problems.report(
+    resolver.problems.report(
         "not-comparable",
         node.span,
         f"{describe_type(part)} is never in a list in which each item is {describe_type(whole.items[0].type)}",

@@ -21,14 +21,14 @@ def _names(kind: type[n.Node]) -> tuple[str, ...]:
 
 def parts(node: Any) -> Iterator[n.Node]:
     """Yield `node` and all of its descendants."""
-    waiting = [node]
-    while waiting:
-        current = waiting.pop()
+    pending = [node]
+    while pending:
+        current = pending.pop()
         if isinstance(current, n.Node):
             yield current
-            waiting.extend(getattr(current, name) for name in _names(type(current)))
+            pending.extend(getattr(current, name) for name in _names(type(current)))
         elif type(current) is tuple:
-            waiting.extend(current)
+            pending.extend(current)
 
 
 def mentioned_clusters(node: n.Node, file: FileSymbols) -> list[str]:
@@ -93,9 +93,9 @@ def dependencies_of(keys: Iterable[str], registry: Mapping[str, Symbol]) -> list
     """Return the transitive dependencies of `keys`, including those keys, in dependency order."""
     done: dict[str, m.Declaration] = {}
     seen: set[str] = set()
-    waiting = list(keys)[::-1]
-    while waiting:
-        key = waiting.pop()
+    pending = list(keys)[::-1]
+    while pending:
+        key = pending.pop()
         symbol = registry.get(key)
         if symbol is None or symbol.model is None or key in done:
             continue
@@ -103,7 +103,7 @@ def dependencies_of(keys: Iterable[str], registry: Mapping[str, Symbol]) -> list
         seen.add(key)
         missing = [link for link in further if link not in seen]
         if missing:
-            waiting += [key, *reversed(missing)]
+            pending += [key, *reversed(missing)]
         else:
             done[key] = symbol.model
     return list(done.values())

@@ -35,9 +35,9 @@ ForeignSyntaxExplainer = Callable[[Span], Diagnostic | None]
 class DiagnosticSink:
     """The diagnostics found so far. `report` never stops the analysis."""
 
-    def __init__(self, said_otherwise: ForeignSyntaxExplainer = lambda span: None) -> None:
+    def __init__(self, explain_foreign_syntax: ForeignSyntaxExplainer = lambda span: None) -> None:
         self._found: list[Diagnostic] = []
-        self._said_otherwise = said_otherwise
+        self._explain_foreign_syntax = explain_foreign_syntax
         self._explained: set[tuple[str, int]] = set()
         """The lines that already have a diagnostic which explains the whole line."""
         self.open_declarations = 0
@@ -60,7 +60,7 @@ class DiagnosticSink:
         code = _numbers()[name]
         if self._full(span) or (span.path, span.line) in self._explained:
             return
-        if severity is Severity.ERROR and self._from_elsewhere(name, span):
+        if severity is Severity.ERROR and self._report_foreign_syntax(name, span):
             return
         self._found.append(
             Diagnostic(
@@ -68,20 +68,20 @@ class DiagnosticSink:
             )
         )
 
-    def _from_elsewhere(self, name: str, span: Span) -> bool:
+    def _report_foreign_syntax(self, name: str, span: Span) -> bool:
         """Report the whole line if it is written in another language's syntax, and return whether
         it is.
         """
         if (
             not (name.startswith("unknown-") or name in _CAUSED_BY_FOREIGN_SYNTAX)
-            or self.many > _MAX_WITH_SUGGESTIONS
+            or self.total > _MAX_WITH_SUGGESTIONS
         ):
             return False
-        told = self._said_otherwise(span)
-        if told is not None:
+        diagnostic = self._explain_foreign_syntax(span)
+        if diagnostic is not None:
             self._explained.add((span.path, span.line))
-            self._found.append(told)
-        return told is not None
+            self._found.append(diagnostic)
+        return diagnostic is not None
 
     def _full(self, span: Span) -> bool:
         """Return whether the limit on diagnostics is exceeded, and report that once."""
@@ -103,16 +103,20 @@ class DiagnosticSink:
         """Report a word that is not in `known`, and suggest the closest match in `known` or
         `also`.
         """
-        listable = list(islice(known, _CANDIDATES if self.many <= _MAX_WITH_SUGGESTIONS else 8))
+        listable = list(islice(known, _CANDIDATES if self.total <= _MAX_WITH_SUGGESTIONS else 8))
         candidates = [each for each in (*listable, *also) if each != word]
-        meant = nearest(word, candidates)
-        fix = (Edit(span, meant),) if meant and span.end - span.start == len(word) else ()
+        suggestion = nearest(word, candidates)
+        fix = (Edit(span, suggestion),) if suggestion and span.end - span.start == len(word) else ()
         listed = ", ".join(f"`{each}`" for each in listable[:8])
-        guess = f"did you mean `{meant}`?" if meant else help or (listed and f"available: {listed}")
+        guess = (
+            f"did you mean `{suggestion}`?"
+            if suggestion
+            else help or (listed and f"available: {listed}")
+        )
         self.report(name, span, message, help=guess, fix=fix)
 
     @property
-    def many(self) -> int:
+    def total(self) -> int:
         """The number of diagnostics so far."""
         return len(self._found)
 

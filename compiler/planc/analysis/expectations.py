@@ -17,9 +17,9 @@ _MILLISECONDS = ("latency", "send lag")
 
 
 class ExpectationResolver:
-    def __init__(self, of: ExpressionResolver) -> None:
-        self.of = of
-        self.problems = of.problems
+    def __init__(self, resolver: ExpressionResolver) -> None:
+        self.resolver = resolver
+        self.problems = resolver.problems
 
     def expectation(self, node: n.Expectation, scope: Scope) -> m.Expectation:
         match node:
@@ -27,7 +27,7 @@ class ExpectationResolver:
                 return m.ExpectCondition(
                     span=node.span,
                     condition=resolve_condition(
-                        CallResolver(self.of), node.condition, scope, "an expectation"
+                        CallResolver(self.resolver), node.condition, scope, "an expectation"
                     ),
                     window=self.window(node.window) if node.window else None,
                 )
@@ -40,22 +40,28 @@ class ExpectationResolver:
             case n.ExpectSchema(value=value, schema=schema):
                 return m.ExpectSchema(
                     span=node.span,
-                    value=self.of.analyse(value, scope),
-                    json_schema=self.of.analyse(schema, scope),
+                    value=self.resolver.analyse(value, scope),
+                    json_schema=self.resolver.analyse(schema, scope),
                 )
             case n.ExpectNoLogLine():
                 return self.log(node, scope)
             case n.ExpectReached():
                 return self.reached(node, scope)
             case n.ExpectPython(call=call):
-                made = CallResolver(self.of).python(call, scope)
-                return m.ExpectPython(span=node.span, call=made)
+                resolved = CallResolver(self.resolver).python(call, scope)
+                return m.ExpectPython(span=node.span, call=resolved)
 
     def history(self, node: n.ExpectHistory, scope: Scope) -> m.ExpectHistory:
         workload = (
-            self.of.names.declared(node.workload, scope, "workload") if node.workload else None
+            self.resolver.names.declared(node.workload, scope, "workload")
+            if node.workload
+            else None
         )
-        own = CallResolver(self.of).python(node.python, scope).reference if node.python else None
+        own = (
+            CallResolver(self.resolver).python(node.python, scope).reference
+            if node.python
+            else None
+        )
         if node.window and node.property in HISTORY_PROPERTIES.keys() - WINDOWED_PROPERTIES:
             self.problems.report(
                 "needs-whole-history",
@@ -73,13 +79,13 @@ class ExpectationResolver:
         )
 
     def log(self, node: n.ExpectNoLogLine, scope: Scope) -> m.ExpectNoLogLine:
-        pattern = self.of.analyse(node.pattern, scope)
-        check_pattern(self.of, pattern, node.pattern)
+        pattern = self.resolver.analyse(node.pattern, scope)
+        check_pattern(self.resolver, pattern, node.pattern)
         target = node.target
         return m.ExpectNoLogLine(
             span=node.span,
             pattern=pattern,
-            target=self.of.typed(target, scope, "nodes", "the source of the log")
+            target=self.resolver.typed(target, scope, "nodes", "the source of the log")
             if target
             else None,
             ignoring_case=node.ignoring_case,
@@ -91,23 +97,23 @@ class ExpectationResolver:
         target = node.target
         return m.ExpectReached(
             span=node.span,
-            name=self.of.analyse(node.name, scope),
-            target=self.of.typed(target, scope, "nodes", "the target of `reached`")
+            name=self.resolver.analyse(node.name, scope),
+            target=self.resolver.typed(target, scope, "nodes", "the target of `reached`")
             if target
             else None,
             window=self.window(node.window) if node.window else None,
         )
 
     def window(self, node: n.Window) -> m.Window:
-        start = self.of.plain(node.start, "the name of a mark") if node.start else None
-        end = self.of.plain(node.end, "the name of a mark") if node.end else None
+        start = self.resolver.plain(node.start, "the name of a mark") if node.start else None
+        end = self.resolver.plain(node.end, "the name of a mark") if node.end else None
         return m.Window(span=node.span, form=node.kind, start=start, end=end)
 
     # --- measures
     # -----------------------------------------------------------------------------------
 
     def measure(self, node: n.ExpectMeasure, scope: Scope) -> m.ExpectMeasure:
-        measure = self.of.measure(node.measure, scope)
+        measure = self.resolver.measure(node.measure, scope)
         if node.window:
             measure = measure.changed(window=self.window(node.window))
         self.check_operation(node.measure)
@@ -118,7 +124,9 @@ class ExpectationResolver:
             measure=measure,
             form=node.form,
             value=value,
-            amount=self.of.amount(amount, scope, "percent", "the tolerance") if amount else None,
+            amount=self.resolver.amount(amount, scope, "percent", "the tolerance")
+            if amount
+            else None,
         )
 
     def check_operation(self, node: n.Measure) -> None:
@@ -133,12 +141,12 @@ class ExpectationResolver:
 
     def limit(self, node: n.Expr, measure: m.Measure, scope: Scope) -> m.Expression:
         """Resolve the bound of a measure, which must have the measure's type."""
-        found = self.of.analyse(node, scope)
+        found = self.resolver.analyse(node, scope)
         if measure.name == "metric":
             return self.limit_of_metric(found, node)
         if fits(found.type, measure.type):
             if measure.type == "percent":
-                return self.of.amount(node, scope, "percent", measure.name)
+                return self.resolver.amount(node, scope, "percent", measure.name)
             return found
         if measure.name == "throughput" and found.type == "bandwidth":
             self.problems.report(
@@ -147,7 +155,7 @@ class ExpectationResolver:
                 "throughput counts operations, but this is a bandwidth",
                 help="write `throughput in bytes`",
             )
-            return self.of.anything(node.span)
+            return self.resolver.placeholder(node.span)
         proposed = with_unit(node, measure.type, small=measure.name in _MILLISECONDS)
         self.problems.report(
             "missing-unit" if proposed else "not-comparable",
@@ -156,7 +164,7 @@ class ExpectationResolver:
             help=f"did you mean `{proposed}`?" if proposed else "",
             fix=replace(node.span, proposed),
         )
-        return self.of.anything(node.span)
+        return self.resolver.placeholder(node.span)
 
     def limit_of_metric(self, found: m.Expression, node: n.Expr) -> m.Expression:
         """Check the bound of a metric. Metrics use base units: seconds, bytes, counts and rates."""
@@ -168,4 +176,4 @@ class ExpectationResolver:
             f"a metric is a number, but this is {describe_type(found.type)}",
             help="write a number, or a quantity with its unit: 64MiB, 50ms, 10/s",
         )
-        return self.of.anything(node.span)
+        return self.resolver.placeholder(node.span)

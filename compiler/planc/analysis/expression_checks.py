@@ -28,7 +28,7 @@ class ExpressionChecks(ABC):
     def analyse(self, node: n.Expr, scope: Scope) -> m.Expression:
         """Resolve an expression and infer its type."""
 
-    def anything(self, span: Span) -> m.Constant:
+    def placeholder(self, span: Span) -> m.Constant:
         """Return the placeholder for an invalid expression."""
         return m.Constant(span=span, type="any", value=None)
 
@@ -42,7 +42,7 @@ class ExpressionChecks(ABC):
         found = self.analyse(node, scope)
         if not fits(found.type, want):
             self.mismatch(node, found.type, want, what, small=small)
-            return self.anything(node.span)
+            return self.placeholder(node.span)
         return found
 
     def like(self, node: n.Expr, scope: Scope, model: m.Expression, what: str) -> m.Expression:

@@ -63,8 +63,8 @@ class ExpressionResolver(ExpressionChecks):
             case n.Call():
                 return self.functions.call(node, scope)
             case n.ListLiteral(items=items):
-                made = tuple(self.analyse(item, scope) for item in items)
-                return m.ListOf(span=span, type="list", items=made)
+                resolved = tuple(self.analyse(item, scope) for item in items)
+                return m.ListOf(span=span, type="list", items=resolved)
             case n.Record(fields=fields):
                 return self.record(span, fields, scope)
             case n.Range(low=low, high=high):
@@ -84,7 +84,7 @@ class ExpressionResolver(ExpressionChecks):
     def literal(self, node: n.Expr, type_name: str, value: float, written: str) -> m.Expression:
         if not numbers.is_sane(value):
             self.problems.report("number-too-large", node.span, f"`{written[:20]}` is too large")
-            return self.anything(node.span)
+            return self.placeholder(node.span)
         return m.Constant(span=node.span, type=type_name, value=value, written=written)
 
     def quantity(self, node: n.Quantity, value: float, unit: str) -> m.Expression:
@@ -93,7 +93,7 @@ class ExpressionResolver(ExpressionChecks):
             self.problems.unknown(
                 "unknown-unit", node.span, f"there is no unit `{unit}`", unit, known
             )
-            return self.anything(node.span)
+            return self.placeholder(node.span)
         if not numbers.is_sane(value):
             return self.literal(node, UNITS[unit].type, value, f"{value}{unit}")
         found = numbers.to_si(value, unit)
@@ -104,13 +104,13 @@ class ExpressionResolver(ExpressionChecks):
             whole = "".join(part for part in node.parts if isinstance(part, str))
             return m.Constant(span=node.span, type="text", value=whole)
         parts = tuple(
-            part if isinstance(part, str) else self.interpolated(part, scope)
+            part if isinstance(part, str) else self.interpolation(part, scope)
             for part in node.parts
             if part != ""
         )
         return m.Template(span=node.span, type="text", parts=parts)
 
-    def interpolated(self, node: n.Expr, scope: Scope) -> m.Expression:
+    def interpolation(self, node: n.Expr, scope: Scope) -> m.Expression:
         found = self.analyse(node, scope)
         if found.type in _NOT_INTERPOLATED:
             self.problems.report(
@@ -132,11 +132,11 @@ class ExpressionResolver(ExpressionChecks):
                 node.span,
                 "`peers` lists the nodes of a node's cluster, so it is allowed only in a service",
             )
-            return self.anything(node.span)
+            return self.placeholder(node.span)
         words = {word: Local("word", "any") for word in PEER_WORDS}
         inner = scope.inner({**words, "port": scope.find("port") or Local("word")})
-        made = self.template(template, inner)
-        return m.PeersTemplate(span=node.span, type="text", template=made, separator=separator)
+        resolved = self.template(template, inner)
+        return m.PeersTemplate(span=node.span, type="text", template=resolved, separator=separator)
 
     def element(self, span: Span, value: n.Expr, index: n.Expr, scope: Scope) -> m.Expression:
         owner, place = self.analyse(value, scope), self.analyse(index, scope)
@@ -162,8 +162,8 @@ class ExpressionResolver(ExpressionChecks):
                     "duplicate-field", value.span, f"the record has two fields named `{key}`"
                 )
             seen.add(key)
-        made = tuple((key, self.analyse(value, scope)) for key, value in fields)
-        return m.RecordOf(span=span, type="record", fields=made)
+        resolved = tuple((key, self.analyse(value, scope)) for key, value in fields)
+        return m.RecordOf(span=span, type="record", fields=resolved)
 
     def interval(self, span: Span, low: n.Expr, high: n.Expr, scope: Scope) -> m.Expression:
         start, end = self.analyse(low, scope), self.analyse(high, scope)

@@ -24,29 +24,31 @@ _WORDS_OF_SIGNALS = {
 
 
 class FaultResolver:
-    def __init__(self, of: ExpressionResolver) -> None:
-        self.of = of
-        self.problems = of.problems
+    def __init__(self, resolver: ExpressionResolver) -> None:
+        self.resolver = resolver
+        self.problems = resolver.problems
 
     def injection(self, node: n.Fault, scope: Scope) -> m.FaultInjection:
         """Resolve the injection of a built-in fault."""
-        word = FAULTS[node.kind]
+        definition = FAULTS[node.kind]
         scope = scope.with_sides() if has_sides(node) else scope
-        resolve = self.end if word.category == "link" and node.kind != "bridge" else self.nodes
+        resolve = (
+            self.end if definition.category == "link" and node.kind != "bridge" else self.nodes
+        )
         targets = tuple(resolve(target, scope) for target in node.targets)
         self.check_sides(node, targets)
-        self.check_hooks(node, word, targets)
+        self.check_hooks(node, definition, targets)
         pattern = node.pattern
         return m.FaultInjection(
             span=node.span,
             name=node.kind,
             targets=targets,
             links=self.links(node.links, scope) if node.links else None,
-            amount=self.amount(node, word, scope),
-            pattern=self.of.text(pattern, scope, "the file pattern") if pattern else None,
-            duration=self.duration(node, word, scope),
+            amount=self.amount(node, definition, scope),
+            pattern=self.resolver.text(pattern, scope, "the file pattern") if pattern else None,
+            duration=self.duration(node, definition, scope),
             every=self.every(node, targets, scope),
-            capability=None if word.capability == "hooks" else word.capability,
+            capability=None if definition.capability == "hooks" else definition.capability,
         )
 
     def links(self, node: n.Links, scope: Scope) -> m.Links:
@@ -55,32 +57,34 @@ class FaultResolver:
         return m.Links(span=node.span, form=node.form, a=a, b=b)
 
     def nodes(self, node: n.Expr, scope: Scope) -> m.Expression:
-        return self.of.functions.nodes(node, scope)
+        return self.resolver.functions.nodes(node, scope)
 
     def end(self, node: n.Expr, scope: Scope) -> m.Expression:
         """Resolve a link endpoint, which is a set of nodes or a mock."""
         symbol = scope.file.find(node.id) if isinstance(node, n.Name) else None
         if symbol is not None and symbol.kind == "mock" and scope.find(symbol.name) is None:
-            return self.of.names.reference(symbol, node.span)
+            return self.resolver.names.reference(symbol, node.span)
         return self.nodes(node, scope)
 
     # --- amounts and durations
     # ----------------------------------------------------------------------
 
-    def amount(self, node: n.Fault, word: FaultDefinition, scope: Scope) -> m.Expression | None:
-        if node.amount is None or word.amount is None:
+    def amount(
+        self, node: n.Fault, definition: FaultDefinition, scope: Scope
+    ) -> m.Expression | None:
+        if node.amount is None or definition.amount is None:
             return None
-        if word.amount == "signal":
+        if definition.amount == "signal":
             return self.signal(node.amount)
-        what = f"the amount of `{word.form}`"
-        if isinstance(node.amount, n.Spread) and not word.spread:
-            message = f"`{word.form}` does not accept `+/-`"
+        what = f"the amount of `{definition.form}`"
+        if isinstance(node.amount, n.Spread) and not definition.spread:
+            message = f"`{definition.form}` does not accept `+/-`"
             self.problems.report("needless-spread", node.amount.span, message)
-        if word.negative:
-            least = -1.0 if word.amount == "percent" else None
-            return self.of.amount(node.amount, scope, word.amount, what, least=least)
-        found = self.of.amount(node.amount, scope, word.amount, what, positive=True)
-        if numbers.number_of(found) == 0 and word.amount == "percent":
+        if definition.negative:
+            least = -1.0 if definition.amount == "percent" else None
+            return self.resolver.amount(node.amount, scope, definition.amount, what, least=least)
+        found = self.resolver.amount(node.amount, scope, definition.amount, what, positive=True)
+        if numbers.number_of(found) == 0 and definition.amount == "percent":
             self.problems.report(
                 "fault-of-nothing", node.amount.span, f"{what} is zero, so the fault has no effect"
             )
@@ -108,14 +112,16 @@ class FaultResolver:
             )
         return m.Constant(span=node.span, type="text", value=name)
 
-    def duration(self, node: n.Fault, word: FaultDefinition, scope: Scope) -> m.Expression | None:
+    def duration(
+        self, node: n.Fault, definition: FaultDefinition, scope: Scope
+    ) -> m.Expression | None:
         if node.duration is None:
             return None
-        if not word.lasts:
+        if not definition.lasts:
             self.problems.report(
                 "cannot-last",
                 node.duration.span,
-                f"`{word.form}` is instantaneous and cannot have a duration",
+                f"`{definition.form}` is instantaneous and cannot have a duration",
                 help="remove `for`",
             )
         if self.is_for_good(node.duration, scope):
@@ -127,7 +133,7 @@ class FaultResolver:
                     "cannot-last", node.duration.span, message, help="write `stop T for good`"
                 )
             return m.Apply(span=node.duration.span, type="duration", function="for_good")
-        return self.of.amount(
+        return self.resolver.amount(
             node.duration, scope, "duration", "the duration of a fault", positive=True
         )
 
@@ -153,7 +159,7 @@ class FaultResolver:
                 "`every` is the interval between nodes, so it needs `each of`",
                 help=f"write `{node.kind} each of CLUSTER every 2s`",
             )
-        return self.of.amount(node.every, scope, "duration", "`every`", positive=True)
+        return self.resolver.amount(node.every, scope, "duration", "`every`", positive=True)
 
     # --- targets
     # ------------------------------------------------------------------------------------
@@ -180,44 +186,44 @@ class FaultResolver:
         seen: dict[tuple[str, str], m.NodeReference] = {}
         for target in targets:
             for reference in _named(target):
-                place = (reference.cluster.key, reference.name)
-                if place in seen:
+                context = (reference.cluster.key, reference.name)
+                if context in seen:
                     self.problems.report(
                         "node-on-two-sides",
                         reference.span,
                         f"`{reference.name}` is on two sides of the partition",
-                        first=seen[place].span,
+                        first=seen[context].span,
                     )
-                seen.setdefault(place, reference)
+                seen.setdefault(context, reference)
 
     def check_hooks(
-        self, node: n.Fault, word: FaultDefinition, targets: tuple[m.Expression, ...]
+        self, node: n.Fault, definition: FaultDefinition, targets: tuple[m.Expression, ...]
     ) -> None:
         """Check that the service has a hook for a byzantine fault, which it must implement
         itself.
         """
-        if word.capability != "hooks":
+        if definition.capability != "hooks":
             return
         for target in targets:
-            services = self.of.names.services(target)
+            services = self.resolver.names.services(target)
             offered = {hook.name for service in services for hook in service.hooks}
-            if services and word.kind not in offered:
+            if services and definition.kind not in offered:
                 self.problems.report(
                     "no-such-hook",
                     target.span,
-                    f"the service `{services[0].name}` has no hook `{word.kind}`, which "
-                    f"`{word.form}` needs",
-                    help=f"declare it in the service: hook {word.kind} ...",
+                    f"the service `{services[0].name}` has no hook `{definition.kind}`, which "
+                    f"`{definition.form}` needs",
+                    help=f"declare it in the service: hook {definition.kind} ...",
                 )
 
     # --- declared faults ------------------------------------------------------------------------
 
-    def use(self, node: n.FaultCall, scope: Scope, place: StatementContext) -> m.FaultUse | None:
+    def use(self, node: n.FaultCall, scope: Scope, context: StatementContext) -> m.FaultUse | None:
         """Resolve the invocation of a declared fault."""
-        symbol = self.of.names.symbol(node.name, scope, "fault")
+        symbol = self.resolver.names.symbol(node.name, scope, "fault")
         if symbol is not None and len(node.arguments) > 1 and _may_have_sides(symbol.node):
             scope = scope.with_sides()
-        arguments = tuple(self.of.analyse(each, scope) for each in node.arguments)
+        arguments = tuple(self.resolver.analyse(each, scope) for each in node.arguments)
         if symbol is None:
             return None
         if symbol.kind != "fault":
@@ -230,7 +236,7 @@ class FaultResolver:
             return None
         self.check_arity(node, model)
         self.check_arguments(node, arguments, model)
-        made = m.FaultUse(
+        resolved = m.FaultUse(
             span=node.span,
             key=symbol.key,
             name=symbol.name,
@@ -242,15 +248,15 @@ class FaultResolver:
                 "declared-fault-for",
                 node.duration.span,
                 f"`{symbol.name}` is a declared fault, which sets its own duration",
-                help=self.without_for(made, place),
+                help=self.hint_without_for(resolved, context),
             )
-        return made
+        return resolved
 
-    def without_for(self, use: m.FaultUse, place: StatementContext) -> str:
+    def hint_without_for(self, use: m.FaultUse, context: StatementContext) -> str:
         """Return the fix for a `for` after a declared fault."""
         if not self.repeats(use):
             return "remove `for` here, and add it to the statements in the fault"
-        if place.ends:
+        if context.ends:
             return "remove `for`: the fault repeats until the enclosing `run` or `over` ends"
         return (
             "remove `for`, and put the fault inside `over D { }`: it repeats until that block ends"
@@ -259,8 +265,8 @@ class FaultResolver:
     def repeats(self, use: m.FaultUse) -> bool:
         """Return whether a declared fault repeats until the enclosing block ends."""
         declared = [
-            self.of.names.model(use.key),
-            *dependencies_of([use.key], self.of.names.registry),
+            self.resolver.names.model(use.key),
+            *dependencies_of([use.key], self.resolver.names.registry),
         ]
         items = (item for each in declared for item in m.walk(each))
         return any(isinstance(item, m.RepeatEvery) for item in items)
@@ -285,7 +291,7 @@ class FaultResolver:
             want = wanted.get(name, "any")
             if not fits(given.type, want):
                 what = f"the parameter `{name}` of `{model.name}`"
-                self.of.mismatch(written, given.type, want, what)
+                self.resolver.mismatch(written, given.type, want, what)
 
 
 def _may_have_sides(declaration: n.Node) -> bool:

@@ -93,10 +93,10 @@ def _suggestion(root: Path, tried: list[str]) -> str:
         for path in sorted(folder.glob("*.plan"))[:200] if folder.is_dir() else ():
             known.setdefault(path.name, path.relative_to(root).as_posix())
     wanted = posixpath.basename(tried[0])
-    meant = nearest(wanted, known) or nearest(wanted + ".plan", known)
-    if meant:
+    suggestion = nearest(wanted, known) or nearest(wanted + ".plan", known)
+    if suggestion:
         return (
-            f"did you mean `{known[meant]}`? (a path is relative to this file or to the "
+            f"did you mean `{known[suggestion]}`? (a path is relative to this file or to the "
             "project root)"
         )
     return f"looked for {' and '.join(f'`{place}`' for place in tried)}"

@@ -27,8 +27,8 @@ _WITH_PORT = ("endpoint", "url")
 
 
 class FunctionResolver:
-    def __init__(self, of: ExpressionResolver, problems: DiagnosticSink) -> None:
-        self.of = of
+    def __init__(self, resolver: ExpressionResolver, problems: DiagnosticSink) -> None:
+        self.resolver = resolver
         self.problems = problems
 
     def call(self, node: n.Call, scope: Scope) -> m.Expression:
@@ -37,11 +37,11 @@ class FunctionResolver:
         word = FUNCTIONS.get(name)
         if word is None:
             self.unknown(node, scope)
-            return self.of.anything(node.span)
+            return self.resolver.placeholder(node.span)
         if not self.arity(node, word):
-            return self.of.anything(node.span)
+            return self.resolver.placeholder(node.span)
         if name == SCHEMA_FILE:
-            return schema_file(self.of, node)
+            return schema_file(self.resolver, node)
         arguments = self.arguments(node, word, scope)
         self.check_roles(node, name, arguments)
         self.check_by(node, word, arguments)
@@ -57,7 +57,7 @@ class FunctionResolver:
         function = node.function
         symbol = scope.file.find(function.id) if isinstance(function, n.Name) else None
         if symbol is not None and symbol.kind == "fault":
-            self.of.names.reference(symbol, node.span)
+            self.resolver.names.reference(symbol, node.span)
             return
         word = function.id if isinstance(function, n.Name) else function.name
         self.problems.unknown(
@@ -66,13 +66,13 @@ class FunctionResolver:
             f"there is no function `{word}`",
             word,
             FUNCTIONS,
-            help=self.instead(word),
+            help=self.alternative(word),
         )
 
-    def instead(self, word: str) -> str:
+    def alternative(self, word: str) -> str:
         """Suggest an alternative to an unknown function, which may be the name of a role."""
         role = word.removesuffix("s")
-        if role in self.of.names.roles():
+        if role in self.resolver.names.roles():
             return (
                 f'test a node\'s role with `n1.role == "{role}"`; only leaders and followers have '
                 "functions"
@@ -94,25 +94,27 @@ class FunctionResolver:
     def arguments(
         self, node: n.Call, word: FunctionDefinition, scope: Scope
     ) -> tuple[m.Expression, ...]:
-        made: list[m.Expression] = []
+        resolved: list[m.Expression] = []
         for position, argument in enumerate(node.arguments):
             want = word.parameters[min(position, len(word.parameters) - 1)]
             if word.name in _WITH_PORT and position == 1:
-                made.append(self.port(argument, made[0], scope))
+                resolved.append(self.port(argument, resolved[0], scope))
             else:
                 what = f"the argument of `{word.name}`"
-                made.append(self.of.typed(argument, scope, want, what))
-                if made[-1].type == "nothing":
-                    report_nothing(self.of, argument, scope)
-        return tuple(made)
+                resolved.append(self.resolver.typed(argument, scope, want, what))
+                if resolved[-1].type == "nothing":
+                    report_nothing(self.resolver, argument, scope)
+        return tuple(resolved)
 
     def port(self, node: n.Expr, target: m.Expression, scope: Scope) -> m.Expression:
         """Resolve a port name, which is not a variable. Check it if the cluster is known."""
         if not isinstance(node, n.Name):
-            return self.of.text(node, scope, "the name of a port")
+            return self.resolver.text(node, scope, "the name of a port")
         local = scope.find(node.id)
         ports = [
-            port for service in self.of.names.services(target) for port in service.port_names()
+            port
+            for service in self.resolver.names.services(target)
+            for port in service.port_names()
         ]
         if (
             local is not None
@@ -120,8 +122,8 @@ class FunctionResolver:
             and ports
             and node.id not in ports
         ):
-            return self.of.text(node, scope, "the name of a port")
-        if self.of.names.services(target) and node.id not in ports:
+            return self.resolver.text(node, scope, "the name of a port")
+        if self.resolver.names.services(target) and node.id not in ports:
             self.problems.unknown(
                 "unknown-port", node.span, f"there is no port `{node.id}`", node.id, ports
             )
@@ -130,7 +132,7 @@ class FunctionResolver:
     def check_roles(self, node: n.Call, name: str, arguments: tuple[m.Expression, ...]) -> None:
         """Check that the service declares the roles or the status that a function needs."""
         needed = _OF_ROLES.get(name)
-        services = self.of.names.services(arguments[0]) if arguments else []
+        services = self.resolver.names.services(arguments[0]) if arguments else []
         if services and needed:
             roles = {role for service in services for role in service.role_names()}
             if not roles.intersection(needed):
@@ -166,7 +168,7 @@ class FunctionResolver:
                 node.span,
                 f"`by {node.by}` is allowed only in count(leaders(C)) and count(followers(C))",
             )
-        elif isinstance(counted, m.Apply) and (services := self.of.names.services(counted)):
+        elif isinstance(counted, m.Apply) and (services := self.resolver.names.services(counted)):
             self.check_status(node.span, services)
 
     def result(self, word: FunctionDefinition, arguments: tuple[m.Expression, ...]) -> str:
@@ -187,16 +189,18 @@ class FunctionResolver:
         match node:
             case n.AnyOf(count=count, of=of):
                 one = m.Constant(span=span, type="number", value=1)
-                drawn = (
-                    self.of.amount(count, scope, "number", "the number of nodes", positive=True)
+                sample_size = (
+                    self.resolver.amount(
+                        count, scope, "number", "the number of nodes", positive=True
+                    )
                     if count
                     else one
                 )
-                return self.some(span, drawn, self.nodes(of, scope))
+                return self.some(span, sample_size, self.nodes(of, scope))
             case n.EachOf(of=of):
-                return self.applied(span, "each", self.nodes(of, scope))
+                return self.selector(span, "each", self.nodes(of, scope))
             case n.AllOf(of=of):
-                return self.applied(span, "all_of", self.nodes(of, scope))
+                return self.selector(span, "all_of", self.nodes(of, scope))
             case n.ZoneOf(zone=zone, of=of):
                 return self.zone(span, zone, self.nodes(of, scope))
             case n.Others():
@@ -209,7 +213,7 @@ class FunctionResolver:
         """
         if scope.declares(OTHERS):
             if not any(each.has_sides for each in scope.chain()):
-                return self.of.names.name(n.Name(span, OTHERS), scope)
+                return self.resolver.names.name(n.Name(span, OTHERS), scope)
             self.problems.report(
                 "name-is-a-word",
                 span,
@@ -222,14 +226,14 @@ class FunctionResolver:
 
     def nodes(self, node: n.Expr, scope: Scope) -> m.Expression:
         """Resolve an expression that must be nodes. A list of nodes becomes a group."""
-        found = self.of.analyse(node, scope)
+        found = self.resolver.analyse(node, scope)
         if isinstance(found, m.ListOf):
             bad = [item for item in found.items if not fits(item.type, "nodes")]
             for item in bad:
                 self.problems.report(
                     "not-nodes", item.span, f"{describe_type(item.type)} is not a node"
                 )
-            return self.applied(node.span, "group", *found.items)
+            return self.selector(node.span, "group", *found.items)
         if not fits(found.type, "nodes"):
             self.problems.report(
                 "not-nodes",
@@ -239,25 +243,25 @@ class FunctionResolver:
                 if found.type == "workload"
                 else "select nodes, for example n1, any 2 of store, or leader(store)",
             )
-            return self.of.anything(node.span)
+            return self.resolver.placeholder(node.span)
         return found
 
-    def applied(self, span: Span, function: str, *arguments: m.Expression) -> m.Apply:
+    def selector(self, span: Span, function: str, *arguments: m.Expression) -> m.Apply:
         return m.Apply(span=span, type="nodes", function=function, arguments=arguments)
 
-    def some(self, span: Span, drawn: m.Expression, population: m.Expression) -> m.Expression:
-        wanted = numbers.number_of(drawn)
-        cluster = self.of.names.cluster(population)
+    def some(self, span: Span, sample_size: m.Expression, population: m.Expression) -> m.Expression:
+        wanted = numbers.number_of(sample_size)
+        cluster = self.resolver.names.cluster(population)
         if wanted and cluster and cluster.counted and wanted > len(cluster.node_names):
             self.problems.report(
                 "too-many-nodes",
                 span,
                 f"`{cluster.name}` has {len(cluster.node_names)} nodes, not {wanted:g}",
             )
-        return self.applied(span, "any_of", drawn, population)
+        return self.selector(span, "any_of", sample_size, population)
 
     def zone(self, span: Span, zone: str, population: m.Expression) -> m.Expression:
-        cluster = self.of.names.cluster(population)
+        cluster = self.resolver.names.cluster(population)
         if cluster is not None:
             zones = sorted({member.zone for member in cluster.members if member.zone})
             if zone not in zones:
@@ -270,4 +274,4 @@ class FunctionResolver:
                     help="assign nodes to a zone with `nodes 3 of SERVICE in zone NAME`",
                 )
         name = m.Constant(span=span, type="text", value=zone)
-        return self.applied(span, "zone", name, population)
+        return self.selector(span, "zone", name, population)

@@ -12,21 +12,21 @@ from planc_vocabulary.schemas import TYPES
 
 
 def resolve_value_source(
-    of: ExpressionResolver, values: n.Expr, form: str, scope: Scope
+    resolver: ExpressionResolver, values: n.Expr, form: str, scope: Scope
 ) -> m.Expression:
     if form == "python" and isinstance(values, n.Text):
-        call = CallResolver(of).python(n.PythonCall(values.span, values, None), scope)
+        call = CallResolver(resolver).python(n.PythonCall(values.span, values, None), scope)
         return m.Constant(span=values.span, type="text", value=call.reference)
-    found = of.analyse(values, scope)
+    found = resolver.analyse(values, scope)
     if not fits(found.type, "record") and not fits(found.type, "text"):
         message = (
             f"a schema must be a record or a type name, but this is {describe_type(found.type)}"
         )
         help = 'for example, { name: "string", age: { type: "integer", minimum: 0 } }'
-        of.problems.report("wrong-type", values.span, message, help=help)
+        resolver.problems.report("wrong-type", values.span, message, help=help)
     elif isinstance(found, m.Constant) and found.type == "text" and found.value not in TYPES:
         help = f'the types are {", ".join(TYPES)}; to read a file, write schema_file("order.json")'
-        of.problems.report(
+        resolver.problems.report(
             "bad-schema", values.span, f"there is no type `{found.value}`", help=help
         )
     return found

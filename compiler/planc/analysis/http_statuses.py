@@ -16,7 +16,7 @@ _OTHER_PROTOCOLS = {
 
 def declared_statuses(body: SettingsBlock, client: n.Client) -> dict[str, tuple[int, ...]]:
     """Return the statuses of `ok on` and `absent on`, by their fields in the model."""
-    report = body.of.problems.report
+    report = body.resolver.problems.report
     taken = {name.id: word for word in ("fail on", "unknown on") for name in body.ids_of(word)}
     found: dict[str, tuple[int, ...]] = {}
     for word, instead in _OTHER_PROTOCOLS.items():

@@ -24,34 +24,40 @@ RESULT_FIELDS = ("outcome", "error", "status", "headers", "text", "json")
 """The fields of a call's result that exist even if the operation returns nothing."""
 
 
-def attribute(of: ExpressionResolver, node: n.Attribute, scope: Scope) -> m.Expression:
+def attribute(resolver: ExpressionResolver, node: n.Attribute, scope: Scope) -> m.Expression:
     """Resolve `value.name`."""
     owner = node.value
     if isinstance(owner, n.Name):
         local = scope.find(owner.id)
         if local is None and owner.id in scope.file.aliases and not scope.owners(owner.id):
-            symbol = of_alias(of, node, scope, "name")
-            return of.names.reference(symbol, node.span) if symbol else of.anything(node.span)
+            symbol = of_alias(resolver, node, scope, "name")
+            return (
+                resolver.names.reference(symbol, node.span)
+                if symbol
+                else resolver.placeholder(node.span)
+            )
         if local is not None and local.fields is not None and node.name not in local.fields:
             what = local.what or "field"
             message = f"there is no {what} `{node.name}`"
-            of.problems.unknown("unknown-field", name_span(node), message, node.name, local.fields)
-            return of.anything(node.span)
-    return _field(of, node, of.analyse(owner, scope))
+            resolver.problems.unknown(
+                "unknown-field", name_span(node), message, node.name, local.fields
+            )
+            return resolver.placeholder(node.span)
+    return _field(resolver, node, resolver.analyse(owner, scope))
 
 
-def _field(of: ExpressionResolver, node: n.Attribute, owner: m.Expression) -> m.Expression:
+def _field(resolver: ExpressionResolver, node: n.Attribute, owner: m.Expression) -> m.Expression:
     span, name = node.span, node.name
     if owner.type == "cluster" and isinstance(owner, m.Reference):
-        return _of_cluster(of, node, owner)
+        return _of_cluster(resolver, node, owner)
     if owner.type == "nodes":
-        _known(of, node, "node", NODE_FIELDS)
-        if name == "status" and (services := of.names.services(owner)):
-            of.functions.check_status(span, services)
+        _known(resolver, node, "node", NODE_FIELDS)
+        if name == "status" and (services := resolver.names.services(owner)):
+            resolver.functions.check_status(span, services)
     elif owner.type == "mock":
-        _known(of, node, "mock", MOCK_FIELDS)
+        _known(resolver, node, "mock", MOCK_FIELDS)
     elif owner.type not in WITH_FIELDS and not (owner.type == "nothing" and name in RESULT_FIELDS):
-        of.problems.report(
+        resolver.problems.report(
             "no-such-field",
             span,
             f"{describe_type(owner.type)} has no fields",
@@ -60,18 +66,22 @@ def _field(of: ExpressionResolver, node: n.Attribute, owner: m.Expression) -> m.
     return m.Member(span=span, type="any", value=owner, field=name)
 
 
-def _of_cluster(of: ExpressionResolver, node: n.Attribute, owner: m.Reference) -> m.Expression:
-    cluster = of.names.model(owner.key)
+def _of_cluster(
+    resolver: ExpressionResolver, node: n.Attribute, owner: m.Reference
+) -> m.Expression:
+    cluster = resolver.names.model(owner.key)
     if not isinstance(cluster, m.Cluster):
-        return of.anything(node.span)
-    if node.name in cluster.node_names or (not cluster.counted and of.names.may_be_node(node.name)):
+        return resolver.placeholder(node.span)
+    if node.name in cluster.node_names or (
+        not cluster.counted and resolver.names.may_be_node(node.name)
+    ):
         return m.NodeReference(span=node.span, type="nodes", cluster=owner, name=node.name)
     if node.name in ("url", "endpoint"):
         return m.Apply(span=node.span, type="text", function=node.name, arguments=(owner,))
     if node.name not in NODE_FIELDS:
         misspelt = [each for each in cluster.node_names if not is_another_node(node.name, each)]
         listed = ", ".join(f"`{each}`" for each in cluster.node_names[:8])
-        of.problems.unknown(
+        resolver.problems.unknown(
             "unknown-node",
             name_span(node),
             f"the cluster `{cluster.name}` has no node `{node.name}`",
@@ -90,10 +100,12 @@ def is_another_node(word: str, node: str) -> bool:
     return len(word) <= 3 or word.rstrip("0123456789") == node.rstrip("0123456789")
 
 
-def _known(of: ExpressionResolver, node: n.Attribute, what: str, fields: tuple[str, ...]) -> None:
+def _known(
+    resolver: ExpressionResolver, node: n.Attribute, what: str, fields: tuple[str, ...]
+) -> None:
     if node.name not in fields:
         help = "write `ready(NODE)`" if (what, node.name) == ("node", "ready") else ""
-        of.problems.unknown(
+        resolver.problems.unknown(
             "unknown-field",
             name_span(node),
             f"a {what} has no field `{node.name}`",
@@ -103,12 +115,14 @@ def _known(of: ExpressionResolver, node: n.Attribute, what: str, fields: tuple[s
         )
 
 
-def of_alias(of: ExpressionResolver, node: n.Attribute, scope: Scope, kind: str) -> Symbol | None:
+def of_alias(
+    resolver: ExpressionResolver, node: n.Attribute, scope: Scope, kind: str
+) -> Symbol | None:
     """Resolve `alias.name`, where `alias` comes from `use "path" as alias`."""
     library = scope.file.aliases.get(node.value.id) if isinstance(node.value, n.Name) else None
     if library is None:
         if not scope.file.incomplete:
-            of.problems.report(
+            resolver.problems.report(
                 f"unknown-{kind}" if kind != "name" else "unknown-name",
                 node.span,
                 f"the expression before `.{node.name}` is not a library",
@@ -117,7 +131,7 @@ def of_alias(of: ExpressionResolver, node: n.Attribute, scope: Scope, kind: str)
         return None
     symbol = library.symbols.get(node.name)
     if symbol is None and not library.incomplete:
-        of.problems.unknown(
+        resolver.problems.unknown(
             "unknown-name",
             name_span(node),
             f"`{library.path}` does not declare `{node.name}`",

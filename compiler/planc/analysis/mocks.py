@@ -16,11 +16,11 @@ _REQUEST_FIELDS = ("method", "path", "query", "headers", "text", "json")
 """The request fields that a response can use. The plan's own names take precedence."""
 
 
-def mock(of: ExpressionResolver, symbol: Symbol) -> m.Mock:
+def mock(resolver: ExpressionResolver, symbol: Symbol) -> m.Mock:
     """Resolve a mock, with its routes and their responses."""
     node = symbol.node
     assert isinstance(node, n.Mock)
-    body = SettingsBlock(of, f"the mock `{symbol.name}`", node.body)
+    body = SettingsBlock(resolver, f"the mock `{symbol.name}`", node.body)
     scope = Scope(symbol.file, {}, incomplete=body.broken)
     lines = body.every(n.MockRoute)
     if not lines:
@@ -28,36 +28,38 @@ def mock(of: ExpressionResolver, symbol: Symbol) -> m.Mock:
             "no-routes", node.name.span, f"{body.what} has no routes", 'add `GET "/path" -> 200`'
         )
     port = body.setting("port")
-    number = of.number(port, scope, "number", "the port", least=1, most=65535) if port else None
+    number = (
+        resolver.number(port, scope, "number", "the port", least=1, most=65535) if port else None
+    )
     return m.Mock(
         span=node.span,
         key=symbol.key,
         name=symbol.name,
         port=int(number) if number else None,
-        routes=tuple(_route(of, line, scope) for line in lines),
+        routes=tuple(_route(resolver, line, scope) for line in lines),
     )
 
 
-def _route(of: ExpressionResolver, line: n.MockRoute, scope: Scope) -> m.MockRoute:
+def _route(resolver: ExpressionResolver, line: n.MockRoute, scope: Scope) -> m.MockRoute:
     if line.method not in HTTP_METHODS:
-        of.problems.unknown(
+        resolver.problems.unknown(
             "unknown-method",
             line.span,
             f"there is no HTTP method `{line.method}`",
             line.method,
             HTTP_METHODS,
         )
-    path, names = _path(of, line.path)
+    path, names = _path(resolver, line.path)
     if path and not path.startswith("/"):
-        of.problems.report(
+        resolver.problems.report(
             "relative-path", line.path.span, "the path of a route must begin with `/`"
         )
     asked = {word: Local("word") for word in _REQUEST_FIELDS if scope.file.find(word) is None}
     inside = scope.inner({**asked, **{name.id: Local("word", "text", name.span) for name in names}})
-    replies = tuple(_reply(of, reply, inside) for reply in line.replies)
+    replies = tuple(_reply(resolver, reply, inside) for reply in line.replies)
     chances = sum(reply.probability or 0.0 for reply in replies)
     if chances > 1 + 1e-6:
-        of.problems.report(
+        resolver.problems.report(
             "mix-not-whole",
             line.span,
             f"the probabilities of the responses add up to {chances * 100:g}%, which is more than "
@@ -71,7 +73,7 @@ def _route(of: ExpressionResolver, line: n.MockRoute, scope: Scope) -> m.MockRou
     )
 
 
-def _path(of: ExpressionResolver, node: n.Text) -> tuple[str, list[n.Name]]:
+def _path(resolver: ExpressionResolver, node: n.Text) -> tuple[str, list[n.Name]]:
     """Return a route's path in the runtime's form, `/orders/:id`, and its parameters."""
     pieces, names = [], []
     for part in node.parts:
@@ -81,40 +83,40 @@ def _path(of: ExpressionResolver, node: n.Text) -> tuple[str, list[n.Name]]:
         elif isinstance(part, str):
             pieces.append(part)
         else:
-            return of.plain(node, "the path of a route"), []
-    SettingsBlock(of, "the path", ()).unique(names, "the path has the parameter")
+            return resolver.plain(node, "the path of a route"), []
+    SettingsBlock(resolver, "the path", ()).unique(names, "the path has the parameter")
     return "".join(pieces), names
 
 
-def _reply(of: ExpressionResolver, reply: n.MockReply, scope: Scope) -> m.MockReply:
+def _reply(resolver: ExpressionResolver, reply: n.MockReply, scope: Scope) -> m.MockReply:
     chance, after, cut = reply.probability, reply.after, reply.cut
     return m.MockReply(
         span=reply.span,
-        probability=of.number(chance, scope, "percent", "a probability") if chance else None,
+        probability=resolver.number(chance, scope, "percent", "a probability") if chance else None,
         status=m.Constant(span=reply.status.span, type="nothing", value=None)
         if isinstance(reply.status, n.NoneLiteral)
-        else of.amount(reply.status, scope, "number", "a status", least=100, most=599),
-        json_body=of.analyse(reply.json, scope) if reply.json else None,
-        text=of.text(reply.text, scope, "the body") if reply.text else None,
-        headers=CallResolver(of).headers(reply.headers, scope),
-        after=of.amount(after, scope, "duration", "the delay", least=0) if after else None,
-        cut=of.number(cut, scope, "percent", "the share of the body") if cut else None,
+        else resolver.amount(reply.status, scope, "number", "a status", least=100, most=599),
+        json_body=resolver.analyse(reply.json, scope) if reply.json else None,
+        text=resolver.text(reply.text, scope, "the body") if reply.text else None,
+        headers=CallResolver(resolver).headers(reply.headers, scope),
+        after=resolver.amount(after, scope, "duration", "the delay", least=0) if after else None,
+        cut=resolver.number(cut, scope, "percent", "the share of the body") if cut else None,
     )
 
 
-def machine(of: ExpressionResolver, symbol: Symbol) -> m.StateMachine | None:
+def machine(resolver: ExpressionResolver, symbol: Symbol) -> m.StateMachine | None:
     """Resolve a state machine. Return None if its subject or its client is unknown."""
     assert isinstance(symbol.node, n.Machine)
-    return _Machine(of, symbol, symbol.node).model()
+    return _Machine(resolver, symbol, symbol.node).model()
 
 
 class _Machine:
-    def __init__(self, of: ExpressionResolver, symbol: Symbol, node: n.Machine) -> None:
-        self.of = of
-        self.problems = of.problems
+    def __init__(self, resolver: ExpressionResolver, symbol: Symbol, node: n.Machine) -> None:
+        self.resolver = resolver
+        self.problems = resolver.problems
         self.symbol = symbol
         self.node = node
-        self.body = SettingsBlock(of, f"the state machine `{symbol.name}`", node.body)
+        self.body = SettingsBlock(resolver, f"the state machine `{symbol.name}`", node.body)
         self.scope = Scope(
             symbol.file,
             {"status": Local("word"), "node": Local("word")},
@@ -124,11 +126,11 @@ class _Machine:
 
     def model(self) -> m.StateMachine | None:
         kind = "cluster" if self.node.on_cluster else "service"
-        subject = self.of.names.declared(self.node.of, self.scope, kind)
+        subject = self.resolver.names.declared(self.node.of, self.scope, kind)
         client = self.client()
         self.check_transitions()
         state, initial = self.body.setting("state"), self.initial()
-        expression = self.of.analyse(state, self.scope) if state else None
+        expression = self.resolver.analyse(state, self.scope) if state else None
         if subject is None or client is None:
             return None
         return m.StateMachine(
@@ -162,11 +164,11 @@ class _Machine:
             )
         if not isinstance(node, n.Name | n.Attribute):
             return None
-        reference = self.of.names.declared(node, self.scope, "client")
-        model = self.of.names.model(reference.key) if reference else None
+        reference = self.resolver.names.declared(node, self.scope, "client")
+        model = self.resolver.names.model(reference.key) if reference else None
         if isinstance(model, m.Client):
             for line in self.lines:
-                CallResolver(self.of).check_operation(model, line.event, None)
+                CallResolver(self.resolver).check_operation(model, line.event, None)
                 self.check_event(model, line.event)
         return reference
 
@@ -175,12 +177,12 @@ class _Machine:
         name.
         """
         operation = client.operation(event.id)
-        many = len(operation.parameters) if operation else 0
-        if many > 1:
+        total = len(operation.parameters) if operation else 0
+        if total > 1:
             self.problems.report(
                 "wrong-arity",
                 event.span,
-                f"`{event.id}` takes {many} arguments, but an event passes only the name of its "
+                f"`{event.id}` takes {total} arguments, but an event passes only the name of its "
                 "node",
                 help=f"declare it in the client `{client.name}` with one parameter, or none: "
                 f"{event.id}(node)",

@@ -27,9 +27,9 @@ class NameResolver:
     """Resolves names. `registry` holds the declarations of all files by key."""
 
     def __init__(
-        self, of: ExpressionResolver, problems: DiagnosticSink, registry: dict[str, Symbol]
+        self, resolver: ExpressionResolver, problems: DiagnosticSink, registry: dict[str, Symbol]
     ) -> None:
-        self.of = of
+        self.resolver = resolver
         self.problems = problems
         self.registry = registry
         self.unsure: set[str] = set()
@@ -49,10 +49,10 @@ class NameResolver:
         if node.id == "history":
             return m.Reference(span=node.span, type="history", name="history", means="history")
         self.unknown_name(node, scope)
-        return self.of.anything(node.span)
+        return self.resolver.placeholder(node.span)
 
     def unknown_name(self, node: n.Name, scope: Scope, what: str = "name") -> None:
-        if scope.is_incomplete() or scope.file.incomplete or self.problems.many > MAX_DIAGNOSTICS:
+        if scope.is_incomplete() or scope.file.incomplete or self.problems.total > MAX_DIAGNOSTICS:
             return
         if node.id.rstrip("0123456789") in self.unsure:
             return
@@ -138,9 +138,9 @@ class NameResolver:
                 f"`{symbol.name}` is a fault and cannot be used as a value",
                 help=f"invoke it as a statement: {symbol.name}(...)",
             )
-            return self.of.anything(span)
+            return self.resolver.placeholder(span)
         if model is None:
-            return self.of.anything(span)
+            return self.resolver.placeholder(span)
         if isinstance(model, m.Let):
             value = model.value
             known = numbers.known(value)
@@ -180,7 +180,7 @@ class NameResolver:
 
     def symbol(self, node: n.Name | n.Attribute, scope: Scope, kind: str) -> Symbol | None:
         if isinstance(node, n.Attribute):
-            return member_access.of_alias(self.of, node, scope, kind)
+            return member_access.of_alias(self.resolver, node, scope, kind)
         symbol = scope.file.find(node.id)
         if symbol is None and not scope.file.incomplete and not scope.is_incomplete():
             known = scope.file.of_kind(kind)
@@ -201,7 +201,7 @@ class NameResolver:
         symbol = self.registry.get(key)
         return symbol.model if symbol else None
 
-    def is_whole(self, key: str) -> bool:
+    def is_complete(self, key: str) -> bool:
         """Return whether a declaration has no syntax errors, so that nothing in it was lost."""
         symbol = self.registry.get(key)
         body = getattr(symbol.node, "body", ()) if symbol else ()
@@ -226,7 +226,7 @@ class NameResolver:
                 return self.services(last)
         cluster = self.cluster(target)
         keys = [member.service.key for member in cluster.members] if cluster else []
-        if not all(map(self.is_whole, keys)):
+        if not all(map(self.is_complete, keys)):
             return []
         found = [self.model(key) for key in keys]
         return [service for service in found if isinstance(service, m.Service)]
@@ -245,7 +245,7 @@ class NameResolver:
             return []
         key = cluster.node_services[cluster.node_names.index(node.name)]
         found = self.model(key)
-        return [found] if isinstance(found, m.Service) and self.is_whole(key) else []
+        return [found] if isinstance(found, m.Service) and self.is_complete(key) else []
 
     def may_be_node(self, name: str) -> bool:
         return _NODE_NAME.fullmatch(name) is not None

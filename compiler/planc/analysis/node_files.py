@@ -23,27 +23,29 @@ class NodeFiles:
     modes: tuple[tuple[str, str], ...]
 
 
-def node_files(of: ExpressionResolver, body: SettingsBlock, scope: Scope) -> NodeFiles:
+def node_files(resolver: ExpressionResolver, body: SettingsBlock, scope: Scope) -> NodeFiles:
     """Resolve every `file` line of a service."""
-    lines = [(of.plain(line.path, "the name"), line) for line in body.every(n.FileLine)]
+    lines = [(resolver.plain(line.path, "the name"), line) for line in body.every(n.FileLine)]
     body.unique([n.Name(line.path.span, name) for name, line in lines], f"{body.what} sets `file`")
     for name, line in lines:
-        check_place(of, name, line)
+        check_place(resolver, name, line)
     return NodeFiles(
         tuple(
-            (name, of.text(line.text, scope, f"`file {name}`"))
+            (name, resolver.text(line.text, scope, f"`file {name}`"))
             for name, line in lines
             if line.text is not None
         ),
-        tuple((name, source(of, line.source)) for name, line in lines if line.source is not None),
-        tuple((name, mode(of, line.mode)) for name, line in lines if line.mode is not None),
+        tuple(
+            (name, source(resolver, line.source)) for name, line in lines if line.source is not None
+        ),
+        tuple((name, mode(resolver, line.mode)) for name, line in lines if line.mode is not None),
     )
 
 
-def check_place(of: ExpressionResolver, name: str, line: n.FileLine) -> None:
+def check_place(resolver: ExpressionResolver, name: str, line: n.FileLine) -> None:
     pure = PurePosixPath(name)
     if pure.is_absolute() or ".." in pure.parts or not pure.parts:
-        of.problems.report(
+        resolver.problems.report(
             "file-outside-data",
             line.path.span,
             "a service's file must be inside the node's data directory",
@@ -51,15 +53,15 @@ def check_place(of: ExpressionResolver, name: str, line: n.FileLine) -> None:
         )
 
 
-def source(of: ExpressionResolver, node: n.Text) -> str:
+def source(resolver: ExpressionResolver, node: n.Text) -> str:
     """Return the path of a project file, relative to the project root."""
-    text = of.plain(node, "the path")
-    if of.modules is None or node.span.path not in of.modules.project.files:
+    text = resolver.plain(node, "the path")
+    if resolver.modules is None or node.span.path not in resolver.modules.project.files:
         return text  # The span is in an editor buffer that has no file.
-    found = resolve(of.modules.project.root, node.span.path, text)
-    of.modules.project.files[node.span.path].tried.update(found.tried)
+    found = resolve(resolver.modules.project.root, node.span.path, text)
+    resolver.modules.project.files[node.span.path].tried.update(found.tried)
     if isinstance(found, PathError):
-        of.problems.report(
+        resolver.problems.report(
             "missing-file",
             node.span,
             f"`{text}` is not a file in this project",
@@ -70,11 +72,11 @@ def source(of: ExpressionResolver, node: n.Text) -> str:
     return found.path
 
 
-def mode(of: ExpressionResolver, node: n.Number) -> str:
+def mode(resolver: ExpressionResolver, node: n.Number) -> str:
     """Return the octal digits of a file mode."""
     written = str(node.value)
     if not _MODE.fullmatch(written):
-        of.problems.report(
+        resolver.problems.report(
             "bad-mode",
             node.span,
             f"`{written}` is not a valid file mode",

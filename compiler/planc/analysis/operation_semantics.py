@@ -26,7 +26,7 @@ class OperationShape:
 
     verb: str
     parameters: tuple[str, ...]
-    said: tuple[str | None, ...]
+    explicit_roles: tuple[str | None, ...]
     """The explicit role of each parameter, or None."""
     address: frozenset[str] = frozenset()
     """The parameters that select the data, such as those in a URL path."""
@@ -59,7 +59,7 @@ def shape(line: n.Operation, positions: ParameterPositions) -> OperationShape:
 def infer_semantics(shapes: Sequence[OperationShape]) -> list[Meaning]:
     """Infer the semantics of all operations of one client."""
     for each in shapes:
-        pairs = zip(each.parameters, each.said, strict=True)
+        pairs = zip(each.parameters, each.explicit_roles, strict=True)
         each.roles = {name: role for name, role in pairs if role is not None}
     tiers = _keys(shapes)
     for each in shapes:
@@ -76,7 +76,7 @@ def infer_semantics(shapes: Sequence[OperationShape]) -> list[Meaning]:
 
 def _keys(shapes: Sequence[OperationShape]) -> list[frozenset[str]]:
     """Return sets of parameter names that are candidates for the key, the most certain first."""
-    told = {name for each in shapes for name, role in each.roles.items() if role == "key"}
+    explicit = {name for each in shapes for name, role in each.roles.items() if role == "key"}
     only = {
         each.parameters[0]
         for each in shapes
@@ -85,7 +85,7 @@ def _keys(shapes: Sequence[OperationShape]) -> list[frozenset[str]]:
     common = Counter(name for each in shapes for name in each.address)
     shared = {name for name, times in common.items() if times > 1 and _may_be_key(name)}
     named = {name for each in shapes for name in each.parameters if implied_role(name) == "key"}
-    return [frozenset(names) for names in (told, CERTAIN_KEYS, only, shared, named)]
+    return [frozenset(names) for names in (explicit, CERTAIN_KEYS, only, shared, named)]
 
 
 def _may_be_key(name: str) -> bool:

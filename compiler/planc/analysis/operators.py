@@ -25,95 +25,97 @@ _PRODUCTS = {
 _QUOTIENTS = {("number", "duration"): "rate", ("number", "rate"): "duration"}
 
 
-def unary(of: ExpressionResolver, node: n.Unary, scope: Scope) -> m.Expression:
+def unary(resolver: ExpressionResolver, node: n.Unary, scope: Scope) -> m.Expression:
     """Resolve `not x` or `-x`."""
     if node.op == "not":
-        inner = condition(of, node.operand, scope, "the operand of `not`")
+        inner = condition(resolver, node.operand, scope, "the operand of `not`")
         return m.Operator(span=node.span, type="bool", op="not", operands=(inner,))
-    value = of.analyse(node.operand, scope)
+    value = resolver.analyse(node.operand, scope)
     if value.type not in COMPUTABLE and value.type != "any":
-        of.problems.report(
+        resolver.problems.report(
             "wrong-operand", node.span, f"{describe_type(value.type)} cannot be negated"
         )
-        return of.anything(node.span)
+        return resolver.placeholder(node.span)
     if (number := numbers.number_of(value)) is not None:
         written = f"-{value.written}" if isinstance(value, m.Constant) and value.written else ""
         return m.Constant(span=node.span, type=value.type, value=-number, written=written)
     return m.Operator(span=node.span, type=value.type, op="negate", operands=(value,))
 
 
-def condition(of: ExpressionResolver, node: n.Expr, scope: Scope, what: str) -> m.Expression:
+def condition(resolver: ExpressionResolver, node: n.Expr, scope: Scope, what: str) -> m.Expression:
     """Resolve an expression that must be true or false."""
-    found = of.analyse(node, scope)
+    found = resolver.analyse(node, scope)
     if not fits(found.type, "bool"):
-        of.problems.report(
+        resolver.problems.report(
             "not-a-condition",
             node.span,
             f"{what} must be true or false, but this is {describe_type(found.type)}",
             help="compare it with a value" if found.type in COMPUTABLE else "",
         )
-        return of.anything(node.span)
+        return resolver.placeholder(node.span)
     return found
 
 
-def binary(of: ExpressionResolver, node: n.Binary, scope: Scope) -> m.Expression:
+def binary(resolver: ExpressionResolver, node: n.Binary, scope: Scope) -> m.Expression:
     """Resolve a binary operator."""
     op = node.op
     if op in ("and", "or"):
-        return _logic(of, node, scope)
-    left, right = of.analyse(node.left, scope), of.analyse(node.right, scope)
-    if op != "matches" and op not in "+-*/" and not comparable(of, node, left, right, scope):
-        return of.anything(node.span)
+        return _logic(resolver, node, scope)
+    left, right = resolver.analyse(node.left, scope), resolver.analyse(node.right, scope)
+    if op != "matches" and op not in "+-*/" and not comparable(resolver, node, left, right, scope):
+        return resolver.placeholder(node.span)
     if op in COMPARISONS:
-        return _comparison(of, node, left, right)
+        return _comparison(resolver, node, left, right)
     if op in ("in", "contains", "matches"):
-        return _search(of, node, left, right)
-    return _arithmetic(of, node, left, right)
+        return _search(resolver, node, left, right)
+    return _arithmetic(resolver, node, left, right)
 
 
-def _logic(of: ExpressionResolver, node: n.Binary, scope: Scope) -> m.Expression:
+def _logic(resolver: ExpressionResolver, node: n.Binary, scope: Scope) -> m.Expression:
     """Resolve `a and b`, `a or b`, or `x or none`, which is none if x is missing."""
     if node.op == "or" and isinstance(node.right, n.NoneLiteral):
-        value = of.analyse(node.left, scope)
+        value = resolver.analyse(node.left, scope)
         return m.Operator(span=node.span, type="any", op="or_none", operands=(value,))
     sides = (node.left, node.right)
-    made = tuple(condition(of, side, scope, f"each side of `{node.op}`") for side in sides)
-    return m.Operator(span=node.span, type="bool", op=node.op, operands=made)
+    resolved = tuple(
+        condition(resolver, side, scope, f"each side of `{node.op}`") for side in sides
+    )
+    return m.Operator(span=node.span, type="bool", op=node.op, operands=resolved)
 
 
 def _comparison(
-    of: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
+    resolver: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> m.Expression:
     if not _comparable(node.op, left.type, right.type):
-        _not_comparable(of, node, left, right)
-        return of.anything(node.span)
+        _not_comparable(resolver, node, left, right)
+        return resolver.placeholder(node.span)
     if node.op not in ("==", "!=") and "text" not in (left.type, right.type):
         for side, value in ((node.left, left), (node.right, right)):
             if value.type not in COMPUTABLE and value.type != "any":
-                of.problems.report(
+                resolver.problems.report(
                     "wrong-operand",
                     side.span,
                     f"{describe_type(value.type)} cannot be compared by size",
                     help="count(...) returns a number" if fits(value.type, "list") else "",
                 )
-                return of.anything(node.span)
-    _check_role(of, node, left, right)
-    return _folded(of, node, "bool", left, right)
+                return resolver.placeholder(node.span)
+    _check_role(resolver, node, left, right)
+    return _folded(resolver, node, "bool", left, right)
 
 
 def _check_role(
-    of: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
+    resolver: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> None:
     """Check that a role is compared only with a role that the service declares."""
     match left:
         case m.Apply(function="role", arguments=(target,)) | m.Member(field="role", value=target):
-            services = of.names.services(target)
+            services = resolver.names.services(target)
         case _:
             return
     roles = [role for service in services for role in service.role_names()]
     word = numbers.value_of(right) if numbers.known(right) else None
     if services and isinstance(word, str) and word not in roles:
-        of.problems.unknown(
+        resolver.problems.unknown(
             "unknown-role",
             node.right.span,
             f"`{services[0].name}` has no role `{word}`",
@@ -129,13 +131,13 @@ def _comparable(op: str, left: str, right: str) -> bool:
 
 
 def _not_comparable(
-    of: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
+    resolver: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> None:
     small = isinstance(left, m.Measure) and left.name in ("latency", "send lag")
     for bare, other in ((node.right, left), (node.left, right)):
         proposed = with_unit(bare, other.type, small=small)
         if proposed:
-            of.problems.report(
+            resolver.problems.report(
                 "missing-unit",
                 bare.span,
                 f"{describe_type(other.type)} is compared with a number that has no unit",
@@ -143,7 +145,7 @@ def _not_comparable(
                 fix=replace(bare.span, proposed),
             )
             return
-    of.problems.report(
+    resolver.problems.report(
         "not-comparable",
         node.span,
         f"{describe_type(left.type)} cannot be compared with {describe_type(right.type)}",
@@ -151,53 +153,53 @@ def _not_comparable(
 
 
 def _search(
-    of: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
+    resolver: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> m.Expression:
     whole, side = (right, node.right) if node.op == "in" else (left, node.left)
     allowed = ("text",) if node.op == "matches" else ("list", "text", "record", "nodes", "cluster")
     if whole.type != "any" and whole.type not in allowed:
-        of.problems.report(
+        resolver.problems.report(
             "wrong-operand",
             side.span,
             f"`{node.op}` searches {' or '.join(map(describe_type, allowed[:2]))}, but this is "
             f"{describe_type(whole.type)}",
         )
-        return of.anything(node.span)
+        return resolver.placeholder(node.span)
     if node.op == "matches":
-        check_pattern(of, right, node.right)
+        check_pattern(resolver, right, node.right)
     return m.Operator(span=node.span, type="bool", op=node.op, operands=(left, right))
 
 
-def check_pattern(of: ExpressionResolver, pattern: m.Expression, node: n.Expr) -> None:
+def check_pattern(resolver: ExpressionResolver, pattern: m.Expression, node: n.Expr) -> None:
     """Report a pattern that is not a string, or a constant one that does not compile."""
     if not fits(pattern.type, "text"):
-        of.problems.report("wrong-type", node.span, "a pattern must be a string")
+        resolver.problems.report("wrong-type", node.span, "a pattern must be a string")
         return
     if not numbers.known(pattern) or not isinstance(text := numbers.value_of(pattern), str):
         return
     try:
         re.compile(text)
     except (re.error, OverflowError, RecursionError) as error:
-        of.problems.report("bad-pattern", node.span, f"this pattern is invalid: {error}")
+        resolver.problems.report("bad-pattern", node.span, f"this pattern is invalid: {error}")
 
 
 def _arithmetic(
-    of: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
+    resolver: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> m.Expression:
     result = _result(node.op, left.type, right.type)
     if result is None:
-        _wrong_operands(of, node, left, right)
-        return of.anything(node.span)
-    return _folded(of, node, result, left, right)
+        _wrong_operands(resolver, node, left, right)
+        return resolver.placeholder(node.span)
+    return _folded(resolver, node, result, left, right)
 
 
 def _wrong_operands(
-    of: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
+    resolver: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> None:
     for bare, other in ((node.right, left), (node.left, right)):
         proposed = with_unit(bare, other.type)
         if proposed and node.op in "+-":
-            of.problems.report(
+            resolver.problems.report(
                 "missing-unit",
                 bare.span,
                 f"`{node.op}` combines {describe_type(other.type)} with a number that has no unit",
@@ -205,7 +207,7 @@ def _wrong_operands(
                 fix=replace(bare.span, proposed),
             )
             return
-    of.problems.report(
+    resolver.problems.report(
         "wrong-operand",
         node.span,
         f"`{node.op}` cannot be applied to {describe_type(left.type)} and {describe_type(right.type)}",
@@ -241,28 +243,34 @@ def _product(left: str, right: str) -> str | None:
 
 
 def _folded(
-    of: ExpressionResolver, node: n.Binary, type_name: str, left: m.Expression, right: m.Expression
+    resolver: ExpressionResolver,
+    node: n.Binary,
+    type_name: str,
+    left: m.Expression,
+    right: m.Expression,
 ) -> m.Expression:
     """Fold the operation if both operands are constant."""
     if numbers.known(left) and numbers.known(right):
         try:
             value = numbers.fold(node.op, numbers.value_of(left), numbers.value_of(right))
         except ZeroDivisionError:
-            of.problems.report("division-by-zero", node.right.span, "this is a division by zero")
-            return of.anything(node.span)
+            resolver.problems.report(
+                "division-by-zero", node.right.span, "this is a division by zero"
+            )
+            return resolver.placeholder(node.span)
         except (ArithmeticError, TypeError):
-            return of.anything(node.span)
+            return resolver.placeholder(node.span)
         if isinstance(value, int | float) and not numbers.is_sane(value):
-            of.problems.report("number-too-large", node.span, "the result is too large")
-            return of.anything(node.span)
+            resolver.problems.report("number-too-large", node.span, "the result is too large")
+            return resolver.placeholder(node.span)
         if not isinstance(value, str) or len(value) <= _LONGEST_FOLDED:
             return m.Constant(span=node.span, type=type_name, value=value)
     return m.Operator(span=node.span, type=type_name, op=node.op, operands=(left, right))
 
 
-def conditional(of: ExpressionResolver, node: n.Conditional, scope: Scope) -> m.Expression:
+def conditional(resolver: ExpressionResolver, node: n.Conditional, scope: Scope) -> m.Expression:
     """Resolve `if A then B else C`."""
-    test = condition(of, node.condition, scope, "the condition after `if`")
-    then, otherwise = of.analyse(node.then, scope), of.analyse(node.otherwise, scope)
+    test = condition(resolver, node.condition, scope, "the condition after `if`")
+    then, otherwise = resolver.analyse(node.then, scope), resolver.analyse(node.otherwise, scope)
     same = then.type if then.type == otherwise.type else "any"
     return m.Conditional(span=node.span, type=same, condition=test, then=then, otherwise=otherwise)

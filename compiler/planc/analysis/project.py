@@ -42,12 +42,12 @@ class SourceTree:
     def reach(self) -> list[SourceTree]:
         """Return this file and its transitive dependencies, in order of first use."""
         found: dict[str, SourceTree] = {}
-        waiting: list[SourceTree] = [self]
-        while waiting:
-            current = waiting.pop()
+        pending: list[SourceTree] = [self]
+        while pending:
+            current = pending.pop()
             if current.path not in found:
                 found[current.path] = current
-                waiting.extend(used.file for used in reversed(current.uses))
+                pending.extend(used.file for used in reversed(current.uses))
         return list(found.values())
 
 
@@ -57,11 +57,11 @@ class Project:
     def __init__(self, root: Path, read: Read) -> None:
         self.root = root
         self.read = read
-        self.problems = DiagnosticSink(self.said_otherwise)
+        self.problems = DiagnosticSink(self.explain_foreign_syntax)
         self.files: dict[str, SourceTree] = {}
         self._open: list[str] = []
 
-    def said_otherwise(self, span: Span) -> Diagnostic | None:
+    def explain_foreign_syntax(self, span: Span) -> Diagnostic | None:
         """Return a diagnostic if the line is written in another language's syntax."""
         source = self.files[span.path].tree.source if span.path in self.files else None
         if source is None:
@@ -89,7 +89,7 @@ class Project:
     def _use(self, file: SourceTree, node: n.Use, seen: dict[str, n.Use]) -> None:
         text = "".join(part for part in node.path.parts if isinstance(part, str))
         if any(not isinstance(part, str) for part in node.path.parts):
-            self._refuse(
+            self._reject(
                 file,
                 node,
                 PathError("interpolation-not-allowed", "a path cannot contain interpolations"),
@@ -98,7 +98,7 @@ class Project:
         found = resolve(self.root, file.path, text)
         file.tried.update(found.tried)
         if isinstance(found, PathError):
-            self._refuse(file, node, found)
+            self._reject(file, node, found)
         elif found.path in seen:
             self.problems.report(
                 "duplicate-use",
@@ -112,7 +112,7 @@ class Project:
             seen[found.path] = node
             self._add(file, node, self.load(found.path))
 
-    def _refuse(self, file: SourceTree, node: n.Use, why: PathError) -> None:
+    def _reject(self, file: SourceTree, node: n.Use, why: PathError) -> None:
         file.incomplete = True
         self.problems.report(why.problem, node.path.span, why.message, help=why.help)
 

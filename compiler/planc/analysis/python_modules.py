@@ -46,20 +46,20 @@ class PythonModules:
             return
         if find_module(module.partition(".")[0], pythonpath(root)) is not None:
             return
-        if self._beside_a_user(file, path):
+        if self._found_near_library(file, path):
             return
         known = [file.stem for folder in (root / own, root) for file in folder.glob("*.py")]
-        meant = nearest(module, known)
+        suggestion = nearest(module, known)
         places = " and ".join(f"`{each}`" for each in looked[:4:2])
         self.project.problems.report(
             "missing-python",
             span,
             f"there is no module `{module}`",
-            help=f"did you mean `{meant}`?" if meant else help or f"looked for {places}",
+            help=f"did you mean `{suggestion}`?" if suggestion else help or f"looked for {places}",
             severity=Severity.WARNING,
         )
 
-    def _beside_a_user(self, file: SourceTree, path: str) -> bool:
+    def _found_near_library(self, file: SourceTree, path: str) -> bool:
         """Search the directory tree around a library, because any plan in it may use the
         library.
         """

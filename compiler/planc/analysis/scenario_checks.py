@@ -19,46 +19,48 @@ _UNRECORDED = ("memory growth", "open files", "open files growth", "metric")
 
 
 def check_scenario(
-    of: ExpressionResolver,
+    resolver: ExpressionResolver,
     node: n.Scenario,
-    made: m.Scenario,
+    scenario: m.Scenario,
     file: FileSymbols,
     body: SettingsBlock,
 ) -> m.Scenario:
     """Check a scenario, and record the clusters, mocks and capabilities that it needs."""
-    return _Checks(of, node, made, file, body).checked()
+    return _Checks(resolver, node, scenario, file, body).check()
 
 
 class _Checks:
     def __init__(
         self,
-        of: ExpressionResolver,
+        resolver: ExpressionResolver,
         node: n.Scenario,
-        made: m.Scenario,
+        scenario: m.Scenario,
         file: FileSymbols,
         body: SettingsBlock,
     ) -> None:
-        self.of = of
-        self.problems = of.problems
+        self.resolver = resolver
+        self.problems = resolver.problems
         self.node = node
-        self.made = made
+        self.scenario = scenario
         self.file = file
         self.body = body
-        self.needed = dependencies_of(m.references(made), of.names.registry)
-        self.items = [*m.walk(made), *(i for each in self.faults() for i in m.walk(each))]
-        self.silent = body.broken or any(isinstance(part, n.Broken) for part in node.body)
+        self.needed = dependencies_of(m.references(scenario), resolver.names.registry)
+        self.items = [*m.walk(scenario), *(i for each in self.faults() for i in m.walk(each))]
+        self.has_syntax_errors = body.broken or any(
+            isinstance(part, n.Broken) for part in node.body
+        )
 
     def faults(self) -> list[m.Declaration]:
         return [each for each in self.needed if isinstance(each, m.FaultDeclaration)]
 
-    def checked(self) -> m.Scenario:
+    def check(self) -> m.Scenario:
         steps = [part for part in self.node.body if not isinstance(part, _SETTINGS)]
         if not steps:
             self.problems.report(
                 "empty-scenario", self.node.title.span, "the scenario has no steps"
             )
         clusters = self.clusters()
-        if not self.silent:
+        if not self.has_syntax_errors:
             self.check_catches(clusters)
             self.check_time()
             self.check_marks()
@@ -66,19 +68,19 @@ class _Checks:
             self.check_operations()
             self.check_faults()
         # A scenario's cluster replaces the file-level cluster of that name, for workloads as well.
-        own = {each.name for each in self.made.own_clusters}
-        mocks = [each.key for each in self.all_needed(clusters) if isinstance(each, m.Mock)]
-        troubles = [each for each in self.items if isinstance(each, m.FaultInjection)]
-        self.check_abilities(troubles)
-        return self.made.changed(
+        own = {each.name for each in self.scenario.own_clusters}
+        mocks = [each.key for each in self.all_dependencies(clusters) if isinstance(each, m.Mock)]
+        injections = [each for each in self.items if isinstance(each, m.FaultInjection)]
+        self.check_abilities(injections)
+        return self.scenario.changed(
             clusters=tuple(each.key for each in clusters if each.name not in own),
             mocks=tuple(mocks),
-            capabilities=tuple(sorted({each.capability for each in troubles if each.capability})),
+            capabilities=tuple(sorted({each.capability for each in injections if each.capability})),
         )
 
-    def all_needed(self, clusters: list[m.Cluster]) -> list[m.Declaration]:
-        keys = [*m.references(self.made), *(each.key for each in clusters)]
-        return dependencies_of(keys, self.of.names.registry)
+    def all_dependencies(self, clusters: list[m.Cluster]) -> list[m.Declaration]:
+        keys = [*m.references(self.scenario), *(each.key for each in clusters)]
+        return dependencies_of(keys, self.resolver.names.registry)
 
     # --- clusters -------------------------------------------------------------------------------
 
@@ -87,15 +89,15 @@ class _Checks:
         cluster.
         """
         found = [each for each in self.needed if isinstance(each, m.Cluster)]
-        found += [each for each in self.made.own_clusters if each not in found]
+        found += [each for each in self.scenario.own_clusters if each not in found]
         services = [each for each in self.items if isinstance(each, m.Explore | m.Play)]
         if found or not (self.calls() or services):
             return found
         known = self.file.clusters
         if len(known) == 1 and isinstance(model := known[0].model, m.Cluster):
-            started = dependencies_of([model.key], self.of.names.registry)
+            started = dependencies_of([model.key], self.resolver.names.registry)
             return [each for each in started if isinstance(each, m.Cluster)]
-        if not self.file.incomplete and not self.silent:
+        if not self.file.incomplete and not self.has_syntax_errors:
             names = ", ".join(f"`{symbol.name}`" for symbol in known)
             self.problems.report(
                 "which-cluster",
@@ -111,16 +113,16 @@ class _Checks:
         """Return the calls that need a target node."""
         return [each for each in self.items if isinstance(each, m.ClientCall)]
 
-    def check_abilities(self, troubles: list[m.FaultInjection]) -> None:
+    def check_abilities(self, injections: list[m.FaultInjection]) -> None:
         """Report the first fault after which none of the allowed backends can run the scenario.
 
         `check --on` reports what an individual backend lacks.
         """
-        skipped = {name for name, _ in self.made.skip_on}
-        allowed = set(BACKENDS).intersection(self.made.only_on or BACKENDS) - skipped
+        skipped = {name for name, _ in self.scenario.skip_on}
+        allowed = set(BACKENDS).intersection(self.scenario.only_on or BACKENDS) - skipped
         which = "in this release" if allowed == set(BACKENDS) else "that the scenario runs on"
         able = set(allowed)
-        for injection in troubles:
+        for injection in injections:
             if injection.capability is None:
                 continue
             lacking = {
@@ -146,7 +148,7 @@ class _Checks:
     def check_catches(self, clusters: list[m.Cluster]) -> None:
         """Check that each planted bug in `catches` belongs to a service of the scenario."""
         references = [member.service for each in clusters for member in each.members]
-        models = [self.of.names.model(reference.key) for reference in references]
+        models = [self.resolver.names.model(reference.key) for reference in references]
         services = [each for each in models if isinstance(each, m.Service)]
         plants = {plant.name for service in services for plant in service.plants}
         unsure = self.file.incomplete or any(not each.counted for each in clusters)
@@ -164,10 +166,10 @@ class _Checks:
                 )
 
     def check_time(self) -> None:
-        timeout = self.made.timeout
+        timeout = self.scenario.timeout
         lengths = [
             numbers.number_of(each.duration) or 0.0
-            for each in self.made.body
+            for each in self.scenario.body
             if isinstance(each, m.Run | m.Over | m.Wait)
         ]
         if timeout is not None and sum(lengths) >= timeout > 0:

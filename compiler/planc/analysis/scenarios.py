@@ -26,21 +26,21 @@ _SETTINGS = (n.Setting, n.Ids, n.Cases, n.Allow, n.Cluster)
 
 
 def scenario(
-    of: ExpressionResolver, node: n.Scenario, file: FileSymbols, position: int
+    resolver: ExpressionResolver, node: n.Scenario, file: FileSymbols, position: int
 ) -> m.Scenario:
     """Resolve a scenario. `position` is its index in the file."""
-    return _Scenario(of, node, file, position).model()
+    return _Scenario(resolver, node, file, position).model()
 
 
 class _Scenario:
     def __init__(
-        self, of: ExpressionResolver, node: n.Scenario, file: FileSymbols, position: int
+        self, resolver: ExpressionResolver, node: n.Scenario, file: FileSymbols, position: int
     ) -> None:
-        self.of = of
-        self.problems = of.problems
+        self.resolver = resolver
+        self.problems = resolver.problems
         self.node = node
         self.position = position
-        self.body = SettingsBlock(of, "the scenario", node.body)
+        self.body = SettingsBlock(resolver, "the scenario", node.body)
         self.file = self.with_own_clusters(file)
         self.scope = Scope(self.file, incomplete=self.body.broken)
 
@@ -55,12 +55,12 @@ class _Scenario:
             key = f"{self.position}/{line.name.id}"
             symbol = Symbol(line.name.id, line, own, self.problems, self.own_cluster, label=key)
             own.symbols[line.name.id] = symbol
-            self.of.names.registry[symbol.key] = symbol
+            self.resolver.names.registry[symbol.key] = symbol
         return own
 
     def own_cluster(self, symbol: Symbol) -> m.Cluster | None:
         assert isinstance(symbol.node, n.Cluster)
-        return cluster(self.of, symbol.node, symbol.key, self.scope, own=True)
+        return cluster(self.resolver, symbol.node, symbol.key, self.scope, own=True)
 
     # --- the scenario
     # -------------------------------------------------------------------------------
@@ -70,34 +70,34 @@ class _Scenario:
         own = [self.file.symbols[line.name.id].model for line in self.body.every(n.Cluster)]
         self.scope.nodes = self.node_names()
         steps = tuple(line for line in self.node.body if not isinstance(line, _SETTINGS))
-        made = m.Scenario(
+        resolved = m.Scenario(
             span=self.node.span,
-            title=self.of.template(self.node.title, self.scope),
+            title=self.resolver.template(self.node.title, self.scope),
             name=title_text(self.node.title),
             loops=loops,
             cases=cases,
             covers=self.covers(),
             catches=tuple(name.id for name in self.body.ids("catches")),
             tags=tuple(name.id for name in self.body.ids("tags")),
-            severity=severity(self.of, self.body),
+            severity=severity(self.resolver, self.body),
             timeout=self.timeout(),
-            seed=seed(self.of, self.body),
-            simulator=simulator(self.of, self.body),
+            seed=seed(self.resolver, self.body),
+            simulator=simulator(self.resolver, self.body),
             only_on=tuple(name.id for name, _ in self.backends("only on")),
             skip_on=tuple((name.id, reason) for name, reason in self.backends("skip on")),
-            mortal=self.body.says("mortal"),
-            allows=resolve_suppressions(self.of, self.body.every(n.Allow)),
+            mortal=self.body.has_flag("mortal"),
+            allows=resolve_suppressions(self.resolver, self.body.every(n.Allow)),
             own_clusters=tuple(each for each in own if isinstance(each, m.Cluster)),
-            body=StatementResolver(self.of).block(steps, self.scope, SCENARIO),
+            body=StatementResolver(self.resolver).block(steps, self.scope, SCENARIO),
         )
-        return check_scenario(self.of, self.node, made, self.file, self.body)
+        return check_scenario(self.resolver, self.node, resolved, self.file, self.body)
 
     def node_names(self) -> dict[str, list[str]]:
         """Return the nodes of the clusters that the scenario mentions, by their bare names."""
         own = {
             line.name.id: self.file.symbols[line.name.id].key for line in self.body.every(n.Cluster)
         }
-        names = self.of.names
+        names = self.resolver.names
         keys = [
             key
             for key in mentioned_clusters(self.node, self.file)
@@ -113,7 +113,7 @@ class _Scenario:
             [loop.name for loop in self.node.loops], "the scenario declares the loop variable"
         )
         for loop in self.node.loops:
-            values = self.of.typed(
+            values = self.resolver.typed(
                 loop.values, self.scope, "list", "the values of a scenario's `for`"
             )
             if isinstance(values, m.ListOf) and not values.items:
@@ -158,7 +158,7 @@ class _Scenario:
         """Resolve a table cell. A bare word that is not a declared name is a string."""
         if isinstance(cell, n.Name) and self.file.find(cell.id) is None:
             return m.Constant(span=cell.span, type="text", value=cell.id)
-        return self.of.analyse(cell, self.scope)
+        return self.resolver.analyse(cell, self.scope)
 
     # --- settings -------------------------------------------------------------------------------
 
@@ -178,7 +178,7 @@ class _Scenario:
         node = self.body.setting("timeout")
         if node is None:
             return None
-        return self.of.number(node, self.scope, "duration", "the timeout", positive=True)
+        return self.resolver.number(node, self.scope, "duration", "the timeout", positive=True)
 
     def backends(self, word: str) -> list[tuple[n.Name, str]]:
         """Read the names after `only on` or `skip on`, with the reason."""
@@ -187,7 +187,7 @@ class _Scenario:
         for line in self.body.every(n.Ids):
             if line.word != word:
                 continue
-            reason = self.of.plain(line.reason, "the reason") if line.reason else ""
+            reason = self.resolver.plain(line.reason, "the reason") if line.reason else ""
             for name in line.ids:
                 if name.id not in known and name.id not in (brought := plugin_backends()):
                     message = f"there is no backend `{name.id}`"
@@ -212,38 +212,38 @@ def is_in_source(title: n.Text) -> bool:
     return title.span.end > title.span.start
 
 
-def severity(of: ExpressionResolver, body: SettingsBlock) -> str | None:
+def severity(resolver: ExpressionResolver, body: SettingsBlock) -> str | None:
     """Read `severity high`."""
     node = body.setting("severity")
     if not isinstance(node, n.Name):
         return None
     if node.id not in SEVERITIES:
         message = f"there is no severity `{node.id}`"
-        of.problems.unknown("unknown-choice", node.span, message, node.id, SEVERITIES)
+        resolver.problems.unknown("unknown-choice", node.span, message, node.id, SEVERITIES)
     return node.id
 
 
-def seed(of: ExpressionResolver, body: SettingsBlock) -> int | None:
+def seed(resolver: ExpressionResolver, body: SettingsBlock) -> int | None:
     """Read `seed 7`."""
     node = body.setting("seed")
     if not isinstance(node, n.Number):
         return None
     if not isinstance(node.value, int) or not 0 <= node.value < 2**63:
-        of.problems.report(
+        resolver.problems.report(
             "bad-seed", node.span, "a seed must be a whole number from 0 to 2^63 - 1"
         )
         return None
     return node.value
 
 
-def simulator(of: ExpressionResolver, body: SettingsBlock) -> int | None:
+def simulator(resolver: ExpressionResolver, body: SettingsBlock) -> int | None:
     """Read `simulator 2`."""
     node = body.setting("simulator")
     if node is None:
         return None
     if isinstance(node, n.Number) and isinstance(node.value, int) and node.value in VERSIONS:
         return node.value
-    of.problems.report(
+    resolver.problems.report(
         "bad-simulator",
         node.span,
         f"the simulator version must be a whole number from {FIRST} to {CURRENT}",
@@ -253,10 +253,12 @@ def simulator(of: ExpressionResolver, body: SettingsBlock) -> int | None:
 
 
 def resolve_suppressions(
-    of: ExpressionResolver, lines: Iterable[n.Allow]
+    resolver: ExpressionResolver, lines: Iterable[n.Allow]
 ) -> tuple[m.Suppression, ...]:
     """Read `allow RULE "reason"`."""
     return tuple(
-        m.Suppression(span=line.span, rule=line.rule.id, reason=of.plain(line.reason, "the reason"))
+        m.Suppression(
+            span=line.span, rule=line.rule.id, reason=resolver.plain(line.reason, "the reason")
+        )
         for line in lines
     )

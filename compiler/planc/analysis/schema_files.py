@@ -41,13 +41,13 @@ _documents: dict[tuple[str, bytes], Any] = {}
 _DIRECTIONS = get_args(Direction)
 
 
-def schema_file(of: ExpressionResolver, node: n.Call) -> m.Expression:
+def schema_file(resolver: ExpressionResolver, node: n.Call) -> m.Expression:
     span = node.arguments[0].span
-    text = of.plain(node.arguments[0], "the path")
-    if of.modules is None or span.path not in of.modules.project.files:
-        return of.anything(node.span)  # The span is in an editor buffer that has no file.
+    text = resolver.plain(node.arguments[0], "the path")
+    if resolver.modules is None or span.path not in resolver.modules.project.files:
+        return resolver.placeholder(node.span)  # The span is in an editor buffer that has no file.
     name, _, pointer = text.partition("#")
-    project = of.modules.project
+    project = resolver.modules.project
     tried = project.files[span.path].tried
     found = resolve(project.root, span.path, name)
     tried.update(found.tried)
@@ -56,36 +56,38 @@ def schema_file(of: ExpressionResolver, node: n.Call) -> m.Expression:
             "a path is relative to this file or to the project root, and must stay inside "
             "the project"
         )
-        of.problems.report(
+        resolver.problems.report(
             "missing-file", span, f"`{name}` is not a file in this project", help=help
         )
-        return of.anything(node.span)
+        return resolver.placeholder(node.span)
     try:
         contents = _document(project.root / found.path)
         if not pointer and isinstance(contents, dict) and {"openapi", "swagger"} & set(contents):
             raise BadSchema("the file describes a whole API", _schema_hint(name, contents))
         retrieve = partial(_load_referenced, project.root, tried)
         shape, ignored = Document(contents, _PROJECT + quote(found.path), retrieve).part(pointer)
-        if direction := _direction(of, node):
+        if direction := _direction(resolver, node):
             shape = for_direction(shape, direction)
         literal = _literal(shape, node.span)
     except BadSchema as bad:
-        of.problems.report("bad-schema", span, f"`{name}`: {bad}", help=bad.help)
-        return of.anything(node.span)
+        resolver.problems.report("bad-schema", span, f"`{name}`: {bad}", help=bad.help)
+        return resolver.placeholder(node.span)
     if ignored:
         message = f"`{name}`: planc does not know {', '.join(ignored)}, and accepts any value there"
         help = "JSON Schema treats it as an annotation; to check values, add a `pattern` or bounds"
-        of.problems.report("ignored-in-schema", span, message, help=help, severity=Severity.WARNING)
+        resolver.problems.report(
+            "ignored-in-schema", span, message, help=help, severity=Severity.WARNING
+        )
     return literal
 
 
-def _direction(of: ExpressionResolver, node: n.Call) -> Direction | None:
-    said = [of.plain(each, "the direction") for each in node.arguments[1:]]
-    if len(said) > 1 or not set(said) <= set(_DIRECTIONS):
+def _direction(resolver: ExpressionResolver, node: n.Call) -> Direction | None:
+    text = [resolver.plain(each, "the direction") for each in node.arguments[1:]]
+    if len(text) > 1 or not set(text) <= set(_DIRECTIONS):
         raise BadSchema(
             "the only argument allowed after the path is a direction", 'write "request"'
         )
-    return cast(Direction, said[0]) if said else None
+    return cast(Direction, text[0]) if text else None
 
 
 def _load_referenced(root: Path, tried: set[str], uri: str) -> Any:
@@ -119,9 +121,9 @@ def _document(path: Path) -> Any:
             _documents[key] = _yaml(key[1]) if key[0] in (".yaml", ".yml") else json.loads(key[1])
         return _documents[key]
     except (OSError, ValueError, yaml.YAMLError, RecursionError) as error:
-        said = " ".join(str(error).split())
+        text = " ".join(str(error).split())
         raise BadSchema(
-            f"the file cannot be read: {said}",
+            f"the file cannot be read: {text}",
             "it must be JSON, or YAML with the suffix .yaml or .yml",
         ) from None
 

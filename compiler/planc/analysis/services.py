@@ -20,20 +20,20 @@ NODE_WORDS = ("name", "ip", "ip6", "data", "index", "zone", "cluster", "log")
 Pairs = tuple[tuple[str, m.Expression], ...]
 
 
-def service(of: ExpressionResolver, symbol: Symbol) -> m.Service | None:
+def service(resolver: ExpressionResolver, symbol: Symbol) -> m.Service | None:
     """Resolve a service. Invalid parts are reported and omitted."""
     assert isinstance(symbol.node, n.Service)
-    return _Service(of, symbol, symbol.node).model()
+    return _Service(resolver, symbol, symbol.node).model()
 
 
 class _Service:
-    def __init__(self, of: ExpressionResolver, symbol: Symbol, node: n.Service) -> None:
-        self.of = of
-        self.problems = of.problems
+    def __init__(self, resolver: ExpressionResolver, symbol: Symbol, node: n.Service) -> None:
+        self.resolver = resolver
+        self.problems = resolver.problems
         self.symbol = symbol
         self.node = node
-        self.body = SettingsBlock(of, f"the service `{symbol.name}`", node.body)
-        self.calls = CallResolver(of, unsure=self.body.broken)
+        self.body = SettingsBlock(resolver, f"the service `{symbol.name}`", node.body)
+        self.calls = CallResolver(resolver, unsure=self.body.broken)
         self.declared = [port for line in self.body.every(n.Ports) for port in line.ports]
         self.ports = self.read_ports()
         self.port_names = tuple(name for name, _ in self.ports)
@@ -54,7 +54,7 @@ class _Service:
     def model(self) -> m.Service:
         self.check_program()
         body, node = self.body, self.node
-        files = node_files(self.of, body, self.scope)
+        files = node_files(self.resolver, body, self.scope)
         python = body.setting("python")
         return m.Service(
             span=node.span,
@@ -82,7 +82,7 @@ class _Service:
             plants=self.plants(),
             hooks=self.hooks(),
             after_ready=after_ready(body, Scope(self.symbol.file)),
-            mortal=body.says("mortal"),
+            mortal=body.has_flag("mortal"),
         )
 
     # --- the program ----------------------------------------------------------------------------
@@ -98,16 +98,17 @@ class _Service:
 
     def text(self, word: str) -> m.Expression | None:
         node = self.body.setting(word)
-        return self.of.text(node, self.scope, f"`{word}`") if node else None
+        return self.resolver.text(node, self.scope, f"`{word}`") if node else None
 
     def pairs(self, word: str, lines: list[n.Setting]) -> Pairs:
         """Resolve lines such as `env NAME = TEXT`, and report duplicate names."""
         names = [
-            n.Name(line.arguments[0].span, key_of(line.arguments[0], self.of)) for line in lines
+            n.Name(line.arguments[0].span, key_of(line.arguments[0], self.resolver))
+            for line in lines
         ]
         self.body.unique(names, f"{self.body.what} sets `{word}`")
         return tuple(
-            (name.id, self.of.text(line.arguments[1], self.scope, f"`{word} {name.id}`"))
+            (name.id, self.resolver.text(line.arguments[1], self.scope, f"`{word} {name.id}`"))
             for name, line in zip(names, lines, strict=True)
         )
 
@@ -140,14 +141,16 @@ class _Service:
         self.body.unique(names, f"{self.body.what} declares the parameter")
         outer = Scope(self.symbol.file, {})
         return tuple(
-            (name.id, self.of.analyse(line.arguments[1], outer))
+            (name.id, self.resolver.analyse(line.arguments[1], outer))
             for name, line in zip(names, lines, strict=True)
         )
 
     def need(self, node: n.Needs) -> m.Need:
         sources = tuple(
             m.Source(
-                span=source.span, form=source.kind, name=self.of.plain(source.name, "a source")
+                span=source.span,
+                form=source.kind,
+                name=self.resolver.plain(source.name, "a source"),
             )
             for source in node.sources
         )
@@ -167,7 +170,7 @@ class _Service:
             )
         after = node.kill_after
         seconds = (
-            self.of.number(after, self.scope, "duration", "the stop timeout", positive=True)
+            self.resolver.number(after, self.scope, "duration", "the stop timeout", positive=True)
             if after
             else None
         )
@@ -176,7 +179,7 @@ class _Service:
     # --- probes
     # -------------------------------------------------------------------------------------
 
-    def asked(self, node: n.Node) -> Scope:
+    def response_scope(self, node: n.Node) -> Scope:
         """Return the scope of an expression over a probe's response."""
         words = PROTOCOLS["http"].answer
         if isinstance(node, n.ExecCall):
@@ -188,11 +191,16 @@ class _Service:
         if node is None:
             return None
         has = (
-            condition(self.of, node.has, self.asked(node.probe), "the condition after `has`")
+            condition(
+                self.resolver,
+                node.has,
+                self.response_scope(node.probe),
+                "the condition after `has`",
+            )
             if node.has
             else None
         )
-        within = self.of.number(
+        within = self.resolver.number(
             node.within, self.scope, "duration", "the readiness timeout", positive=True
         )
         probe = self.calls.probe(node.probe, self.scope, self.port_names)
@@ -203,7 +211,11 @@ class _Service:
         if node is None:
             return None
         request = self.calls.request(node.request, self.scope, self.port_names)
-        returns = self.of.analyse(node.returns, self.asked(node.request)) if node.returns else None
+        returns = (
+            self.resolver.analyse(node.returns, self.response_scope(node.request))
+            if node.returns
+            else None
+        )
         return m.Status(span=node.span, request=request, returns=returns)
 
     def metrics(self) -> m.Metrics | None:
@@ -212,7 +224,7 @@ class _Service:
             return None
         request = self.calls.request(node.request, self.scope, self.port_names)
         every = (
-            self.of.number(node.every, self.scope, "duration", "the scrape interval",
+            self.resolver.number(node.every, self.scope, "duration", "the scrape interval",
                            positive=True)
             if node.every
             else None
@@ -234,7 +246,7 @@ class _Service:
             m.Role(
                 span=line.span,
                 name=line.name.id,
-                when=condition(self.of, line.when, scope, "the condition after `when`"),
+                when=condition(self.resolver, line.when, scope, "the condition after `when`"),
             )
             for line in lines
         )
@@ -250,7 +262,7 @@ class _Service:
         return tuple(self.plant(line) for line in lines)
 
     def plant(self, node: n.Plant) -> m.PlantedBug:
-        body = SettingsBlock(self.of, f"the planted bug `{node.name.id}`", node.settings)
+        body = SettingsBlock(self.resolver, f"the planted bug `{node.name.id}`", node.settings)
         args = body.setting("args")
         changed = [
             (name.id, self.changed(name, line.arguments[1]))
@@ -260,9 +272,9 @@ class _Service:
         return m.PlantedBug(
             span=node.span,
             name=node.name.id,
-            sentence=self.of.plain(node.sentence, "the description of a planted bug"),
+            sentence=self.resolver.plain(node.sentence, "the description of a planted bug"),
             env=self.pairs("env", body.settings("env")),
-            args=self.of.text(args, self.scope, "`args`") if args else None,
+            args=self.resolver.text(args, self.scope, "`args`") if args else None,
             params=tuple(changed),
         )
 
@@ -270,7 +282,9 @@ class _Service:
         """Resolve the value that a planted bug assigns to a parameter."""
         declared = dict(self.params)
         if name.id in declared:
-            return self.of.like(value, self.scope, declared[name.id], f"the parameter `{name.id}`")
+            return self.resolver.like(
+                value, self.scope, declared[name.id], f"the parameter `{name.id}`"
+            )
         if not self.body.broken:
             self.problems.unknown(
                 "unknown-parameter",
@@ -279,7 +293,7 @@ class _Service:
                 name.id,
                 sorted(declared),
             )
-        return self.of.analyse(value, self.scope)
+        return self.resolver.analyse(value, self.scope)
 
     def hooks(self) -> tuple[m.Hook, ...]:
         lines = self.body.every(n.Hook)

@@ -17,9 +17,9 @@ Line = TypeVar("Line", bound=n.Node)
 class SettingsBlock:
     """The lines of one declaration. `what` names it in messages: "the service `etcd`"."""
 
-    def __init__(self, of: ExpressionResolver, what: str, lines: Iterable[n.Node]) -> None:
-        self.of = of
-        self.problems = of.problems
+    def __init__(self, resolver: ExpressionResolver, what: str, lines: Iterable[n.Node]) -> None:
+        self.resolver = resolver
+        self.problems = resolver.problems
         self.what = what
         self.lines = tuple(lines)
 
@@ -43,7 +43,7 @@ class SettingsBlock:
         line = self._once(self.settings(word), word)
         return line.arguments[0] if line and line.arguments else None
 
-    def says(self, word: str) -> bool:
+    def has_flag(self, word: str) -> bool:
         """Return whether a setting without an argument is present."""
         return self._once(self.settings(word), word) is not None
 
@@ -91,7 +91,7 @@ class SettingsBlock:
 
     def python(self, node: n.Expr, what: str) -> str:
         """Validate a reference such as "package.module:name" without importing it."""
-        text = self.of.plain(node, what)
+        text = self.resolver.plain(node, what)
         if text and not _PYTHON.fullmatch(text):
             self.problems.report(
                 "bad-python-reference",
@@ -110,6 +110,6 @@ def _suggest_reference(text: str) -> str:
     return found if _PYTHON.fullmatch(found) else ""
 
 
-def key_of(node: n.Expr, of: ExpressionResolver) -> str:
+def key_of(node: n.Expr, resolver: ExpressionResolver) -> str:
     """Read the first argument of `env NAME = ...` or `file "path" = ...`."""
-    return node.id if isinstance(node, n.Name) else of.plain(node, "the name")
+    return node.id if isinstance(node, n.Name) else resolver.plain(node, "the name")

@@ -26,7 +26,7 @@ def driver(body: SettingsBlock, node: n.Client) -> str | None:
             'write `over sql "psycopg"`, or name another Python DB-API module',
         )
         return None
-    name = body.of.plain(node.reference, "the driver")
+    name = body.resolver.plain(node.reference, "the driver")
     if name and not _MODULE.fullmatch(name):
         body.problems.report(
             "no-driver",
@@ -34,9 +34,9 @@ def driver(body: SettingsBlock, node: n.Client) -> str | None:
             f"`{name[:60]}` is not the name of a driver",
             help='write only the name of its module: `over sql "psycopg"`',
         )
-    elif name and body.of.modules is not None:
+    elif name and body.resolver.modules is not None:
         package = name.partition(".")[0]
-        body.of.modules.check(name, node.reference.span, help=f"pip install {package}")
+        body.resolver.modules.check(name, node.reference.span, help=f"pip install {package}")
     return f"{name}:connect"
 
 
@@ -56,31 +56,31 @@ def connect(
             'user "postgres"',
         )
     inner = scope.inner({"node": _NODE}).inner(tls_words(scope.file))
-    return tuple((each.name.id, body.of.analyse(each.value, inner)) for each in given)
+    return tuple((each.name.id, body.resolver.analyse(each.value, inner)) for each in given)
 
 
 def isolation(body: SettingsBlock, scope: Scope) -> m.Expression | None:
     node = body.setting("isolation")
     if isinstance(node, n.Name) and scope.find(node.id) is None and node.id.isalpha():
         return m.Constant(span=node.span, type="text", value=node.id)
-    return body.of.text(node, scope, "the isolation level") if node else None
+    return body.resolver.text(node, scope, "the isolation level") if node else None
 
 
-def text_of(of: ExpressionResolver, node: n.Expr, scope: Scope) -> m.Expression:
+def text_of(resolver: ExpressionResolver, node: n.Expr, scope: Scope) -> m.Expression:
     """Resolve the text of one query."""
     if isinstance(node, n.Text):
-        _check_quotes(of, node)
-    return of.text(node, scope, "a query")
+        _check_quotes(resolver, node)
+    return resolver.text(node, scope, "a query")
 
 
-def _check_quotes(of: ExpressionResolver, text: n.Text) -> None:
+def _check_quotes(resolver: ExpressionResolver, text: n.Text) -> None:
     """Report a value inside SQL quotes, where the driver's placeholder would be literal text."""
     quotes = 0
     for part in text.parts:
         if isinstance(part, str):
             quotes += part.count("'")
         elif quotes % 2:
-            of.problems.report(
+            resolver.problems.report(
                 "quoted-value",
                 part.span,
                 "the value is inside quotes, so SQL treats it as literal text",

@@ -44,48 +44,48 @@ _NEVER_INSIDE: tuple[tuple[type[n.Node], str], ...] = (
 )
 
 
-def misplaced(node: n.Node, place: StatementContext) -> tuple[str, str, str] | None:
+def misplaced(node: n.Node, context: StatementContext) -> tuple[str, str, str] | None:
     """Return the diagnostic name, message and help if the statement is not allowed here."""
-    if place.kind == "scenario":
+    if context.kind == "scenario":
         if isinstance(node, n.At):
             return (
                 "at-outside-run",
                 ("`at` is relative to the start of a run, so it is not allowed here"),
                 _AT_HELP,
             )
-        return _endless(node, place)
-    if place.kind == "timeline" and isinstance(node, n.Wait | n.WaitUntil):
+        return _endless(node, context)
+    if context.kind == "timeline" and isinstance(node, n.Wait | n.WaitUntil):
         message = (
-            f"cannot wait directly inside `{place.block}`, whose statements all start together"
+            f"cannot wait directly inside `{context.block}`, whose statements all start together"
         )
         return "misplaced-step", message, "schedule the statement instead: at 5s ..."
     if isinstance(node, n.For) and node.largest:
-        message = f"`find largest` is not allowed inside `{place.block}`"
+        message = f"`find largest` is not allowed inside `{context.block}`"
         return (
             "misplaced-step",
             message,
             ("put `run` inside the loop, so that each value has its own run"),
         )
     if isinstance(node, n.For) and node.generated:
-        message = f"`values {node.generated.form}` is not allowed inside `{place.block}`"
-        return "misplaced-step", message, f"put it before or after the {place.block} block"
+        message = f"`values {node.generated.form}` is not allowed inside `{context.block}`"
+        return "misplaced-step", message, f"put it before or after the {context.block} block"
     if isinstance(node, n.Let):
-        return "misplaced-step", f"`let` is not allowed inside `{place.block}`", _let_help(node)
+        return "misplaced-step", f"`let` is not allowed inside `{context.block}`", _let_help(node)
     for kind, word in _NEVER_INSIDE:
         if isinstance(node, kind):
-            help = _HELP.get(word, f"put it before or after the {place.block} block")
-            return "misplaced-step", f"`{word}` is not allowed inside `{place.block}`", help
-    if place.kind == "action" and isinstance(node, n.At):
+            help = _HELP.get(word, f"put it before or after the {context.block} block")
+            return "misplaced-step", f"`{word}` is not allowed inside `{context.block}`", help
+    if context.kind == "action" and isinstance(node, n.At):
         return "at-outside-run", "`at` is not allowed inside another block of actions", _AT_HELP
-    if place.kind == "action" and isinstance(node, n.Always | n.Never):
+    if context.kind == "action" and isinstance(node, n.Always | n.Never):
         word = "always" if isinstance(node, n.Always) else "never"
-        message = f"`{word}` is not allowed inside `{place.block}`"
+        message = f"`{word}` is not allowed inside `{context.block}`"
         return (
             "always-outside-run",
             message,
             ("it applies to a whole run or scenario, so put it directly in one"),
         )
-    return _endless(node, place)
+    return _endless(node, context)
 
 
 def _let_help(node: n.Let) -> str:
@@ -98,8 +98,8 @@ def _let_help(node: n.Let) -> str:
     return before
 
 
-def _endless(node: n.Node, place: StatementContext) -> tuple[str, str, str] | None:
-    return ENDLESS if isinstance(node, n.RepeatEvery) and not place.ends else None
+def _endless(node: n.Node, context: StatementContext) -> tuple[str, str, str] | None:
+    return ENDLESS if isinstance(node, n.RepeatEvery) and not context.ends else None
 
 
 ENDLESS = (

@@ -22,52 +22,54 @@ _SIMPLE_TYPES = ("number", "duration", "size", "rate", "bandwidth", "percent", "
 
 
 class StatementResolver:
-    def __init__(self, of: ExpressionResolver) -> None:
-        self.of = of
-        self.problems = of.problems
-        self.calls = CallResolver(of)
-        self.faults = FaultResolver(of)
-        self.expectations = ExpectationResolver(of)
+    def __init__(self, resolver: ExpressionResolver) -> None:
+        self.resolver = resolver
+        self.problems = resolver.problems
+        self.calls = CallResolver(resolver)
+        self.faults = FaultResolver(resolver)
+        self.expectations = ExpectationResolver(resolver)
 
-    def block(self, body: tuple[n.Node, ...], scope: Scope, place: StatementContext) -> Body:
+    def block(self, body: tuple[n.Node, ...], scope: Scope, context: StatementContext) -> Body:
         """Resolve the statements of a block in a new scope."""
         inner = scope.inner()
         inner.incomplete = any(isinstance(node, n.Broken) for node in body)
-        found = (self.statement(node, inner, place) for node in body)
+        found = (self.statement(node, inner, context) for node in body)
         return tuple(each for each in found if each is not None)
 
-    def statement(self, node: n.Node, scope: Scope, place: StatementContext) -> m.Statement | None:
+    def statement(
+        self, node: n.Node, scope: Scope, context: StatementContext
+    ) -> m.Statement | None:
         """Resolve one statement. Return None if it is too invalid to model."""
-        if wrong := misplaced(node, place):
+        if wrong := misplaced(node, context):
             name, message, help = wrong
             self.problems.report(name, node.span, message, help=help)
         match node:
             case n.Fault():
                 return self.faults.injection(node, scope)
             case n.FaultCall():
-                return self.fault_use(node, scope, place)
+                return self.fault_use(node, scope, context)
             case n.Let():
                 return self.let(node, scope)
             case n.CallStatement(call=call):
-                made = self.calls.call(call, scope)
-                return m.Invoke(span=node.span, call=made) if made else None
+                resolved = self.calls.call(call, scope)
+                return m.Invoke(span=node.span, call=resolved) if resolved else None
             case n.Expect(expectation=expectation):
                 wanted = self.expectations.expectation(expectation, scope)
                 return m.Expect(span=node.span, expectation=wanted)
             case n.Run() | n.Over() | n.At():
-                return self.timed(node, scope, place)
+                return self.timed(node, scope, context)
             case n.Wait() | n.WaitUntil() | n.Eventually() | n.Always() | n.Never() | n.Stays():
-                return self.observed(node, scope)
-        return self.composed(node, scope, place)
+                return self.monitoring(node, scope)
+        return self.compound(node, scope, context)
 
     def fault_use(
-        self, node: n.FaultCall, scope: Scope, place: StatementContext
+        self, node: n.FaultCall, scope: Scope, context: StatementContext
     ) -> m.FaultUse | None:
-        made = self.faults.use(node, scope, place)
-        if made is not None and not place.ends and self.faults.repeats(made):
+        resolved = self.faults.use(node, scope, context)
+        if resolved is not None and not context.ends and self.faults.repeats(resolved):
             name, message, help = ENDLESS
             self.problems.report(name, node.span, message, help=help)
-        return made
+        return resolved
 
     # --- steps ----------------------------------------------------------------------------------
 
@@ -86,68 +88,77 @@ class StatementResolver:
             call = self.calls.call(value, scope)
             scope.names[name.id] = self.calls.result(value, call)
             return m.Bind(span=node.span, name=name.id, call=call) if call else None
-        found = self.of.analyse(value, scope)
+        found = self.resolver.analyse(value, scope)
         scope.names[name.id] = Local(
-            "variable", found.type, name.span, size=self.of.names.size(found, scope)
+            "variable", found.type, name.span, size=self.resolver.names.size(found, scope)
         )
         return m.Bind(span=node.span, name=name.id, value=found)
 
-    def observed(self, node: n.Node, scope: Scope) -> m.Statement:
+    def monitoring(self, node: n.Node, scope: Scope) -> m.Statement:
         """Resolve a statement that waits or monitors a condition."""
         span = node.span
         match node:
             case n.Wait(duration=duration):
                 return m.Wait(
-                    span=span, duration=self.lasting(duration, scope, "the duration of `wait`")
+                    span=span,
+                    duration=self.positive_duration(duration, scope, "the duration of `wait`"),
                 )
             case n.WaitUntil(condition=test, within=within):
-                limit = self.lasting(within, scope, "`within`")
+                limit = self.positive_duration(within, scope, "`within`")
                 seen = resolve_condition(self.calls, test, scope, "the condition")
                 return m.WaitUntil(span=span, condition=seen, within=limit)
             case n.Eventually(within=within, condition=test):
-                limit = self.lasting(within, scope, "`within`")
+                limit = self.positive_duration(within, scope, "`within`")
                 seen = resolve_condition(self.calls, test, scope, "the condition")
                 return m.Eventually(span=span, within=limit, condition=seen)
             case n.Always(condition=test):
-                return m.Always(span=span, condition=self.holds(test, scope))
+                return m.Always(span=span, condition=self.monitored_condition(test, scope))
             case n.Never(condition=test):
-                return m.Never(span=span, condition=self.holds(test, scope))
+                return m.Never(span=span, condition=self.monitored_condition(test, scope))
             case n.Stays(duration=duration, condition=test):
-                limit = self.lasting(duration, scope, "the duration of `stays`")
-                return m.Stays(span=span, duration=limit, condition=self.holds(test, scope))
+                limit = self.positive_duration(duration, scope, "the duration of `stays`")
+                return m.Stays(
+                    span=span, duration=limit, condition=self.monitored_condition(test, scope)
+                )
         raise TypeError(f"not a statement: {type(node).__name__}")
 
-    def holds(self, node: n.Expr, scope: Scope) -> m.Expression:
-        return condition(self.of, node, scope, "the condition")
+    def monitored_condition(self, node: n.Expr, scope: Scope) -> m.Expression:
+        return condition(self.resolver, node, scope, "the condition")
 
-    def lasting(self, node: n.Expr, scope: Scope, what: str) -> m.Expression:
-        return self.of.amount(node, scope, "duration", what, positive=True)
+    def positive_duration(self, node: n.Expr, scope: Scope, what: str) -> m.Expression:
+        return self.resolver.amount(node, scope, "duration", what, positive=True)
 
     # --- timelines ------------------------------------------------------------------------------
 
     def timed(
-        self, node: n.Run | n.Over | n.At, scope: Scope, place: StatementContext
+        self, node: n.Run | n.Over | n.At, scope: Scope, context: StatementContext
     ) -> m.Statement:
         match node:
             case n.Run():
                 return self.run(node, scope)
             case n.Over(duration=duration, body=body):
-                length = self.lasting(duration, scope, "the duration of `over`")
+                length = self.positive_duration(duration, scope, "the duration of `over`")
                 timeline = StatementContext("timeline", True, numbers.number_of(length), "over")
                 return m.Over(
                     span=node.span, duration=length, body=self.block(body, scope, timeline)
                 )
             case n.At(when=when, body=body):
-                start = self.of.amount(when, scope, "duration", "the time after `at`", least=0)
-                self.check_time(node, start, place)
-                inside = self.block(body, scope, place.action("at"))
+                start = self.resolver.amount(
+                    when, scope, "duration", "the time after `at`", least=0
+                )
+                self.check_time(node, start, context)
+                inside = self.block(body, scope, context.action("at"))
                 return m.At(span=node.span, when=start, body=inside)
 
     def run(self, node: n.Run, scope: Scope) -> m.Run:
-        workloads = [self.of.names.declared(name, scope, "workload") for name in node.workloads]
+        workloads = [
+            self.resolver.names.declared(name, scope, "workload") for name in node.workloads
+        ]
         found = tuple(workload for workload in workloads if workload)
         length = (
-            self.lasting(node.duration, scope, "the duration of a run") if node.duration else None
+            self.positive_duration(node.duration, scope, "the duration of a run")
+            if node.duration
+            else None
         )
         if length is None:
             self.check_end(node, found)
@@ -157,7 +168,9 @@ class StatementResolver:
             span=node.span,
             workloads=found,
             duration=length,
-            rate=self.of.amount(rate, scope, "rate", "the rate", positive=True) if rate else None,
+            rate=self.resolver.amount(rate, scope, "rate", "the rate", positive=True)
+            if rate
+            else None,
             body=self.block(node.body, scope, timeline),
             until=resolve_condition(self.calls, until, scope, "the condition after `until`")
             if until
@@ -167,7 +180,7 @@ class StatementResolver:
     def check_end(self, node: n.Run, workloads: tuple[m.Reference, ...]) -> None:
         """Check that every workload of a run without a duration has a number of operations."""
         for reference in workloads:
-            model = self.of.names.model(reference.key)
+            model = self.resolver.names.model(reference.key)
             if isinstance(model, m.Workload) and model.operations is None:
                 self.problems.report(
                     "endless-run",
@@ -177,58 +190,62 @@ class StatementResolver:
                     help=f"write `run {reference.name} for 30s`, or `operations N` in the workload",
                 )
 
-    def check_time(self, node: n.At, start: m.Expression, place: StatementContext) -> None:
+    def check_time(self, node: n.At, start: m.Expression, context: StatementContext) -> None:
         when = numbers.number_of(start)
-        if when is not None and place.length is not None and when >= place.length:
+        if when is not None and context.length is not None and when >= context.length:
             self.problems.report(
                 "at-after-end",
                 node.when.span,
-                f"this is scheduled at {when:g}s, but the {place.block} ends after "
-                f"{place.length:g}s",
-                help=f"schedule it earlier, or make the {place.block} longer than {when:g}s",
+                f"this is scheduled at {when:g}s, but the {context.block} ends after "
+                f"{context.length:g}s",
+                help=f"schedule it earlier, or make the {context.block} longer than {when:g}s",
             )
 
     # --- blocks ---------------------------------------------------------------------------------
 
-    def composed(self, node: n.Node, scope: Scope, place: StatementContext) -> m.Statement | None:
+    def compound(self, node: n.Node, scope: Scope, context: StatementContext) -> m.Statement | None:
         span = node.span
         match node:
             case n.RepeatTimes(times=times, body=body):
-                count = self.of.amount(times, scope, "number", "the number of repetitions", least=1)
-                inside = self.block(body, scope, place.same())
+                count = self.resolver.amount(
+                    times, scope, "number", "the number of repetitions", least=1
+                )
+                inside = self.block(body, scope, context.same())
                 return m.RepeatTimes(span=span, times=count, body=inside)
             case n.RepeatEvery(every=every, body=body):
-                period = self.lasting(every, scope, "the period")
-                inside = self.block(body, scope, place.action("repeat every"))
+                period = self.positive_duration(every, scope, "the period")
+                inside = self.block(body, scope, context.action("repeat every"))
                 return m.RepeatEvery(span=span, every=period, body=inside)
             case n.Pick():
-                return self.pick(node, scope, place)
+                return self.pick(node, scope, context)
             case n.For(name=name, values=values, body=body):
-                return self.loop(node, name, values, body, scope, place)
+                return self.loop(node, name, values, body, scope, context)
             case n.When(condition=test, body=body, otherwise=otherwise):
                 return m.When(
                     span=span,
-                    condition=condition(self.of, test, scope, "the condition after `when`"),
-                    body=self.block(body, scope, place.same()),
-                    otherwise=self.block(otherwise or (), scope, place.same()),
+                    condition=condition(self.resolver, test, scope, "the condition after `when`"),
+                    body=self.block(body, scope, context.same()),
+                    otherwise=self.block(otherwise or (), scope, context.same()),
                 )
             case n.Together(body=body):
-                inside = self.block(body, scope, place.action("together"))
+                inside = self.block(body, scope, context.action("together"))
                 return m.Together(span=span, body=inside)
             case n.Mark(name=name):
-                return m.Mark(span=span, name=self.of.text(name, scope, "the name of a mark"))
+                return m.Mark(span=span, name=self.resolver.text(name, scope, "the name of a mark"))
             case n.Explore():
                 return self.explore(node, scope)
             case n.Play():
-                return play(self.of, node, scope)
+                return play(self.resolver, node, scope)
             case n.Heal(target=target):
-                who = self.of.functions.nodes(target, scope) if target else None
+                who = self.resolver.functions.nodes(target, scope) if target else None
                 return m.Heal(span=span, target=who)
         return None
 
-    def pick(self, node: n.Pick, scope: Scope, place: StatementContext) -> m.Pick:
+    def pick(self, node: n.Pick, scope: Scope, context: StatementContext) -> m.Pick:
         count = (
-            self.of.amount(node.count, scope, "number", "the number of choices to pick", least=1)
+            self.resolver.amount(
+                node.count, scope, "number", "the number of choices to pick", least=1
+            )
             if node.count
             else None
         )
@@ -242,8 +259,10 @@ class StatementResolver:
         choices = tuple(
             m.WeightedChoice(
                 span=choice.span,
-                weight=self.of.amount(choice.weight, scope, "number", "a weight", positive=True),
-                body=self.block(choice.body, scope, place.action("pick")),
+                weight=self.resolver.amount(
+                    choice.weight, scope, "number", "a weight", positive=True
+                ),
+                body=self.block(choice.body, scope, context.action("pick")),
             )
             for choice in node.choices
         )
@@ -256,34 +275,34 @@ class StatementResolver:
         values: n.Expr,
         body: tuple[n.Statement, ...],
         scope: Scope,
-        place: StatementContext,
+        context: StatementContext,
     ) -> m.For:
-        made = self.generated(node.generated, scope) if node.generated else None
-        if made is not None:
-            found = resolve_value_source(self.of, values, made.form, scope)
+        resolved = self.generated(node.generated, scope) if node.generated else None
+        if resolved is not None:
+            found = resolve_value_source(self.resolver, values, resolved.form, scope)
         elif node.largest:
-            found = self.searched(values, scope)
+            found = self.search_values(values, scope)
         else:
-            found = self.of.typed(values, scope, "list", "the values of a loop")
+            found = self.resolver.typed(values, scope, "list", "the values of a loop")
         kind = found.type if isinstance(found, m.Interval) else element_type(found)
-        kind = "any" if made else kind
+        kind = "any" if resolved else kind
         inner = scope.inner({name.id: Local("loop", kind, name.span)})
         return m.For(
             span=node.span,
             name=name.id,
             values=found,
-            body=self.block(body, inner, place.same()),
+            body=self.block(body, inner, context.same()),
             largest=node.largest,
-            generated=made,
+            generated=resolved,
         )
 
     def generated(self, node: n.Generated, scope: Scope) -> m.GeneratedValues:
-        count = self.of.amount(node.count, scope, "number", "the number of values", least=1)
+        count = self.resolver.amount(node.count, scope, "number", "the number of values", least=1)
         return m.GeneratedValues(span=node.span, count=count, form=node.form)
 
-    def searched(self, values: n.Expr, scope: Scope) -> m.Expression:
+    def search_values(self, values: n.Expr, scope: Scope) -> m.Expression:
         """Resolve the values of `find largest`, which must be ordered."""
-        found = self.of.analyse(values, scope)
+        found = self.resolver.analyse(values, scope)
         if isinstance(found, m.Interval):
             if found.type not in ("number", "any"):
                 message = (
@@ -293,7 +312,7 @@ class StatementResolver:
                 help = "list the amounts to try: [100/s, 200/s, 400/s]"
                 self.problems.report("wrong-type", values.span, message, help=help)
         elif not fits(found.type, "list"):
-            self.of.mismatch(values, found.type, "list", "the values to search")
+            self.resolver.mismatch(values, found.type, "list", "the values to search")
         elif (kind := element_type(found)) not in (*COMPUTABLE, "any"):
             message = f"`find largest` compares numbers or amounts, but each of these is {describe_type(kind)}"
             help = "for example, `[100/s, 200/s, 400/s]`"
@@ -301,8 +320,8 @@ class StatementResolver:
         return found
 
     def explore(self, node: n.Explore, scope: Scope) -> m.Explore | None:
-        machine = self.of.names.declared(node.machine, scope, "machine")
-        steps = self.of.amount(node.steps, scope, "number", "the number of steps", least=1)
+        machine = self.resolver.names.declared(node.machine, scope, "machine")
+        steps = self.resolver.amount(node.steps, scope, "number", "the number of steps", least=1)
         return m.Explore(span=node.span, machine=machine, steps=steps) if machine else None
 
 

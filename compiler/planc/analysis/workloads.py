@@ -17,23 +17,23 @@ from planc_vocabulary import STEPS, VERBS, canonical_verb, get_protocol, parse_m
 from planc_vocabulary.operation_semantics import GENERATED_ROLES
 
 
-def workload(of: ExpressionResolver, symbol: Symbol) -> m.Workload | None:
+def workload(resolver: ExpressionResolver, symbol: Symbol) -> m.Workload | None:
     """Resolve a workload. Return None if its cluster or its client is unknown."""
     assert isinstance(symbol.node, n.Workload)
-    return _Workload(of, symbol, symbol.node).model()
+    return _Workload(resolver, symbol, symbol.node).model()
 
 
 class _Workload:
-    def __init__(self, of: ExpressionResolver, symbol: Symbol, node: n.Workload) -> None:
-        self.of = of
-        self.problems = of.problems
+    def __init__(self, resolver: ExpressionResolver, symbol: Symbol, node: n.Workload) -> None:
+        self.resolver = resolver
+        self.problems = resolver.problems
         self.symbol = symbol
         self.node = node
-        self.body = SettingsBlock(of, f"the workload `{symbol.name}`", node.body)
+        self.body = SettingsBlock(resolver, f"the workload `{symbol.name}`", node.body)
         self.scope = Scope(symbol.file, {}, incomplete=self.body.broken)
 
     def model(self) -> m.Workload | None:
-        cluster = self.of.names.declared(self.node.cluster, self.scope, "cluster")
+        cluster = self.resolver.names.declared(self.node.cluster, self.scope, "cluster")
         client = self.client()
         mix = self.mix(client)
         rate, think = self.rate(), self.amount("think", "duration")
@@ -46,7 +46,7 @@ class _Workload:
                 help="remove either `rate` or `think`",
             )
         if client and cluster:
-            self.check_meeting(client, cluster)
+            self.check_client_fits(client, cluster)
         clients = self.amount("clients", "number", least=1)
         operations = self.amount("operations", "number", least=1)
         timeout = self.amount("timeout", "duration")
@@ -76,12 +76,12 @@ class _Workload:
     def nodes(self, cluster: m.Reference) -> m.Expression | None:
         """Resolve the target nodes. The cluster's nodes can be referred to by bare names."""
         node = self.body.setting("nodes")
-        model = self.of.names.model(cluster.key)
+        model = self.resolver.names.model(cluster.key)
         if node is None or not isinstance(model, m.Cluster):
             return None
         inside = self.scope.inner()
         inside.nodes = {name: [cluster.key] for name in model.node_names}
-        return self.of.functions.nodes(node, inside)
+        return self.resolver.functions.nodes(node, inside)
 
     def client(self) -> m.Reference | None:
         node = self.body.setting("client")
@@ -93,7 +93,7 @@ class _Workload:
                 "add `client NAME`",
             )
         if isinstance(node, n.Name | n.Attribute):
-            return self.of.names.declared(node, self.scope, "client")
+            return self.resolver.names.declared(node, self.scope, "client")
         return None
 
     def check_meanings(
@@ -103,17 +103,17 @@ class _Workload:
         keys: m.Keys | None,
         values: m.Values | None,
     ) -> None:
-        client = self.of.names.model(reference.key) if reference else None
+        client = self.resolver.names.model(reference.key) if reference else None
         if isinstance(client, m.Client) and not self.body.broken:
             names = {name for name, _ in mix} or {each.name for each in client.operations}
             done = [each for each in client.operations if each.name in names]
             lines = [each.span if each else None for each in (keys, values)]
             if values is not None and values.described is not None:
-                self.check_takers(done, values)
+                self.check_generated_values_used(done, values)
                 lines[1] = None
             check_workload_settings(self.problems, done, *lines)
 
-    def check_takers(self, operations: list[m.Operation], values: m.Values) -> None:
+    def check_generated_values_used(self, operations: list[m.Operation], values: m.Values) -> None:
         """Report generated values that no operation sends, since the test would pass vacuously."""
         roles = {role for each in operations for role in parse_meaning(each.means).roles}
         if operations and roles.isdisjoint(GENERATED_ROLES):
@@ -125,10 +125,10 @@ class _Workload:
                 severity=Severity.ERROR,
             )
 
-    def check_meeting(self, reference: m.Reference, cluster: m.Reference) -> None:
+    def check_client_fits(self, reference: m.Reference, cluster: m.Reference) -> None:
         """Check that the cluster's services have the port and the role that the client needs."""
-        client = self.of.names.model(reference.key)
-        services = self.of.names.services(cluster)
+        client = self.resolver.names.model(reference.key)
+        services = self.resolver.names.services(cluster)
         if not isinstance(client, m.Client) or not services:
             return
         roles = [role for service in services for role in service.role_names()]
@@ -158,14 +158,16 @@ class _Workload:
                     f"`{client.name}` does not specify which port of `{several.name}` it uses",
                     help=f"write `client {client.name} over {client.over} on port NAME`",
                 )
-        CallResolver(self.of).check_client_port(client, services, reference.span)
+        CallResolver(self.resolver).check_client_port(client, services, reference.span)
 
     def amount(self, word: str, want: str, least: float | None = None) -> m.Expression | None:
         node = self.body.setting(word)
         if node is None:
             return None
         positive = least is None
-        return self.of.amount(node, self.scope, want, f"`{word}`", least=least, positive=positive)
+        return self.resolver.amount(
+            node, self.scope, want, f"`{word}`", least=least, positive=positive
+        )
 
     # --- the load -------------------------------------------------------------------------------
 
@@ -173,14 +175,18 @@ class _Workload:
         line = self.body.only(n.Rate)
         if line is None:
             return None
-        of, scope = self.of, self.scope
+        resolver, scope = self.resolver, self.scope
         return m.Rate(
             span=line.span,
-            start=of.amount(
+            start=resolver.amount(
                 line.start, scope, "rate", "the rate", positive=line.end is None, least=0
             ),
-            end=of.amount(line.end, scope, "rate", "the rate", positive=True) if line.end else None,
-            over=of.amount(line.over, scope, "duration", "the duration of the ramp", positive=True)
+            end=resolver.amount(line.end, scope, "rate", "the rate", positive=True)
+            if line.end
+            else None,
+            over=resolver.amount(
+                line.over, scope, "duration", "the duration of the ramp", positive=True
+            )
             if line.over
             else None,
         )
@@ -188,22 +194,22 @@ class _Workload:
     def mix(self, client: m.Reference | None) -> tuple[tuple[str, float], ...]:
         line = self.body.only(n.Mix)
         if line is None:
-            return self.usual_mix(client)
+            return self.default_mix(client)
         self.body.unique([name for name, _ in line.parts], "the mix lists")
-        model = self.of.names.model(client.key) if client else None
+        model = self.resolver.names.model(client.key) if client else None
         found: list[tuple[str, float]] = []
         for name, share in line.parts:
             if isinstance(model, m.Client):
-                CallResolver(self.of).check_operation(model, name, None)
-            value = self.of.number(share, self.scope, "percent", f"the share of `{name.id}`")
+                CallResolver(self.resolver).check_operation(model, name, None)
+            value = self.resolver.number(share, self.scope, "percent", f"the share of `{name.id}`")
             if value is not None:
                 found.append((name.id, value))
         self.check_sum(line, found)
         return tuple(found)
 
-    def usual_mix(self, client: m.Reference | None) -> tuple[tuple[str, float], ...]:
+    def default_mix(self, client: m.Reference | None) -> tuple[tuple[str, float], ...]:
         """Return the default mix. For SQL it excludes setup queries such as `create()`."""
-        model = self.of.names.model(client.key) if client else None
+        model = self.resolver.names.model(client.key) if client else None
         if not isinstance(model, m.Client) or model.over != "sql":
             return ()
         asked = [op.name for op in model.operations if parse_meaning(op.means).verb in VERBS]
@@ -227,14 +233,16 @@ class _Workload:
         line = self.body.only(n.TransactionSteps)
         if line is None:
             return None
-        count = self.of.amount(line.count, self.scope, "number", "the number of steps", least=1)
+        count = self.resolver.amount(
+            line.count, self.scope, "number", "the number of steps", least=1
+        )
         low, high = (count.low, count.high) if isinstance(count, m.Interval) else (count, count)
-        model = self.of.names.model(client.key) if client else None
+        model = self.resolver.names.model(client.key) if client else None
         shares: list[tuple[str, float]] = []
         for name, share in line.parts:
             operation = model.operation(name.id) if isinstance(model, m.Client) else None
             verb = parse_meaning(operation.means).verb if operation else canonical_verb(name.id)
-            value = self.of.number(share, self.scope, "percent", f"the share of `{name.id}`")
+            value = self.resolver.number(share, self.scope, "percent", f"the share of `{name.id}`")
             if verb not in STEPS:
                 self.problems.report(
                     "strange-step",
@@ -253,7 +261,7 @@ class _Workload:
             return None
         parameter = None
         if line.parameter is not None:
-            parameter = self.of.number(
+            parameter = self.resolver.number(
                 line.parameter, self.scope, "number", "the exponent of zipf", positive=True, most=10
             )
             if line.distribution != "zipf":
@@ -262,7 +270,9 @@ class _Workload:
                     line.parameter.span,
                     f"`{line.distribution}` takes no parameter; only zipf has an exponent",
                 )
-        count = self.of.amount(line.count, self.scope, "number", "the number of keys", least=1)
+        count = self.resolver.amount(
+            line.count, self.scope, "number", "the number of keys", least=1
+        )
         return m.Keys(
             span=line.span,
             count=count,
@@ -276,11 +286,13 @@ class _Workload:
         if line is None:
             return None
         if line.described is not None:
-            by = resolve_value_source(self.of, line.described, line.kind, self.scope)
+            by = resolve_value_source(self.resolver, line.described, line.kind, self.scope)
             return m.Values(span=line.span, form=line.kind, described=by)
         if line.kind == "unique" or line.size is None:
             return m.Values(span=line.span, form="unique")
-        size = self.of.amount(line.size, self.scope, "size", "the size of a value", positive=True)
+        size = self.resolver.amount(
+            line.size, self.scope, "size", "the size of a value", positive=True
+        )
         low, high = (size.low, size.high) if isinstance(size, m.Interval) else (size, None)
         if numbers.number_of(low) is None and size.type != "any":
             self.problems.report(

@@ -29,9 +29,9 @@ from planc.vocabulary import FAULTS
 class Actions:
     """Lowers actions. A nested action gets a source mark if its line differs from its parent's."""
 
-    def __init__(self, of: Expressions, places: SourceMarks) -> None:
-        self.of = of
-        self.places = places
+    def __init__(self, exprs: Expressions, marks: SourceMarks) -> None:
+        self.exprs = exprs
+        self.marks = marks
 
     def arguments(self, body: Iterable[m.Statement], line: m.Item) -> list[Argument]:
         """Lower the statements of a block whose parent statement is `line`."""
@@ -39,26 +39,26 @@ class Actions:
 
     def argument(self, node: m.Statement, parent: m.Item) -> Argument:
         same = node.span.line == parent.span.line and node.span.path == parent.span.path
-        return Argument(self.lower(node), comment=None if same else self.places.comment(node))
+        return Argument(self.lower(node), comment=None if same else self.marks.comment(node))
 
     def lower(self, node: m.Statement) -> Code:
         match node:
             case m.FaultInjection():
                 return self.inject(node)
             case m.FaultUse(key=key, name=name):
-                return call(self.of.module.give(key, identifier(name)), *self.given(node))
+                return call(self.exprs.module.allocate(key, identifier(name)), *self.given(node))
             case m.Heal(target=target):
-                return planc("heal", *([self.of.lower(target)] if target else []))
-            case m.Invoke(call=made):
-                return in_action(self.of, made)
+                return planc("heal", *([self.exprs.lower(target)] if target else []))
+            case m.Invoke(call=code):
+                return in_action(self.exprs, code)
             case m.Expect(expectation=expectation):
-                return planc("do_expect", *expectation_arguments(self.of, expectation))
+                return planc("do_expect", *expectation_arguments(self.exprs, expectation))
             case m.Together(body=body):
                 return planc("together", *self.arguments(body, node))
             case m.RepeatTimes(times=times, body=body):
-                return planc("repeat", self.of.number(times), *self.arguments(body, node))
+                return planc("repeat", self.exprs.number(times), *self.arguments(body, node))
             case m.RepeatEvery(every=every, body=body):
-                return planc("repeat_every", self.of.number(every), *self.arguments(body, node))
+                return planc("repeat_every", self.exprs.number(every), *self.arguments(body, node))
             case m.Pick():
                 return self.pick(node)
             case m.For():
@@ -66,61 +66,61 @@ class Actions:
             case m.When(condition=condition, body=body, otherwise=otherwise):
                 lists = [List(tuple(self.arguments(body, node)))]
                 lists += [List(tuple(self.arguments(otherwise, node)))] if otherwise else []
-                return planc("when", self.of.lower(condition), *lists)
+                return planc("when", self.exprs.lower(condition), *lists)
         return self.step(node)
 
     def step(self, node: m.Statement) -> Code:
         """Lower a statement that can also be a step of a scenario."""
-        of = self.of
+        exprs = self.exprs
         match node:
             case m.Wait(duration=duration):
-                return planc("do_wait", of.number(duration))
+                return planc("do_wait", exprs.number(duration))
             case m.WaitUntil(condition=condition, within=within):
-                limit = keyword("within", of.number(within))
-                return planc("do_wait_until", observed(of, condition), limit)
+                limit = keyword("within", exprs.number(within))
+                return planc("do_wait_until", observed(exprs, condition), limit)
             case m.Mark(name=name):
-                return planc("do_mark", of.lower(name))
+                return planc("do_mark", exprs.lower(name))
             case m.Eventually(condition=condition, within=within):
-                limit = keyword("within", of.number(within))
-                return planc("do_eventually", observed(of, condition), limit)
+                limit = keyword("within", exprs.number(within))
+                return planc("do_eventually", observed(exprs, condition), limit)
             case m.Stays(condition=condition, duration=duration):
-                limit = keyword("seconds", of.number(duration))
-                return planc("do_stays", of.lower(condition), limit)
+                limit = keyword("seconds", exprs.number(duration))
+                return planc("do_stays", exprs.lower(condition), limit)
         raise TypeError(f"{node.kind} is not an action")
 
     def given(self, use: m.FaultUse) -> list[Code]:
         """Lower the arguments of a declared fault. A literal is wrapped in a named expression."""
         return [
-            self.of.lower(value)
+            self.exprs.lower(value)
             if is_expression(value)
-            else planc("let", Constant(name), self.of.lower(value))
+            else planc("let", Constant(name), self.exprs.lower(value))
             for name, value in zip(use.parameters, use.arguments, strict=True)
         ]
 
     # --- composites -----------------------------------------------------------------------------
 
     def pick(self, node: m.Pick) -> Code:
-        count = self.of.number(node.count) if node.count else Constant(1)
+        count = self.exprs.number(node.count) if node.count else Constant(1)
         choices = [
             Argument(
                 planc(
-                    "weight", self.of.number(choice.weight), *self.arguments(choice.body, choice)
+                    "weight", self.exprs.number(choice.weight), *self.arguments(choice.body, choice)
                 ),
-                comment=self.places.comment(choice),
+                comment=self.marks.comment(choice),
             )
             for choice in node.choices
         ]
         return planc("pick", count, *choices)
 
     def loop(self, node: m.For) -> Code:
-        local = self.of.local.block() if self.of.local else Names()
+        local = self.exprs.local.block() if self.exprs.local else Names()
         name = local.bind(node.name, identifier(node.name))
-        inner = Actions(Expressions(self.of.module, local), self.places)
-        done = inner.arguments(node.body, node)
-        alone = len(done) == 1 and done[0].comment is None
-        body = done[0].value if alone else planc("sequence", *done)
+        inner = Actions(Expressions(self.exprs.module, local), self.marks)
+        actions = inner.arguments(node.body, node)
+        alone = len(actions) == 1 and actions[0].comment is None
+        body = actions[0].value if alone else planc("sequence", *actions)
         return planc(
-            "for_each", Constant(node.name), self.of.lower(node.values), Lambda(name, body)
+            "for_each", Constant(node.name), self.exprs.lower(node.values), Lambda(name, body)
         )
 
     def after_ready(self, node: m.AfterReady | None) -> list[Argument]:
@@ -130,12 +130,14 @@ class Actions:
         if node is None:
             return []
         local = (
-            self.of.local.block() if self.of.local else self.of.module.inside(m.references(node))
+            self.exprs.local.block()
+            if self.exprs.local
+            else self.exprs.module.inside(m.references(node))
         )
         name = local.bind("node", "node")
-        inner = Actions(Expressions(self.of.module, local), self.places)
+        inner = Actions(Expressions(self.exprs.module, local), self.marks)
         steps = [
-            Argument(inner.lower(each), comment=self.places.comment(each)) for each in node.body
+            Argument(inner.lower(each), comment=self.marks.comment(each)) for each in node.body
         ]
         return [keyword("after_ready", Lambda(name, planc("sequence", *steps)))]
 
@@ -143,102 +145,102 @@ class Actions:
     # -------------------------------------------------------------------------------------
 
     def inject(self, node: m.FaultInjection) -> Call:
-        arguments = self.trouble(node)
+        arguments = self.fault_arguments(node)
         if FAULTS[node.name].function:
             return planc(node.name, *arguments)
         return planc("inject", Constant(node.name), *arguments)
 
-    def trouble(self, node: m.FaultInjection) -> list[Argument]:
+    def fault_arguments(self, node: m.FaultInjection) -> list[Argument]:
         found: list[Argument] = []
         if node.pattern is not None:
-            found += [Argument(self.of.lower(node.pattern))]
+            found += [Argument(self.exprs.lower(node.pattern))]
         if node.links is not None:
             found += [Argument(self.links(node.links))]
-        found += [Argument(self.of.lower(target)) for target in node.targets]
+        found += [Argument(self.exprs.lower(target)) for target in node.targets]
         if node.amount is not None:
             found += self.amount(node)
         if node.duration is not None:
-            found.append(keyword("seconds", self.of.number(node.duration)))
+            found.append(keyword("seconds", self.exprs.number(node.duration)))
         if node.every is not None:
-            found.append(keyword("every", self.of.number(node.every)))
+            found.append(keyword("every", self.exprs.number(node.every)))
         return found
 
     def amount(self, node: m.FaultInjection) -> list[Argument]:
         match node.amount:
             case m.Spread(center=center, spread=spread):
-                jitter = keyword("jitter", self.of.number(spread))
-                return [Argument(self.of.number(center)), jitter]
+                jitter = keyword("jitter", self.exprs.number(spread))
+                return [Argument(self.exprs.number(center)), jitter]
             case None:
                 return []
             case m.Constant(type="text"):
-                return [Argument(self.of.lower(node.amount))]
-        amount = self.of.number(node.amount)
+                return [Argument(self.exprs.lower(node.amount))]
+        amount = self.exprs.number(node.amount)
         return [keyword("count", amount) if node.name == "flip_bits" else Argument(amount)]
 
     def links(self, node: m.Links) -> Call:
-        sides = [self.of.lower(node.a)] + ([self.of.lower(node.b)] if node.b else [])
+        sides = [self.exprs.lower(node.a)] + ([self.exprs.lower(node.b)] if node.b else [])
         return planc(f"links_{node.form}", *sides)
 
 
-def expectation_arguments(of: Expressions, node: m.Expectation) -> list[Argument]:
+def expectation_arguments(exprs: Expressions, node: m.Expectation) -> list[Argument]:
     """Return the expectation and, for a condition or a history, its window."""
-    found = [Argument(expectation(of, node))]
+    found = [Argument(expectation(exprs, node))]
     if isinstance(node, m.ExpectCondition | m.ExpectHistory) and node.window is not None:
-        found.append(keyword("window", of.window(node.window)))
+        found.append(keyword("window", exprs.window(node.window)))
     return found
 
 
-def expectation(of: Expressions, node: m.Expectation) -> Code:
+def expectation(exprs: Expressions, node: m.Expectation) -> Code:
     match node:
         case m.ExpectCondition(condition=condition):
-            return observed(of, condition)
+            return observed(exprs, condition)
         case m.ExpectHistory():
-            return history(of, node)
+            return history(exprs, node)
         case m.ExpectMeasure():
-            return measure_expectation(of, node)
+            return measure_expectation(exprs, node)
         case m.ExpectTransitions():
             return planc("every_illegal_transition_is_refused")
         case m.ExpectSchema(value=value, json_schema=schema):
-            return planc("matches_schema", of.lower(value), of.lower(schema))
+            return planc("matches_schema", exprs.lower(value), exprs.lower(schema))
         case m.ExpectNoLogLine():
-            return log(of, node)
+            return log(exprs, node)
         case m.ExpectReached():
-            return reached(of, node)
-        case m.ExpectPython(call=made):
-            return python(of, made)
+            return reached(exprs, node)
+        case m.ExpectPython(call=code):
+            return python(exprs, code)
 
 
-def history(of: Expressions, node: m.ExpectHistory) -> Code:
+def history(exprs: Expressions, node: m.ExpectHistory) -> Code:
     if node.property == "no-lost-writes":
         some = "some" if node.negated else "no"
         return planc(f"{some}_acknowledged_write_is_lost")
-    which = planc("history", *([of.lower(node.workload)] if node.workload else []))
+    which = planc("history", *([exprs.lower(node.workload)] if node.workload else []))
     model = [keyword("model", Constant(node.model))] if node.model else []
     method = "is_not" if node.negated else "is_"
     return which.method(method, Argument(Constant(node.property)), *model)
 
 
-def log(of: Expressions, node: m.ExpectNoLogLine) -> Code:
-    found = [Argument(of.lower(node.pattern)), *of.options(of=node.target)]
+def log(exprs: Expressions, node: m.ExpectNoLogLine) -> Code:
+    found = [Argument(exprs.lower(node.pattern)), *exprs.options(of=node.target)]
     found += [keyword("ignoring_case", Constant(True))] if node.ignoring_case else []
-    found += [keyword("window", of.window(node.window))] if node.window is not None else []
-    excepted = positional(*map(of.window, node.excepted))
+    found += [keyword("window", exprs.window(node.window))] if node.window is not None else []
+    excepted = positional(*map(exprs.window, node.excepted))
     found += [keyword("excepting", List(excepted))] if node.excepted else []
     return planc("no_log_line_matches", *found)
 
 
-def reached(of: Expressions, node: m.ExpectReached) -> Code:
-    found = [Argument(of.lower(node.name)), *of.options(of=node.target)]
-    found += [keyword("window", of.window(node.window))] if node.window is not None else []
+def reached(exprs: Expressions, node: m.ExpectReached) -> Code:
+    found = [Argument(exprs.lower(node.name)), *exprs.options(of=node.target)]
+    found += [keyword("window", exprs.window(node.window))] if node.window is not None else []
     return planc("reached", *found)
 
 
-def measure_expectation(of: Expressions, node: m.ExpectMeasure) -> Code:
-    measure = of.lower(node.measure)
-    value = of.lower(node.value) if node.value is not None else Constant(None)
+def measure_expectation(exprs: Expressions, node: m.ExpectMeasure) -> Code:
+    measure = exprs.lower(node.measure)
+    value = exprs.lower(node.value) if node.value is not None else Constant(None)
     if node.measure.type == "bandwidth" and node.value is not None:
         value = _in_bytes(value)
-    amount = of.number(node.amount) if node.amount is not None else Constant(0.1)
+    amount = exprs.number(node.amount) if node.amount is not None else Constant(0.1)
     if node.form == "within":
         return planc("near", measure, value, amount)
     if node.form == "baseline":

@@ -32,15 +32,15 @@ Assigned = (
 
 
 class Declarations:
-    def __init__(self, of: Expressions, places: SourceMarks) -> None:
-        self.of = of
-        self.actions = Actions(of, places)
+    def __init__(self, exprs: Expressions, marks: SourceMarks) -> None:
+        self.exprs = exprs
+        self.actions = Actions(exprs, marks)
 
     def lower(self, node: Assigned) -> Call:
         """Lower any declaration other than a fault, which becomes a function."""
         match node:
             case m.Let(name=name, value=value):
-                return planc("let", Constant(name), self.of.lower(value))
+                return planc("let", Constant(name), self.exprs.lower(value))
             case m.Service():
                 return planc("service", *self.service(node))
             case m.Cluster():
@@ -54,30 +54,30 @@ class Declarations:
             case m.StateMachine():
                 return planc("machine", *self.machine(node))
             case m.Schedule():
-                made = [self.interleaving(each) for each in node.interleavings]
-                return planc("schedule", Constant(node.name), *made)
+                code = [self.interleaving(each) for each in node.interleavings]
+                return planc("schedule", Constant(node.name), *code)
 
     # --- services -------------------------------------------------------------------------------
 
     def service(self, node: m.Service) -> list[Argument]:
         found = [Argument(Constant(node.name)), constant("folder", node.folder)]
-        found += self.of.options(command=node.command)
+        found += self.exprs.options(command=node.command)
         found += [constant("python", node.python)] if node.python else []
-        found += self.of.options(cwd=node.cwd, setup=node.setup, user=node.user)
+        found += self.exprs.options(cwd=node.cwd, setup=node.setup, user=node.user)
         found += self.pairs("env", node.env) + self.pairs("files", node.files)
         found += self.table("copies", {name: Constant(path) for name, path in node.copies})
         found += self.table("modes", {name: Constant(mode) for name, mode in node.modes})
         found += self.table("ports", {name: Constant(port) for name, port in node.ports})
         found += [keyword("tls", strings(node.tls))] if node.tls else []
         found += self.pairs("params", node.params)
-        found += self.listed("needs", [self.need(need) for need in node.needs])
+        found += self.list_argument("needs", [self.need(need) for need in node.needs])
         found += [keyword("ready", self.ready(node.ready))] if node.ready else []
         found += [keyword("status", self.status(node.status))] if node.status else []
         found += [keyword("metrics", self.metrics(node.metrics))] if node.metrics else []
-        found += self.table("roles", {r.name: self.of.lower(r.when) for r in node.roles})
+        found += self.table("roles", {r.name: self.exprs.lower(r.when) for r in node.roles})
         found += [keyword("stop", self.stop(node.stop))] if node.stop else []
         found += self.table("plants", {plant.name: self.plant(plant) for plant in node.plants})
-        found += self.table("hooks", {h.name: request(self.of, h.request) for h in node.hooks})
+        found += self.table("hooks", {h.name: request(self.exprs, h.request) for h in node.hooks})
         found += constants({"mortal": node.mortal or None})
         return found + self.actions.after_ready(node.after_ready)
 
@@ -87,24 +87,26 @@ class Declarations:
         return planc(need.form, Constant(need.name), *arguments)
 
     def ready(self, node: m.Ready) -> Call:
-        has = self.of.options(has=node.has)
-        return planc("ready", request(self.of, node.probe), *has, constant("within", node.within))
+        has = self.exprs.options(has=node.has)
+        return planc(
+            "ready", request(self.exprs, node.probe), *has, constant("within", node.within)
+        )
 
     def status(self, node: m.Status) -> Call:
         return planc(
-            "status", request(self.of, node.request), *self.of.options(returns=node.returns)
+            "status", request(self.exprs, node.request), *self.exprs.options(returns=node.returns)
         )
 
     def metrics(self, node: m.Metrics) -> Call:
         every = constants({"every": node.every})
-        return planc("metrics", request(self.of, node.request), *every)
+        return planc("metrics", request(self.exprs, node.request), *every)
 
     def stop(self, node: m.Stop) -> Call:
         after = [constant("kill_after", node.kill_after)] if node.kill_after is not None else []
         return planc("stop", Constant(node.signal), *after)
 
     def plant(self, node: m.PlantedBug) -> Call:
-        arguments = self.pairs("env", node.env) + self.of.options(args=node.args)
+        arguments = self.pairs("env", node.env) + self.exprs.options(args=node.args)
         return planc(
             "plant", Constant(node.sentence), *arguments, *self.pairs("params", node.params)
         )
@@ -120,8 +122,8 @@ class Declarations:
         if node.links is not None:
             links = node.links
             options = {"jitter": links.jitter or None, "loss": links.loss, "rate": links.rate}
-            made = planc("links", Constant(links.delay), *constants(options))
-            found.append(keyword("links", made))
+            code = planc("links", Constant(links.delay), *constants(options))
+            found.append(keyword("links", code))
         found += constants({"retransmit": node.retransmit})
         return found + self.actions.after_ready(node.after_ready)
 
@@ -129,55 +131,59 @@ class Declarations:
         options = constants(
             {"name": member.label, "zone": member.zone, "spare": True if member.spare else None}
         )
-        return planc("nodes", self.of.number(member.count), self.of.lower(member.service), *options)
+        return planc(
+            "nodes", self.exprs.number(member.count), self.exprs.lower(member.service), *options
+        )
 
     def client(self, node: m.Client) -> list[Argument]:
         found = [Argument(Constant(node.name)), constant("over", node.over)]
         if node.over in ("python", "exec"):
             found.append(constant("folder", node.folder))
         found += constants({"python": node.python, "port": node.port})
-        found += self.listed("operations", [self.operation(each) for each in node.operations])
+        found += self.list_argument(
+            "operations", [self.operation(each) for each in node.operations]
+        )
         found += [keyword("fail_on", strings(node.fail_on))] if node.fail_on else []
         found += [keyword("unknown_on", strings(node.unknown_on))] if node.unknown_on else []
         for word, statuses in (("ok_on", node.ok_on), ("absent_on", node.absent_on)):
             found += [keyword(word, strings(tuple(map(str, statuses))))] if statuses else []
-        found += self.of.options(absent_when=node.absent_when)
+        found += self.exprs.options(absent_when=node.absent_when)
         found += constants({"timeout": node.timeout, "route": node.route, "lease": node.lease})
-        found += [keyword("headers", headers(self.of, node.headers))] if node.headers else []
+        found += [keyword("headers", headers(self.exprs, node.headers))] if node.headers else []
         found += self.pairs("connect", node.connect)
-        found += self.of.options(isolation=node.isolation)
+        found += self.exprs.options(isolation=node.isolation)
         found += [keyword("token", self.token(node.token))] if node.token else []
         found += [keyword("tls", self.tls(node.tls))] if node.tls else []
         return found
 
     def token(self, node: m.ClientCall) -> Call:
-        arguments = [self.of.lower(each) for each in node.arguments]
-        return planc("token", self.of.lower(node.client), Constant(node.operation), *arguments)
+        arguments = [self.exprs.lower(each) for each in node.arguments]
+        return planc("token", self.exprs.lower(node.client), Constant(node.operation), *arguments)
 
     def tls(self, node: m.ClientTls) -> Call:
-        said = constants({"version": node.version, "shows": node.shows})
-        return planc("tls", *self.of.options(name=node.name), *said)
+        options = constants({"version": node.version, "shows": node.shows})
+        return planc("tls", *self.exprs.options(name=node.name), *options)
 
     def operation(self, node: m.Operation) -> Call:
-        action = [request(self.of, node.action)] if node.action else []
+        action = [request(self.exprs, node.action)] if node.action else []
         return planc(
             "operation",
             Constant(node.name),
             strings(node.parameters),
             *action,
-            *self.of.options(
+            *self.exprs.options(
                 returns=node.returns, fails_when=node.fails_when, unknown_when=node.unknown_when
             ),
-            *([constant("means", node.means)] if self.is_telling(node) else []),
+            *([constant("means", node.means)] if self.needs_explicit_semantics(node) else []),
         )
 
-    def is_telling(self, node: m.Operation) -> bool:
+    def needs_explicit_semantics(self, node: m.Operation) -> bool:
         """Return whether an operation's semantics differ from what its names imply."""
         return node.means not in ("", str(infer_from_names(node.name, node.parameters)))
 
     def workload(self, node: m.Workload) -> list[Argument]:
         found = [Argument(Constant(node.name))]
-        found += self.of.options(on=node.cluster, client=node.client)
+        found += self.exprs.options(on=node.cluster, client=node.client)
         found += self.numbers(clients=node.clients, processes=node.processes)
         found += [keyword("rate", self.rate(node.rate))] if node.rate else []
         found += self.numbers(think=node.think)
@@ -186,31 +192,31 @@ class Declarations:
         found += [keyword("values", self.values(node.values))] if node.values else []
         found += [keyword("steps", self.steps(node.steps))] if node.steps else []
         found += self.numbers(operations=node.operations, timeout=node.timeout)
-        return found + self.of.options(nodes=node.nodes)
+        return found + self.exprs.options(nodes=node.nodes)
 
     def rate(self, rate: m.Rate) -> Code:
         if rate.end is None or rate.over is None:
-            return self.of.number(rate.start)
-        start, end = self.of.number(rate.start), self.of.number(rate.end)
-        return planc("ramp", start, end, keyword("over", self.of.number(rate.over)))
+            return self.exprs.number(rate.start)
+        start, end = self.exprs.number(rate.start), self.exprs.number(rate.end)
+        return planc("ramp", start, end, keyword("over", self.exprs.number(rate.over)))
 
     def keys(self, keys: m.Keys) -> Call:
         parameter = [Constant(keys.parameter)] if keys.parameter is not None else []
         name = constants({"name": keys.name})
-        count = self.of.number(keys.count)
+        count = self.exprs.number(keys.count)
         return planc("keys", count, Constant(keys.distribution), *parameter, *name)
 
     def steps(self, steps: m.TransactionSteps) -> Call:
-        ends = self.of.number(steps.low), self.of.number(steps.high)
+        ends = self.exprs.number(steps.low), self.exprs.number(steps.high)
         return planc("steps", *ends, *constants(dict(steps.shares)))
 
     def values(self, values: m.Values) -> Call:
         if values.described is not None:
-            return planc("generated", keyword(values.form, self.of.lower(values.described)))
+            return planc("generated", keyword(values.form, self.exprs.lower(values.described)))
         if values.low is None:
             return planc("unique")
-        high = [self.of.number(values.high)] if values.high is not None else []
-        return planc("sized", self.of.number(values.low), *high)
+        high = [self.exprs.number(values.high)] if values.high is not None else []
+        return planc("sized", self.exprs.number(values.low), *high)
 
     # --- mocks, state machines, schedules
     # -----------------------------------------------------------
@@ -220,7 +226,7 @@ class Declarations:
             planc(
                 "route",
                 Constant(route.method),
-                self.of.lower(route.path),
+                self.exprs.lower(route.path),
                 *(self.reply(reply) for reply in route.replies),
             )
             for route in node.routes
@@ -229,17 +235,17 @@ class Declarations:
         return found + constants({"port": node.port})
 
     def reply(self, reply: m.MockReply) -> Call:
-        found = [Argument(self.of.number(reply.status))]
-        found += self.of.options(json=reply.json_body, text=reply.text)
-        found += [keyword("headers", headers(self.of, reply.headers))] if reply.headers else []
+        found = [Argument(self.exprs.number(reply.status))]
+        found += self.exprs.options(json=reply.json_body, text=reply.text)
+        found += [keyword("headers", headers(self.exprs, reply.headers))] if reply.headers else []
         found += self.numbers(after=reply.after)
         chances = constants({"probability": reply.probability, "cut": reply.cut})
         return planc("reply", *found, *chances)
 
     def machine(self, node: m.StateMachine) -> list[Argument]:
         found = [Argument(Constant(node.name))]
-        found += self.of.options(on=node.cluster, of=node.service, client=node.client)
-        found += self.of.options(state=node.state)
+        found += self.exprs.options(on=node.cluster, of=node.service, client=node.client)
+        found += self.exprs.options(state=node.state)
         found += constants({"initial": node.initial})
         transitions = [
             planc(
@@ -257,12 +263,12 @@ class Declarations:
             planc(
                 "turn",
                 Constant(each.session),
-                self.of.lower(each.query),
-                *self.of.options(returns=each.returns),
+                self.exprs.lower(each.query),
+                *self.exprs.options(returns=each.returns),
             )
             for each in node.turns
         ]
-        given = List(positional(*(self.of.lower(each) for each in node.given)))
+        given = List(positional(*(self.exprs.lower(each) for each in node.given)))
         found = [keyword("given", given)] if node.given else []
         return planc("interleaving", Constant(node.title), *turns, *found)
 
@@ -270,16 +276,16 @@ class Declarations:
     # ---------------------------------------------------------------------------
 
     def numbers(self, **values: m.Expression | None) -> list[Argument]:
-        return [keyword(name, self.of.number(value)) for name, value in values.items() if value]
+        return [keyword(name, self.exprs.number(value)) for name, value in values.items() if value]
 
     def pairs(self, name: str, pairs: Pairs) -> list[Argument]:
-        return self.table(name, {key: self.of.lower(value) for key, value in pairs})
+        return self.table(name, {key: self.exprs.lower(value) for key, value in pairs})
 
     def table(self, name: str, values: dict[str, Code]) -> list[Argument]:
-        made = Dict(tuple(entry(key, value) for key, value in values.items()))
-        return [keyword(name, made)] if values else []
+        code = Dict(tuple(entry(key, value) for key, value in values.items()))
+        return [keyword(name, code)] if values else []
 
-    def listed(self, name: str, values: list[Call]) -> list[Argument]:
+    def list_argument(self, name: str, values: list[Call]) -> list[Argument]:
         return [keyword(name, List(positional(*values)))] if values else []
 
 

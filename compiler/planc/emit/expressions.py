@@ -132,7 +132,7 @@ class Expressions:
             return planc("history")
         if reference.key:
             found = self.local.find(reference.key) if self.local else None
-            return Variable(found or self.module.give(reference.key, reference.name))
+            return Variable(found or self.module.allocate(reference.key, reference.name))
         name = self.local.find(reference.name) if self.local else None
         if name is not None and reference.means != "word":
             return Variable(name)
@@ -148,12 +148,12 @@ class Expressions:
         return Subscript(owner, Constant(field))
 
     def items(self, items: tuple[m.Expression, ...], wrapped: bool) -> Code:
-        made = List(positional(*(self.lower(item) for item in items)))
-        return planc("items", made) if wrapped else made
+        code = List(positional(*(self.lower(item) for item in items)))
+        return planc("items", code) if wrapped else code
 
     def record(self, fields: tuple[tuple[str, m.Expression], ...], wrapped: bool) -> Code:
-        made = Dict(tuple(entry(key, self.lower(value)) for key, value in fields))
-        return planc("record", made) if wrapped else made
+        code = Dict(tuple(entry(key, self.lower(value)) for key, value in fields))
+        return planc("record", code) if wrapped else code
 
     def operand(self, expression: m.Expression) -> Code:
         """Lower the operand of a Python operator, which must not be a plain list, dict or

@@ -83,7 +83,7 @@ def view_library(library: m.Library, place: LibraryPathOf) -> ModuleView:
     own = tuple(each for each in library.declarations if each.span.path == library.path)
     return _Module(
         library.path, f"Library {library.title}", names, own, load_libraries(libraries, place)
-    ).shown()
+    ).build_view()
 
 
 def load_libraries(libraries: Mapping[str, str], place: LibraryPathOf) -> tuple[str, ...]:
@@ -111,10 +111,10 @@ class _Module:
         self.names = names
         self.declarations = declarations
         self.start = start
-        self.places = SourceMarks(path)
-        self.of = Expressions(names)
+        self.marks = SourceMarks(path)
+        self.exprs = Expressions(names)
 
-    def shown(self, *scenarios: Block) -> ModuleView:
+    def build_view(self, *scenarios: Block) -> ModuleView:
         blocks = [*map(self.declaration, self.declarations), *scenarios]
         return ModuleView(
             source=literals.comment(self.path),
@@ -127,20 +127,20 @@ class _Module:
     def declaration(self, node: m.AnyDeclaration) -> Block:
         if isinstance(node, m.FaultDeclaration):
             return Block(tuple(self.fault(node)), function=True)
-        name = self.names.give(node.key, identifier(node.name))
-        code = Declarations(self.of, self.places).lower(node)
-        comment = self.places.comment(node)
+        name = self.names.allocate(node.key, identifier(node.name))
+        code = Declarations(self.exprs, self.marks).lower(node)
+        comment = self.marks.comment(node)
         return Block(tuple(lay_out(Statement(code, f"{name} = ", comment=comment))))
 
     def fault(self, node: m.FaultDeclaration) -> list[str]:
         local = self.names.inside(m.references(node))
-        parameters = [local.give(each, identifier(each)) for each in node.parameters]
+        parameters = [local.allocate(each, identifier(each)) for each in node.parameters]
         typed = [f"{each}: planc.Expr" for each in parameters]
-        name = self.names.give(node.key, identifier(node.name))
-        comment = self.places.comment(node)
-        actions = Actions(Expressions(self.names, local), self.places)
-        made = planc("fault", Constant(node.name), *actions.arguments(node.body, node))
-        body = lay_out(Statement(made, "return ", comment=comment), 1)
+        name = self.names.allocate(node.key, identifier(node.name))
+        comment = self.marks.comment(node)
+        actions = Actions(Expressions(self.names, local), self.marks)
+        code = planc("fault", Constant(node.name), *actions.arguments(node.body, node))
+        body = lay_out(Statement(code, "return ", comment=comment), 1)
         return [*signature(f"def {name}", typed, "planc.Action", comment), *body]
 
 
@@ -158,7 +158,9 @@ class _PlanModule(_Module):
 
     def view(self, tests: tuple[str, ...]) -> PlanView:
         pairs = zip(self.plan.scenarios, tests, strict=True)
-        return PlanView(self.shown(*(self.scenario(each, test) for each, test in pairs)), tests)
+        return PlanView(
+            self.build_view(*(self.scenario(each, test) for each, test in pairs)), tests
+        )
 
     def header(self) -> list[str]:
         plan = self.plan
@@ -168,27 +170,27 @@ class _PlanModule(_Module):
         arguments += constants({"severity": plan.severity})
         arguments += constants({"about": plan.about or None, "seed": plan.seed})
         arguments += constants({"simulator": plan.simulator, "version": MODULE})
-        comment = self.places.at(plan.path, plan.line)
+        comment = self.marks.at(plan.path, plan.line)
         return lay_out(Statement(planc("plan", *arguments), "PLAN = ", comment=comment))
 
     def scenario(self, node: m.Scenario, test: str) -> Block:
         local = self.names.inside(m.references(node))
         columns = [*(loop.name for loop in node.loops), *(node.cases.columns if node.cases else ())]
-        parameters = {each: local.give(each, identifier(each)) for each in columns}
-        comment = self.places.comment(node)
+        parameters = {each: local.allocate(each, identifier(each)) for each in columns}
+        comment = self.marks.comment(node)
         lines = lay_out(Statement(self.decorator(node, parameters), "@", comment=comment))
         for table in self.tables(node, parameters):
             lines += lay_out(Statement(table, "@", comment=comment))
         typed = ["s: planc.Scenario", *(f"{each}: planc.Expr" for each in parameters.values())]
         lines += signature(f"async def {test}", typed, "None", None)
-        lines += ScenarioBodyWriter(self.names, local, self.places).body(node)
+        lines += ScenarioBodyWriter(self.names, local, self.marks).body(node)
         return Block(tuple(lines), function=True)
 
     def decorator(self, node: m.Scenario, parameters: dict[str, str]) -> Call:
         title = _TitleExpressions(self.names, parameters).lower(node.title)
         arguments = [Argument(Variable("PLAN")), Argument(title)]
         for name, keys in (("clusters", node.clusters), ("mocks", node.mocks)):
-            things = [Variable(self.names.give(key, "x")) for key in keys]
+            things = [Variable(self.names.allocate(key, "x")) for key in keys]
             arguments += [keyword(name, List(positional(*things)))] if things else []
         for name, words in (
             ("covers", node.covers),
@@ -218,16 +220,16 @@ class _PlanModule(_Module):
         """Lower a Python reference or a Python client."""
         if isinstance(function, str):
             return Constant(function)
-        return Variable(self.names.give(function.key, identifier(function.name)))
+        return Variable(self.names.allocate(function.key, identifier(function.name)))
 
     def tables(self, node: m.Scenario, parameters: dict[str, str]) -> list[Call]:
         found = []
         for loop in node.loops:
             name = Constant(parameters[loop.name])
-            found.append(planc("for_values", name, self.of.lower(loop.values)))
+            found.append(planc("for_values", name, self.exprs.lower(loop.values)))
         if node.cases is not None:
             names = strings(tuple(parameters[each] for each in node.cases.columns))
-            rows = [row_of(positional(*map(self.of.lower, row))) for row in node.cases.rows]
+            rows = [row_of(positional(*map(self.exprs.lower, row))) for row in node.cases.rows]
             found.append(planc("cases", names, List(positional(*rows))))
         return found
 

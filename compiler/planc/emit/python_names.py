@@ -65,7 +65,7 @@ class Names:
         inner._given = dict(self._given)
         return inner
 
-    def give(self, key: str, wanted: str) -> str:
+    def allocate(self, key: str, wanted: str) -> str:
         """Return the Python name for `key`, and allocate it on first use."""
         if key not in self._given:
             self._given[key] = self._free(wanted)
@@ -74,9 +74,9 @@ class Names:
     def bind(self, key: str, wanted: str) -> str:
         """Allocate a new Python name for `key`, replacing its name in outer blocks."""
         self._given.pop(key, None)
-        return self.give(key, wanted)
+        return self.allocate(key, wanted)
 
-    def inside_of(self, module: str, key: str, name: str) -> None:
+    def set_library_attribute(self, module: str, key: str, name: str) -> None:
         """Record that a declaration is an attribute of a library's module."""
         self._given[key] = f"{module}.{name}"
 
@@ -95,14 +95,14 @@ class Names:
 
 def name_tests(names: Names, scenarios: Iterable[m.Scenario]) -> tuple[str, ...]:
     """Name the tests of a plan in order. The declarations must be named already."""
-    return tuple(names.give(f"test {each.name}", _of_title(each.title)) for each in scenarios)
+    return tuple(names.allocate(f"test {each.name}", _of_title(each.title)) for each in scenarios)
 
 
 def name_all(plan: m.Plan) -> tuple[Names, tuple[str, ...]]:
     """Name all top-level definitions of a self-contained module."""
     names = Names()
     for declaration in plan.declarations:
-        names.give(declaration.key, identifier(declaration.name))
+        names.allocate(declaration.key, identifier(declaration.name))
     return names, name_tests(names, plan.scenarios)
 
 
@@ -121,13 +121,15 @@ def name_with_libraries(
             others.append(declaration)
         else:
             name = declaration.name
-            names.give(declaration.key, exported_name(name) if shared else identifier(name))
+            names.allocate(declaration.key, exported_name(name) if shared else identifier(name))
     for declaration in others:
         source = declaration.span.path
         if source not in libraries:
             stem = source.rpartition("/")[2].removesuffix(".plan")
-            libraries[source] = names.give(f"library {source}", identifier(stem))
-        names.inside_of(libraries[source], declaration.key, exported_name(declaration.name))
+            libraries[source] = names.allocate(f"library {source}", identifier(stem))
+        names.set_library_attribute(
+            libraries[source], declaration.key, exported_name(declaration.name)
+        )
     return names, libraries
 
 

@@ -191,8 +191,8 @@ def planc(function: str, *arguments: Argument | Code) -> Call:
 
 
 def call(function: str, *arguments: Argument | Code) -> Call:
-    made = (each if isinstance(each, Argument) else Argument(each) for each in arguments)
-    return Call(Variable(function), made)
+    code = (each if isinstance(each, Argument) else Argument(each) for each in arguments)
+    return Call(Variable(function), code)
 
 
 def strings(values: Sequence[str]) -> List:

@@ -20,38 +20,38 @@ from planc.emit.units import unit_of
 class ScenarioBodyWriter:
     """Writes the body of one scenario's test."""
 
-    def __init__(self, module: Names, local: Names, places: SourceMarks) -> None:
+    def __init__(self, module: Names, local: Names, marks: SourceMarks) -> None:
         self.module = module
-        self.places = places
+        self.marks = marks
         self.lines: list[str] = []
         self.enter(local)
 
     def enter(self, local: Names) -> None:
         """Resolve names with `local` from now on."""
         self.local = local
-        self.of = Expressions(self.module, local)
-        self.actions = Actions(self.of, self.places)
+        self.exprs = Expressions(self.module, local)
+        self.actions = Actions(self.exprs, self.marks)
 
     def body(self, scenario: m.Scenario) -> list[str]:
         """Return the lines of the test's body."""
         clusters = [
-            (self.local.give(each.key, identifier(each.name)), each)
+            (self.local.allocate(each.key, identifier(each.name)), each)
             for each in scenario.own_clusters
         ]
         self.statements(scenario.body, 1)
         # Go backwards, because a cluster is assigned to a variable only if later code uses it.
         for name, cluster in reversed(clusters):
-            behind, self.lines = self.lines, []
-            named = any(re.search(rf"\b{name}\b", line.partition("  # ")[0]) for line in behind)
-            made = call("s.cluster", *Declarations(self.of, self.places).cluster(cluster))
-            self.write(made, 1, cluster, before=f"{name} = await " if named else "await ")
-            self.lines += behind
+            later, self.lines = self.lines, []
+            named = any(re.search(rf"\b{name}\b", line.partition("  # ")[0]) for line in later)
+            code = call("s.cluster", *Declarations(self.exprs, self.marks).cluster(cluster))
+            self.write(code, 1, cluster, before=f"{name} = await " if named else "await ")
+            self.lines += later
         return self.lines
 
     def write(
         self, code: Code, depth: int, node: m.Item, before: str = "await ", after: str = ""
     ) -> None:
-        comment = self.places.comment(node)
+        comment = self.marks.comment(node)
         self.lines += lay_out(Statement(code, before, after, comment), depth)
 
     def block(self, body: tuple[m.Statement, ...], depth: int) -> None:
@@ -74,128 +74,130 @@ class ScenarioBodyWriter:
         match node:
             case m.Bind():
                 self.bind(node, depth)
-            case m.Invoke(call=made):
-                self.write(in_scenario(self.of, made), depth, node)
+            case m.Invoke(call=code):
+                self.write(in_scenario(self.exprs, code), depth, node)
             case m.Run() | m.Over():
                 self.timeline(node, depth)
             case m.RepeatTimes() | m.For() | m.When():
                 self.branch(node, depth)
             case m.Mark() | m.Always() | m.Never():
-                self.write(self.said(node), depth, node, before="")
+                self.write(self.immediate(node), depth, node, before="")
             case _:
                 self.write(self.awaited(node), depth, node)
 
     def bind(self, node: m.Bind, depth: int) -> None:
         if node.call is not None:
-            made, waiting = in_scenario(self.of, node.call), "await "
+            code, prefix = in_scenario(self.exprs, node.call), "await "
         else:
-            value = self.of.maybe(node.value)
-            made, waiting = call("s.let", Constant(node.name), value), ""
+            value = self.exprs.maybe(node.value)
+            code, prefix = call("s.let", Constant(node.name), value), ""
         name = self.local.bind(node.name, identifier(node.name))
-        self.write(made, depth, node, before=f"{name} = {waiting}")
+        self.write(code, depth, node, before=f"{name} = {prefix}")
 
-    def said(self, node: m.Mark | m.Always | m.Never) -> Call:
+    def immediate(self, node: m.Mark | m.Always | m.Never) -> Call:
         match node:
             case m.Mark(name=name):
-                return call("s.mark", self.of.lower(name))
+                return call("s.mark", self.exprs.lower(name))
             case m.Always(condition=condition):
-                return call("s.always", self.of.lower(condition))
+                return call("s.always", self.exprs.lower(condition))
             case m.Never(condition=condition):
-                return call("s.never", self.of.lower(condition))
+                return call("s.never", self.exprs.lower(condition))
 
     def awaited(self, node: m.Statement) -> Call:
-        of = self.of
+        exprs = self.exprs
         match node:
             case m.Wait(duration=duration):
-                return call("s.wait", of.number(duration))
+                return call("s.wait", exprs.number(duration))
             case m.WaitUntil(condition=condition, within=within):
-                limit = keyword("within", of.number(within))
-                return call("s.wait_until", observed(of, condition), limit)
+                limit = keyword("within", exprs.number(within))
+                return call("s.wait_until", observed(exprs, condition), limit)
             case m.Eventually(condition=condition, within=within):
-                limit = keyword("within", of.number(within))
-                return call("s.eventually", observed(of, condition), limit)
+                limit = keyword("within", exprs.number(within))
+                return call("s.eventually", observed(exprs, condition), limit)
             case m.Stays(condition=condition, duration=duration):
-                limit = keyword("seconds", of.number(duration))
-                return call("s.stays", of.lower(condition), limit)
+                limit = keyword("seconds", exprs.number(duration))
+                return call("s.stays", exprs.lower(condition), limit)
             case m.Expect(expectation=expectation):
-                return call("s.expect", *expectation_arguments(of, expectation))
+                return call("s.expect", *expectation_arguments(exprs, expectation))
             case m.Explore(machine=machine, steps=steps):
-                return call("s.explore", of.lower(machine), keyword("steps", of.number(steps)))
+                return call(
+                    "s.explore", exprs.lower(machine), keyword("steps", exprs.number(steps))
+                )
             case m.Play(schedule=schedule, client=client):
-                options = of.options(at=node.level, showing=node.showing)
-                return call("s.play", of.lower(schedule), of.lower(client), *options)
+                options = exprs.options(at=node.level, showing=node.showing)
+                return call("s.play", exprs.lower(schedule), exprs.lower(client), *options)
         return call("s.do", self.actions.lower(node))
 
     # --- blocks ---------------------------------------------------------------------------------
 
     def timeline(self, node: m.Run | m.Over, depth: int) -> None:
         if isinstance(node, m.Run):
-            arguments = [Argument(self.of.lower(workload)) for workload in node.workloads]
+            arguments = [Argument(self.exprs.lower(workload)) for workload in node.workloads]
             if node.until is not None:
-                arguments.append(keyword("until", observed(self.of, node.until)))
+                arguments.append(keyword("until", observed(self.exprs, node.until)))
             arguments += self.given(seconds=node.duration) + self.given(rate=node.rate)
-            made = call("s.run", *arguments)
+            code = call("s.run", *arguments)
         else:
-            made = call("s.over", self.of.number(node.duration))
+            code = call("s.over", self.exprs.number(node.duration))
         after = " as run:" if node.body else ":"
-        self.write(made, depth, node, before="async with ", after=after)
+        self.write(code, depth, node, before="async with ", after=after)
         for each in node.body:
-            self.write(self.moment(each), depth + 1, each, before="")
+            self.write(self.timeline_entry(each), depth + 1, each, before="")
         if not node.body:
             self.lines.append(INDENT * (depth + 1) + "pass")
 
     def given(self, **values: m.Expression | None) -> list[Argument]:
-        return [keyword(name, self.of.number(value)) for name, value in values.items() if value]
+        return [keyword(name, self.exprs.number(value)) for name, value in values.items() if value]
 
-    def moment(self, node: m.Statement) -> Call:
+    def timeline_entry(self, node: m.Statement) -> Call:
         """Lower a statement of a timeline."""
         match node:
             case m.At(when=when, body=body):
-                done = self.actions.arguments(body, node)
-                return call("run.at", self.of.number(when), *done)
+                actions = self.actions.arguments(body, node)
+                return call("run.at", self.exprs.number(when), *actions)
             case m.Always(condition=condition):
-                return call("run.always", self.of.lower(condition))
+                return call("run.always", self.exprs.lower(condition))
             case m.Never(condition=condition):
-                return call("run.never", self.of.lower(condition))
+                return call("run.never", self.exprs.lower(condition))
         return call("run.do", self.actions.lower(node))
 
     def branch(self, node: m.RepeatTimes | m.For | m.When, depth: int) -> None:
         match node:
             case m.RepeatTimes(times=times):
-                made = call("s.times", self.of.number(times))
-                self.write(made, depth, node, before="for _ in ", after=":")
+                code = call("s.times", self.exprs.number(times))
+                self.write(code, depth, node, before="for _ in ", after=":")
             case m.For():
                 self.loop(node, depth)
                 return
             case m.When(condition=condition):
-                made = call("s.when", self.of.lower(condition))
-                self.write(made, depth, node, before="if await ", after=":")
+                code = call("s.when", self.exprs.lower(condition))
+                self.write(code, depth, node, before="if await ", after=":")
         self.block(node.body, depth + 1)
         if isinstance(node, m.When) and node.otherwise:
             self.lines.append(INDENT * depth + "else:")
             self.block(node.otherwise, depth + 1)
 
     def loop(self, node: m.For, depth: int) -> None:
-        values = self.of.lower(node.values)
+        values = self.exprs.lower(node.values)
         around = self.local
         inner = around.block()
         name = inner.bind(node.name, identifier(node.name))
         if node.generated:
-            count = self.of.number(node.generated.count)
+            count = self.exprs.number(node.generated.count)
             described = keyword(node.generated.form, values)
-            made = call("s.generated", Constant(node.name), count, described)
-            trial = inner.give("a trial", "trial")
-            self.write(made, depth, node, before=f"async for {trial} in ", after=":")
+            code = call("s.generated", Constant(node.name), count, described)
+            trial = inner.allocate("a trial", "trial")
+            self.write(code, depth, node, before=f"async for {trial} in ", after=":")
             depth += 1
             self.lines.append(f"{INDENT * depth}async with {trial} as {name}:")
         elif node.largest:
             unit = unit_of(node.values.items) if isinstance(node.values, m.ListOf) else ""
             given = [keyword("unit", Constant(unit))] if unit else []
-            made = call("s.find_largest", Constant(node.name), values, *given)
-            self.write(made, depth, node, before=f"async for {name} in ", after=":")
+            code = call("s.find_largest", Constant(node.name), values, *given)
+            self.write(code, depth, node, before=f"async for {name} in ", after=":")
         else:
-            made = call("s.each", values)
-            self.write(made, depth, node, before=f"for {name} in await ", after=":")
+            code = call("s.each", values)
+            self.write(code, depth, node, before=f"for {name} in await ", after=":")
         self.enter(inner)
         self.block(node.body, depth + 1)
         self.enter(around)

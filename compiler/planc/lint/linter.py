@@ -75,39 +75,39 @@ def _of_allows(
     """Yield the findings about the `allow` lines themselves, which cannot be suppressed."""
     known = selection.known()
     ran = {each.name: each for each in rules}
-    idle = unused(allows.said, ran)
-    for said in allows.said:
-        if said.rule not in known and UNKNOWN in ran:
-            yield ran[UNKNOWN].diagnostic(_unknown(said, known))
-        elif not said.reason and EMPTY in ran:
-            yield ran[EMPTY].diagnostic(_reasonless(said))
-        if said in idle and UNUSED in ran:
-            yield ran[UNUSED].diagnostic(_unused(said, files[said.span.path]))
+    idle = unused(allows.entries, ran)
+    for suppression in allows.entries:
+        if suppression.rule not in known and UNKNOWN in ran:
+            yield ran[UNKNOWN].diagnostic(_unknown(suppression, known))
+        elif not suppression.reason and EMPTY in ran:
+            yield ran[EMPTY].diagnostic(_reasonless(suppression))
+        if suppression in idle and UNUSED in ran:
+            yield ran[UNUSED].diagnostic(_unused(suppression, files[suppression.span.path]))
 
 
-def _unknown(said: Suppression, known: Iterable[str]) -> Finding:
-    meant = did_you_mean(said.rule, [*known, DIFF_RULE])
+def _unknown(suppression: Suppression, known: Iterable[str]) -> Finding:
+    suggestion = did_you_mean(suppression.rule, [*known, DIFF_RULE])
     return Finding(
-        said.name_span,
-        f"there is no lint rule `{said.rule}`",
-        help=meant or "`planc lint --list` shows all rules",
-        fix=(Edit(said.name_span, meant.split("`")[1]),) if meant else (),
+        suppression.name_span,
+        f"there is no lint rule `{suppression.rule}`",
+        help=suggestion or "`planc lint --list` shows all rules",
+        fix=(Edit(suppression.name_span, suggestion.split("`")[1]),) if suggestion else (),
     )
 
 
-def _unused(said: Suppression, file: File) -> Finding:
-    where = "scenario" if said.within else "file"
+def _unused(suppression: Suppression, file: File) -> Finding:
+    where = "scenario" if suppression.within else "file"
     return Finding(
-        said.span,
-        f"`allow {said.rule}` is unused: the rule finds nothing in this {where}",
+        suppression.span,
+        f"`allow {suppression.rule}` is unused: the rule finds nothing in this {where}",
         help="remove the line",
-        fix=(Edit(deletion_span(file, said.span), ""),),
+        fix=(Edit(deletion_span(file, suppression.span), ""),),
     )
 
 
-def _reasonless(said: Suppression) -> Finding:
+def _reasonless(suppression: Suppression) -> Finding:
     return Finding(
-        said.span,
-        f"`allow {said.rule}` gives no reason",
+        suppression.span,
+        f"`allow {suppression.rule}` gives no reason",
         help="explain to the next reader why the finding is acceptable",
     )

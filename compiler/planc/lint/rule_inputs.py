@@ -69,8 +69,8 @@ class Subject:
     @cached_property
     def declarations(self) -> dict[str, m.Declaration]:
         found: dict[str, m.Declaration] = {each.key: each for each in self.plan.declarations}
-        for timeline in self.plan.scenarios:
-            found.update((own.key, own) for own in timeline.own_clusters)
+        for scenario in self.plan.scenarios:
+            found.update((own.key, own) for own in scenario.own_clusters)
         return found
 
     @cached_property

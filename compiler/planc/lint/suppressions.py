@@ -35,7 +35,7 @@ class Suppression:
 class Suppressions:
     """The suppressions in all linted files."""
 
-    said: list[Suppression] = field(default_factory=list)
+    entries: list[Suppression] = field(default_factory=list)
 
     @classmethod
     def of(cls, files: Iterable[File]) -> Suppressions:
@@ -44,14 +44,14 @@ class Suppressions:
             for node, within in _lines(file.tree):
                 if node.rule.id != DIFF_RULE:
                     reason = "".join(part for part in node.reason.parts if isinstance(part, str))
-                    found.said.append(
+                    found.entries.append(
                         Suppression(node.rule.id, reason.strip(), node.span, node.rule.span, within)
                     )
         return found
 
     def accept(self, diagnostic: Diagnostic) -> bool:
         """Return whether a finding is suppressed, and count it for the innermost `allow`."""
-        fitting = [each for each in self.said if _applies(each, diagnostic)]
+        fitting = [each for each in self.entries if _applies(each, diagnostic)]
         for each in sorted(fitting, key=lambda each: each.within is None)[:1]:
             each.used += 1
         return bool(fitting)
@@ -65,17 +65,17 @@ def _lines(tree: n.File) -> Iterator[tuple[n.Allow, Span | None]]:
             yield from ((each, node.span) for each in node.body if isinstance(each, n.Allow))
 
 
-def _applies(said: Suppression, of: Diagnostic) -> bool:
-    if said.rule != of.code or said.span.path != of.span.path:
+def _applies(suppression: Suppression, of: Diagnostic) -> bool:
+    if suppression.rule != of.code or suppression.span.path != of.span.path:
         return False
-    return said.within is None or _inside(of.span, said.within)
+    return suppression.within is None or _inside(of.span, suppression.within)
 
 
 def _inside(span: Span, outer: Span) -> bool:
     return outer.start <= span.start <= outer.end
 
 
-def unused(said: Sequence[Suppression], ran: Iterable[str]) -> list[Suppression]:
+def unused(entries: Sequence[Suppression], ran: Iterable[str]) -> list[Suppression]:
     """Return the suppressions whose rule ran without producing a finding for them."""
     rules = set(ran)
-    return [each for each in said if not each.used and each.rule in rules]
+    return [each for each in entries if not each.used and each.rule in rules]

@@ -185,9 +185,9 @@ class _TimelineBuilder:
         self.order += 1
         ends_early = isinstance(part, m.Run) and part.until is not None
         length = None if part is None or ends_early else number(part.duration)
-        made = Block(part, self.order, length)
-        self.timeline.blocks.append(made)
-        return made
+        result = Block(part, self.order, length)
+        self.timeline.blocks.append(result)
+        return result
 
     def steps(self, body: Iterable[m.Statement], at: _Position) -> _Position:
         for part in body:
@@ -207,14 +207,14 @@ class _TimelineBuilder:
                 self.use(part, at)
             case m.Expect() | m.Eventually() | m.Always() | m.Never() | m.Stays() | m.WaitUntil():
                 timeline.checks.append(TimedCheck(part, at.block, self.order, at.certain))
-                self.called(part)
+                self.add_calls(part)
                 # The length of the wait is not known statically.
                 waits = isinstance(part, m.Eventually | m.WaitUntil)
                 return replace(at, now=None) if waits else at
             case m.Bind(call=call) if call is not None:
-                self.called(part)
+                self.add_calls(part)
             case m.Invoke():
-                self.called(part)
+                self.add_calls(part)
             case m.Wait(duration=duration):
                 timeline.steps.append((self.order, at.block, part))
                 length = number(duration)
@@ -224,10 +224,10 @@ class _TimelineBuilder:
                 inner = replace(at, now=number(when), at=part)
                 self.steps(body, inner)
             case _:
-                self.composed(part, at)
+                self.compound(part, at)
         return at
 
-    def composed(self, part: m.Statement, at: _Position) -> None:
+    def compound(self, part: m.Statement, at: _Position) -> None:
         unsure = replace(at, now=None, certain=False)
         match part:
             case m.RepeatTimes(body=body) | m.RepeatEvery(body=body) | m.For(body=body):
@@ -246,7 +246,7 @@ class _TimelineBuilder:
             case _:
                 self.timeline.steps.append((self.order, at.block, part))
 
-    def called(self, part: m.Statement) -> None:
+    def add_calls(self, part: m.Statement) -> None:
         kinds = (m.ClientCall, m.HttpCall, m.ExecCall, m.PythonCall)
         self.timeline.calls += [
             (self.order, each) for each in m.walk(part) if isinstance(each, kinds)
@@ -298,24 +298,24 @@ class _TimelineBuilder:
 
     def load(self, workload: m.Workload, part: m.Run | m.Over, block: Block) -> Load:
         client = self.timeline.known.get(workload.client.key)
-        made = Load(workload, client if isinstance(client, m.Client) else None, block,
+        result = Load(workload, client if isinstance(client, m.Client) else None, block,
                     None, number(workload.operations), block.length)  # fmt: skip
         given = part.rate if isinstance(part, m.Run) else None
         if given is not None:
-            made.rate = number(given)
+            result.rate = number(given)
         elif workload.rate is not None:
-            made.rate = number(workload.rate.end or workload.rate.start)
+            result.rate = number(workload.rate.end or workload.rate.start)
         ramp = workload.rate if given is None else None
-        due = _due(ramp, made.rate, block.length)
-        if made.rate and made.operations is not None and (ramp is None or ramp.end is None):
-            ends = made.operations / made.rate
-            made.length = ends if block.length is None else min(ends, block.length)
+        due = _due(ramp, result.rate, block.length)
+        if result.rate and result.operations is not None and (ramp is None or ramp.end is None):
+            ends = result.operations / result.rate
+            result.length = ends if block.length is None else min(ends, block.length)
         if due is not None:
-            made.operations = due if made.operations is None else min(due, made.operations)
-        elif made.operations is not None and block.length is not None:
+            result.operations = due if result.operations is None else min(due, result.operations)
+        elif result.operations is not None and block.length is not None:
             # A closed loop may be cut off before it completes all of its operations.
-            made.operations = None
-        return made
+            result.operations = None
+        return result
 
 
 def _due(ramp: m.Rate | None, rate: float | None, seconds: float | None) -> float | None:

@@ -59,46 +59,48 @@ def check_plan(
 
 
 class _Scenarios:
-    def __init__(self, of: Evaluator) -> None:
-        self.of = of
-        self.findings = of.findings
-        self._placed: dict[tuple[str, tuple[float | None, ...]], Nodes] = {}
+    def __init__(self, evaluator: Evaluator) -> None:
+        self.evaluator = evaluator
+        self.findings = evaluator.findings
+        self._node_sets: dict[tuple[str, tuple[float | None, ...]], Nodes] = {}
         self._uses = cache(self._uses_of)
 
     def scenario(self, scenario: m.Scenario) -> int:
         """Check a sample of the tests of a scenario, and return how many tests it has."""
-        of = self.of
-        of.reset(set())
+        evaluator = self.evaluator
+        evaluator.reset(set())
         self.findings.visit(scenario.title.span)
         tables = self._tables(scenario)
         tests = math.prod(len(rows) for _, rows in tables)
         if not self.findings.within(limits.CASES, tests, scenario.title.span):
             return 0
         shared = [
-            each for key in scenario.clusters if isinstance(each := of.declared(key), m.Cluster)
+            each
+            for key in scenario.clusters
+            if isinstance(each := evaluator.declared(key), m.Cluster)
         ]
-        mocks = [each for key in scenario.mocks if (each := of.declared(key)) is not None]
+        mocks = [each for key in scenario.mocks if (each := evaluator.declared(key)) is not None]
         if not self._distinct(shared, scenario) or not self._distinct(mocks, scenario):
             return tests
         samples = [[_bound(name, row) for row in sample(rows)] for name, rows in tables]
-        of.work = 0
+        evaluator.work = 0
         for rows in product(*samples):
             names = {name: value for row in rows for name, value in row.items()}
             self._test(scenario, shared, names)
-            of.work += 1
-            if of.work > BUDGET:
+            evaluator.work += 1
+            if evaluator.work > BUDGET:
                 break
         return tests
 
     def _tables(self, scenario: m.Scenario) -> list[tuple[str | None, Sequence[Value]]]:
         """Return the values of each loop by its name, and the rows of `cases` as records."""
-        of = self.of
+        evaluator = self.evaluator
         tables: list[tuple[str | None, Sequence[Value]]] = []
         for loop in scenario.loops:
-            values = of.side(loop.values, {})
+            values = evaluator.side(loop.values, {})
             tables.append((loop.name, values if type(values) is tuple else (UNKNOWN,)))
         if (cases := scenario.cases) is not None:
-            cells = ([of.side(cell, {}) for cell in row] for row in cases.rows)
+            cells = ([evaluator.side(cell, {}) for cell in row] for row in cases.rows)
             tables.append(
                 (None, [Record(dict(zip(cases.columns, c, strict=False))) for c in cells])
             )
@@ -119,42 +121,44 @@ class _Scenarios:
         return len(first) == len(declarations)
 
     def _test(self, scenario: m.Scenario, shared: list[m.Cluster], names: Names) -> None:
-        of = self.of
-        of.reset({each.name for each in scenario.own_clusters})
+        evaluator = self.evaluator
+        evaluator.reset({each.name for each in scenario.own_clusters})
         total = 0.0
         for group in (shared, *([each] for each in scenario.own_clusters)):
             self.findings.visit(scenario.title.span)
             for cluster in group:
-                counts = tuple(number(of.value(line.count, names)) for line in cluster.members)
+                counts = tuple(
+                    number(evaluator.value(line.count, names)) for line in cluster.members
+                )
                 total += sum(count or 0 for count in counts)
                 if not self.findings.within(limits.NODES, total, cluster.members[-1].count.span):
                     return
-                of.start(cluster.name, self._nodes(cluster, counts))
+                evaluator.start(cluster.name, self._nodes(cluster, counts))
             for cluster in group:
                 self._start(cluster, names)
-        StatementChecker(of).top(scenario.body, names)
+        StatementChecker(evaluator).top(scenario.body, names)
 
     def _nodes(self, cluster: m.Cluster, counts: tuple[float | None, ...]) -> Value:
         if None in counts:
             return UNKNOWN
-        if (cluster.key, counts) not in self._placed:
+        if (cluster.key, counts) not in self._node_sets:
             lines = zip(cluster.members, self._services(cluster), counts, strict=True)
             whole = ((line, service, int(count or 0)) for line, service, count in lines)
-            self._placed[cluster.key, counts] = place(cluster.name, whole)
-        self.of.work += len(self._placed[cluster.key, counts].members)
-        return self._placed[cluster.key, counts]
+            self._node_sets[cluster.key, counts] = place(cluster.name, whole)
+        self.evaluator.work += len(self._node_sets[cluster.key, counts].members)
+        return self._node_sets[cluster.key, counts]
 
     def _services(self, cluster: m.Cluster) -> list[m.Service]:
-        found = (self.of.declared(line.service.key) for line in cluster.members)
+        found = (self.evaluator.declared(line.service.key) for line in cluster.members)
         return [each for each in found if isinstance(each, m.Service)]
 
     # --- cluster start
     # ------------------------------------------------------------------------------
 
     def _start(self, cluster: m.Cluster, names: Names) -> None:
-        of = self.of
-        of.visit(cluster.settings, names)
-        nodes = as_nodes(of.clusters[cluster.name])
+        evaluator = self.evaluator
+        evaluator.visit(cluster.settings, names)
+        nodes = as_nodes(evaluator.clusters[cluster.name])
         if nodes is None:
             return
         for service in {each.key: each for each in self._services(cluster)}.values():
@@ -169,11 +173,13 @@ class _Scenarios:
     def _after_ready(self, steps: m.AfterReady, nodes: Nodes, names: Names) -> None:
         home = nodes.where(lambda node: not node.spare)
         if home.members:
-            StatementChecker(self.of, home).top(steps.body, {**names, "node": one(home.members[0])})
+            StatementChecker(self.evaluator, home).top(
+                steps.body, {**names, "node": one(home.members[0])}
+            )
 
     def _uses_of(self, key: str) -> list[m.Part]:
         """Return the parts of a service's launch that depend on the other nodes of a scenario."""
-        service = self.of.declared(key)
+        service = self.evaluator.declared(key)
         assert isinstance(service, m.Service)
         texts = (service.command, service.setup, service.cwd, service.env, service.files)
         return [
@@ -186,7 +192,7 @@ class _Scenarios:
 
     def _check_use(self, use: m.Part, service: m.Service) -> None:
         if isinstance(use, m.Member):
-            everyone = as_nodes(tuple(self.of.clusters.values()))
+            everyone = as_nodes(tuple(self.evaluator.clusters.values()))
             if everyone is not None and not any(node.service.tls for node in everyone.members):
                 self.findings.failure(
                     "no-tls-port",
@@ -196,7 +202,7 @@ class _Scenarios:
                     "write `tls` after the port: ports http 8443 tls",
                 )
         else:
-            self.of.visit(use, {})
+            self.evaluator.visit(use, {})
 
 
 def _bound(name: str | None, row: Value) -> Names:

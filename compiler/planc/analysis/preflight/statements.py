@@ -53,9 +53,9 @@ def sample(rows: Sequence[Row]) -> list[Row]:
 class StatementChecker:
     """Checks statements. Each method returns how many statements a run would execute."""
 
-    def __init__(self, of: Evaluator, home: Value = None) -> None:
-        self.of = of
-        self.findings = of.findings
+    def __init__(self, evaluator: Evaluator, home: Value = None) -> None:
+        self.evaluator = evaluator
+        self.findings = evaluator.findings
         self.home = home
         """The nodes that a call without `on` goes to, inside `after ready`."""
         self._marks: set[Value] = set()
@@ -67,30 +67,30 @@ class StatementChecker:
         """Check the statements of a scenario, which are executed in their order."""
         inner = dict(names)
         for statement in body:
-            self._counted(statement, inner)
+            self._check_and_count(statement, inner)
             # Within one statement, the order depends on timing, so any of its marks may come first.
             self._check_windows()
 
     def _block(self, body: Sequence[m.Statement], names: Names) -> float:
         inner = ChainMap({}, names)
-        return sum(self._counted(statement, inner) for statement in body)
+        return sum(self._check_and_count(statement, inner) for statement in body)
 
-    def _counted(self, statement: m.Statement, names: Names) -> float:
-        if self.of.work > BUDGET:
+    def _check_and_count(self, statement: m.Statement, names: Names) -> float:
+        if self.evaluator.work > BUDGET:
             self._marks.add(UNKNOWN)
             return 0
-        self.of.work += 1
+        self.evaluator.work += 1
         self.findings.visit(statement.span)
         if isinstance(statement, m.Bind):
-            names[statement.name] = self.of.value(statement.value, names)
-            self._observed(statement.call, names)
+            names[statement.name] = self.evaluator.value(statement.value, names)
+            self._check_call(statement.call, names)
             return 1
         count = self._statement(statement, names)
         self.findings.visit(statement.span)
         return count if self.findings.within(limits.STATEMENTS, round(count), statement.span) else 0
 
     def _statement(self, statement: m.Statement, names: Names) -> float:
-        of = self.of
+        evaluator = self.evaluator
         match statement:
             case m.FaultInjection():
                 return self._fault(statement, names)
@@ -102,46 +102,50 @@ class StatementChecker:
                 return self._nested(statement, names)
             case m.For():
                 return self._loop(statement, names)
-            case m.Invoke(call=asked) | m.Expect(expectation=m.ExpectCondition(condition=asked)):
-                self._observed(asked, names)
+            case (
+                m.Invoke(call=subject) | m.Expect(expectation=m.ExpectCondition(condition=subject))
+            ):
+                self._check_call(subject, names)
                 if isinstance(statement, m.Expect):
-                    of.visit(getattr(statement.expectation, "window", None), names)
+                    evaluator.visit(getattr(statement.expectation, "window", None), names)
             case m.WaitUntil() | m.Eventually():
-                check_amount(of, limits.TIME_BOUND, statement.within, names)
-                self._observed(statement.condition, names)
+                check_amount(evaluator, limits.TIME_BOUND, statement.within, names)
+                self._check_call(statement.condition, names)
             case m.Wait() | m.Stays():
-                check_amount(of, limits.DURATION, statement.duration, names)
-                of.visit(statement, names)
+                check_amount(evaluator, limits.DURATION, statement.duration, names)
+                evaluator.visit(statement, names)
             case m.Mark(name=name):
-                self._marks.add(of.value(name, names))
+                self._marks.add(evaluator.value(name, names))
             case m.Explore():
                 self._explore(statement)
-                return check_amount(of, limits.REPEATS, statement.steps, names) or 1
+                return check_amount(evaluator, limits.REPEATS, statement.steps, names) or 1
             case m.Play():
-                self._reach(statement.client, None, statement.span)
+                self._check_reachable(statement.client, None, statement.span)
             case _:
-                of.visit(statement, names)
+                evaluator.visit(statement, names)
         return 1
 
     # --- blocks ---------------------------------------------------------------------------------
 
     def _timeline(self, block: m.Run | m.Over, names: Names) -> float:
-        of = self.of
+        evaluator = self.evaluator
         until = block.until if isinstance(block, m.Run) else None
         seconds = check_amount(
-            of, limits.TIME_BOUND if until else limits.DURATION, block.duration, names
+            evaluator, limits.TIME_BOUND if until else limits.DURATION, block.duration, names
         )
         if isinstance(block, m.Run):
-            declared = (of.declared(each.key) for each in block.workloads)
+            declared = (evaluator.declared(each.key) for each in block.workloads)
             workloads = [each for each in declared if isinstance(each, m.Workload)]
-            rate = check_amount(of, limits.RATE, block.rate, names)
+            rate = check_amount(evaluator, limits.RATE, block.rate, names)
             if until is None and (seconds or block.duration is None):
-                check_run(of, workloads, seconds, rate, block.span)
+                check_run(evaluator, workloads, seconds, rate, block.span)
             for each in workloads:
-                self._reach(
-                    each.client, of.nodes(each.nodes or each.cluster, {}) or UNKNOWN, block.span
+                self._check_reachable(
+                    each.client,
+                    evaluator.nodes(each.nodes or each.cluster, {}) or UNKNOWN,
+                    block.span,
                 )
-            self._observed(until, names)
+            self._check_call(until, names)
         self._length = None if until else seconds
         return 1 + self._block(block.body, names)
 
@@ -150,20 +154,20 @@ class StatementChecker:
         block: m.At | m.RepeatTimes | m.RepeatEvery | m.Together | m.Pick | m.When,
         names: Names,
     ) -> float:
-        of, rounds = self.of, 1.0
+        evaluator, rounds = self.evaluator, 1.0
         match block:
             case m.At():
-                check_amount(of, limits.DURATION, block.when, names)
+                check_amount(evaluator, limits.DURATION, block.when, names)
             case m.RepeatTimes():
-                rounds = check_amount(of, limits.REPEATS, block.times, names) or 1
+                rounds = check_amount(evaluator, limits.REPEATS, block.times, names) or 1
             case m.RepeatEvery():
-                if period := check_amount(of, limits.INTERVAL, block.every, names):
+                if period := check_amount(evaluator, limits.INTERVAL, block.every, names):
                     rounds = max(1, (self._length or 0) / max(period, _SHORTEST_ROUND))
             case m.Pick():
                 with self.findings.reached(Reach.BY_CHANCE):
                     return 1 + max((self._block(c.body, names) for c in block.choices), default=0)
             case m.When():
-                test = of.value(block.condition, names)
+                test = evaluator.value(block.condition, names)
                 if isinstance(test, bool):
                     return 1 + self._block(block.body if test else block.otherwise, names)
                 with self.findings.reached(Reach.UNKNOWN):
@@ -173,11 +177,13 @@ class StatementChecker:
         return rounds * max(1, self._block(block.body, names))
 
     def _loop(self, loop: m.For, names: Names) -> float:
-        values = self.of.value(loop.values, names)
+        values = self.evaluator.value(loop.values, names)
         items: Sequence[Value] = [UNKNOWN]
         rounds, reach = 1.0, Reach.ALWAYS
         if loop.generated is not None:
-            rounds = check_amount(self.of, limits.GENERATED, loop.generated.count, names) or 1
+            rounds = (
+                check_amount(self.evaluator, limits.GENERATED, loop.generated.count, names) or 1
+            )
         elif isinstance(values, Range):
             low, high = lowest(values), number(values)
             if low is not None and high is not None:
@@ -199,8 +205,8 @@ class StatementChecker:
     # --- faults ---------------------------------------------------------------------------------
 
     def _declared_fault(self, use: m.FaultUse, names: Names) -> float:
-        given = tuple(self.of.side(each, names) for each in use.arguments)
-        fault = self.of.declared(use.key)
+        given = tuple(self.evaluator.side(each, names) for each in use.arguments)
+        fault = self.evaluator.declared(use.key)
         # Without this cache, faults that invoke each other repeatedly take exponential time.
         key = (use.key, given, self._length, self.findings.reach)
         if key not in self._faults and isinstance(fault, m.FaultDeclaration):
@@ -210,22 +216,22 @@ class StatementChecker:
         return self._faults.get(key, 1)
 
     def _fault(self, fault: m.FaultInjection, names: Names) -> float:
-        of, links = self.of, fault.links
-        check_amount(of, limits.TIME_BOUND, fault.duration, names)
-        check_amount(of, limits.INTERVAL, fault.every, names)
+        evaluator, links = self.evaluator, fault.links
+        check_amount(evaluator, limits.TIME_BOUND, fault.duration, names)
+        check_amount(evaluator, limits.INTERVAL, fault.every, names)
         if limit := limits.of_fault(fault.name, FAULTS[fault.name].amount):
-            amount = check_amount(of, limit, fault.amount, names)
+            amount = check_amount(evaluator, limit, fault.amount, names)
         targets = list(filter(None, (*fault.targets, *((links.a, links.b) if links else ()))))
-        evaluate = of.side if len(targets) > 1 else of.value
+        evaluate = evaluator.side if len(targets) > 1 else evaluator.value
         values = [evaluate(target, names) for target in targets]
         sides = [as_nodes(value) for value in values]
         for target, value, nodes in zip(targets, values, sides, strict=True):
             if isinstance(target, m.Apply) and target.function == "others":
                 self._check_others(target.span, sides)
-            if of.require_nodes(value, target.span) and nodes and fault.name in _HOOKS_ONLY:
+            if evaluator.require_nodes(value, target.span) and nodes and fault.name in _HOOKS_ONLY:
                 require_hook(self.findings, nodes, fault.name, target.span)
         if fault.name == "flap" and amount:
-            lasts = number(of.value(fault.duration, names)) or self._length or 0
+            lasts = number(evaluator.value(fault.duration, names)) or self._length or 0
             return max(1, min(lasts, self._length or lasts) / amount)
         return 1
 
@@ -235,7 +241,7 @@ class StatementChecker:
         if taken is None or not taken.exact or not taken.members or sides.count(None) > 1:
             return
         clusters = dict.fromkeys(node.cluster for node in taken.members)
-        everyone = as_nodes(tuple(self.of.clusters[name] for name in clusters))
+        everyone = as_nodes(tuple(self.evaluator.clusters[name] for name in clusters))
         if everyone is not None and len(everyone.members) == len(taken.members):
             names = " and ".join(f"`{name}`" for name in clusters)
             message = (
@@ -246,18 +252,18 @@ class StatementChecker:
 
     # --- calls ----------------------------------------------------------------------------------
 
-    def _observed(self, asked: m.Call | m.Condition | None, names: Names) -> None:
+    def _check_call(self, subject: m.Call | m.Condition | None, names: Names) -> None:
         """Check a call, or a condition that may be a call outcome."""
-        of = self.of
-        call = asked.call if isinstance(asked, m.CallOutcome) else asked
-        of.visit(asked, names)
+        evaluator = self.evaluator
+        call = subject.call if isinstance(subject, m.CallOutcome) else subject
+        evaluator.visit(subject, names)
         if isinstance(call, m.ClientCall):
-            on = None if call.on is None else of.for_port(call.on, names) or UNKNOWN
-            self._reach(call.client, on, call.span)
+            on = None if call.on is None else evaluator.for_port(call.on, names) or UNKNOWN
+            self._check_reachable(call.client, on, call.span)
         if isinstance(call, m.HttpCall):
-            check_amount(of, limits.TIME_BOUND, call.timeout, names)
+            check_amount(evaluator, limits.TIME_BOUND, call.timeout, names)
         if isinstance(call, m.ClientCall | m.HttpCall) and call.origin is not None:
-            origin = of.nodes(call.origin, names)
+            origin = evaluator.nodes(call.origin, names)
             everyone = getattr(call.origin, "function", "") in ("running", "nodes")
             if origin is not None and len(origin.members) > 1 and (origin.exact or everyone):
                 message = f"a call must come from one node, but this selects {len(origin.members)}"
@@ -266,15 +272,15 @@ class StatementChecker:
                     "several-nodes", call.origin.span, message, help, origin.exact
                 )
 
-    def _reach(self, reference: m.Reference, on: Value, span: Span) -> None:
+    def _check_reachable(self, reference: m.Reference, on: Value, span: Span) -> None:
         """Check that a client finds its port on the given nodes, or on any if `on` is None."""
-        client = self.of.declared(reference.key)
+        client = self.evaluator.declared(reference.key)
         if on is None:
-            on = self.home or as_nodes(tuple(self.of.clusters.values()))
+            on = self.home or as_nodes(tuple(self.evaluator.clusters.values()))
         if not isinstance(client, m.Client) or not isinstance(on, Nodes):
             return
-        self.of.visit(client.token and client.token.arguments, {})
-        if not self.of.clusters:
+        self.evaluator.visit(client.token and client.token.arguments, {})
+        if not self.evaluator.clusters:
             message = f"the scenario starts no cluster that `{client.name}` could call"
             self.findings.failure(
                 "which-cluster", span, message, "specify the target: call ... on NODES"
@@ -286,12 +292,12 @@ class StatementChecker:
             self.findings.failure("client-port", span, message, "declare it: ports NAME NUMBER")
 
     def _explore(self, explore: m.Explore) -> None:
-        machine = self.of.declared(explore.machine.key)
+        machine = self.evaluator.declared(explore.machine.key)
         if not isinstance(machine, m.StateMachine):
             return
-        nodes = as_nodes(tuple(self.of.clusters.values()))
+        nodes = as_nodes(tuple(self.evaluator.clusters.values()))
         if machine.cluster is not None:
-            nodes = self.of.nodes(machine.cluster, {})
+            nodes = self.evaluator.nodes(machine.cluster, {})
         elif nodes is not None and (service := machine.service) is not None:
             nodes = nodes.where(lambda node: node.service.key == service.key)
             if not nodes.members:
@@ -300,10 +306,10 @@ class StatementChecker:
                 self.findings.failure("empty-target", explore.span, message, help)
         if nodes is not None:
             # Each step chooses one of the nodes at random.
-            self._reach(machine.client, nodes.some(single=True), explore.span)
+            self._check_reachable(machine.client, nodes.some(single=True), explore.span)
 
     def _check_windows(self) -> None:
-        windows, self.of.windows = self.of.windows, []
+        windows, self.evaluator.windows = self.evaluator.windows, []
         for window, reach in () if UNKNOWN in self._marks else windows:
             for name in (window.start, window.end):
                 if name not in self._marks:

@@ -48,16 +48,16 @@ def _filter_parameters(texts: Sequence[m.Expression]) -> frozenset[str]:
     return frozenset(found)
 
 
-def _query(of: ExpressionResolver, node: n.SqlQuery, scope: Scope) -> m.SqlQuery:
+def _query(resolver: ExpressionResolver, node: n.SqlQuery, scope: Scope) -> m.SqlQuery:
     """Resolve a sequence of queries. Each can use the rows of the previous one."""
     after = with_words(scope, PROTOCOLS["sql"].answer)
-    made = []
+    resolved = []
     for place, text in enumerate(node.texts):
-        made.append(text_of(of, text, after if place else scope))
-    return m.SqlQuery(span=node.span, texts=tuple(made))
+        resolved.append(text_of(resolver, text, after if place else scope))
+    return m.SqlQuery(span=node.span, texts=tuple(resolved))
 
 
-def _check_placeholders(of: ExpressionResolver, line: n.Operation) -> None:
+def _check_placeholders(resolver: ExpressionResolver, line: n.Operation) -> None:
     """Report a driver-style placeholder in an operation that leaves a parameter unused."""
     if not isinstance(line.action, n.SqlQuery):
         return
@@ -67,7 +67,7 @@ def _check_placeholders(of: ExpressionResolver, line: n.Operation) -> None:
     for text in texts if unused else ():
         written = "".join(part if isinstance(part, str) else " " for part in text.parts)
         if sign := _PLACEHOLDER.search(_QUOTED.sub("", written)):
-            of.problems.report(
+            resolver.problems.report(
                 "drivers-sign",
                 text.span,
                 f"no value is bound to `{sign.group().strip()}`",

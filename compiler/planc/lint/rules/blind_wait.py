@@ -37,7 +37,7 @@ def check(plan: Subject) -> Iterator[Finding]:
     for scenario in plan.plan.scenarios:
         for body in _bodies(scenario):
             for wait, then in pairwise(body):
-                if isinstance(wait, m.Wait) and _looks_at_world(then):
+                if isinstance(wait, m.Wait) and _checks_nodes(then):
                     yield Finding(
                         wait.span,
                         "the scenario waits for a fixed time before it checks the system",
@@ -54,7 +54,7 @@ def _bodies(part: m.Item) -> Iterator[Sequence[m.Statement]]:
                 yield body
 
 
-def _looks_at_world(part: m.Statement) -> bool:
+def _checks_nodes(part: m.Statement) -> bool:
     """Return whether a statement checks the current state of nodes once."""
     if not isinstance(part, m.Expect) or not isinstance(part.expectation, m.ExpectCondition):
         return False

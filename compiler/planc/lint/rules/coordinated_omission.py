@@ -47,7 +47,7 @@ def check(plan: Subject) -> Iterator[Finding]:
             measure = expectation.measure
             if measure.name != "latency" or not _is_of_the_tail(measure.stat):
                 continue
-            if _asks_more(expectation.form):
+            if _is_lower_bound(expectation.form):
                 continue
             closed = [
                 load
@@ -71,6 +71,6 @@ def _is_of_the_tail(stat: str | None) -> bool:
     return stat is not None and stat not in ("mean", "p50")
 
 
-def _asks_more(form: str) -> bool:
+def _is_lower_bound(form: str) -> bool:
     """Return whether the expectation is a lower bound, which a closed loop does not favour."""
     return form in (">", ">=")

@@ -38,12 +38,12 @@ from planc.lint.rule_inputs import Subject
 def check(plan: Subject) -> Iterator[Finding]:
     bugs = [plant.name for each in plan.plan.declarations if isinstance(each, m.Service)
             for plant in each.plants]  # fmt: skip
-    ways = [f"rows of the catalogue (`covers {row}`)" for row in sorted(plan.catalogue or ())[:1]]
-    ways += [f"the planted bugs that it must detect (`catches {bug}`)" for bug in bugs[:1]]
-    for scenario in plan.plan.scenarios if ways else ():
+    hints = [f"rows of the catalogue (`covers {row}`)" for row in sorted(plan.catalogue or ())[:1]]
+    hints += [f"the planted bugs that it must detect (`catches {bug}`)" for bug in bugs[:1]]
+    for scenario in plan.plan.scenarios if hints else ():
         if not scenario.covers and not scenario.catches:
             yield Finding(
                 scenario.title.span,
                 "the scenario covers nothing and catches nothing",
-                help=f"name {', or '.join(ways)}",
+                help=f"name {', or '.join(hints)}",
             )

@@ -18,12 +18,12 @@ from planc_vocabulary import VERBS, canonical_verb, parse_meaning
 _WRITES = ("write", "cas", "append", "add", "increment", "enqueue", "push", "txn", "delete",
            "remove")  # fmt: skip
 _READS = ("read", "contains", "dequeue", "pop", "txn", "cas", "watch")
-_KEPT = ("write", "add", "append", "cas", "delete", "txn", "increment", "decrement")
+_PERSISTENT = ("write", "add", "append", "cas", "delete", "txn", "increment", "decrement")
 """The verbs whose effect a final read shows. Dequeued messages are gone, so they need
 `at-least-once`.
 """
 _NEEDS: dict[str, tuple[tuple[str, ...], ...]] = {
-    "no-lost-writes": (_KEPT,),
+    "no-lost-writes": (_PERSISTENT,),
     "counter-total": (("increment", "add", "decrement"),),
     "mutually-exclusive": (("acquire",),),
     "fenced": (("write", "add", "append"),),
@@ -80,13 +80,13 @@ def _operations(timeline: StaticTimeline) -> dict[str, set[str]]:
 
 def _verbs(timeline: StaticTimeline) -> dict[str, set[str]]:
     """Return the canonical verbs of each workload that runs."""
-    meant = {
+    verbs = {
         (load.workload.key, each.name): parse_meaning(each.means).verb
         for load in timeline.loads
         for each in (load.client.operations if load.client else ())
     }
     return {
-        key: {meant.get((key, name), canonical_verb(name)) for name in names}
+        key: {verbs.get((key, name), canonical_verb(name)) for name in names}
         for key, names in _operations(timeline).items()
     }
 
@@ -116,12 +116,12 @@ def _history(
                 "no operation of this scenario can violate this expectation, which needs one of "
                 f"{', '.join(needed[:4])}",
                 label=f"the only operations are {own}",
-                help=_way_out(expectation, names),
+                help=_fix_hint(expectation, names),
             )
             return
 
 
-def _way_out(expectation: m.ExpectHistory, names: set[str]) -> str:
+def _fix_hint(expectation: m.ExpectHistory, names: set[str]) -> str:
     if expectation.property == "no-lost-writes" and names & {"enqueue", "push"}:
         return "for messages, write `expect history is at-least-once`"
     return "add such an operation to the mix, or remove the expectation"

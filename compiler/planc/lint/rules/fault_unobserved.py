@@ -46,9 +46,9 @@ def check(plan: Subject) -> Iterator[Finding]:
         for timed_fault in timeline.faults:
             if id(timed_fault.place) in seen or timeline.calls_user_code:
                 continue
-            if not any(_looks(timeline, each, timed_fault) for each in timeline.checks) and not any(
-                order > timed_fault.order for order, _ in timeline.calls
-            ):
+            if not any(
+                _observes(timeline, each, timed_fault) for each in timeline.checks
+            ) and not any(order > timed_fault.order for order, _ in timeline.calls):
                 seen.add(id(timed_fault.place))
                 yield Finding(
                     timed_fault.place.span,
@@ -58,7 +58,7 @@ def check(plan: Subject) -> Iterator[Finding]:
                 )
 
 
-def _looks(timeline: StaticTimeline, timed_check: TimedCheck, timed_fault: TimedFault) -> bool:
+def _observes(timeline: StaticTimeline, timed_check: TimedCheck, timed_fault: TimedFault) -> bool:
     """Return whether a statement can observe the effect of a fault."""
     part = timed_check.part
     if isinstance(part, m.Always | m.Never):
@@ -69,15 +69,15 @@ def _looks(timeline: StaticTimeline, timed_check: TimedCheck, timed_fault: Timed
         return True
     match part.expectation:
         case m.ExpectHistory(property=name, workload=workload):
-            return name in READ_AT_THE_END or _loaded(timeline, timed_fault, workload)
+            return name in READ_AT_THE_END or _has_load(timeline, timed_fault, workload)
         case m.ExpectMeasure(measure=measure):
             if measure.window is not None and measure.window.form == "before faults":
                 return False
-            return measure.name in _OF_NODES or _loaded(timeline, timed_fault, measure.workload)
+            return measure.name in _OF_NODES or _has_load(timeline, timed_fault, measure.workload)
     return True
 
 
-def _loaded(
+def _has_load(
     timeline: StaticTimeline, timed_fault: TimedFault, workload: m.Reference | None
 ) -> bool:
     """Return whether a workload (any, or the given one) runs during or after a fault.

@@ -17,7 +17,7 @@ from planc.lint.timeline import StaticTimeline, TimedFault
 
 _DOWN = ("crash", "stop")
 _OFFSETS = ("skew", "jump", "drift")
-_MENDED_BY = {"start": ("crash", "stop"), "resume": ("pause",)}
+_HEALED_BY = {"start": ("crash", "stop"), "resume": ("pause",)}
 _OF_RUNNING = (
     "pause", "slow", "drop", "duplicate", "reorder", "corrupt", "limit", "flap", "isolate",
     "slow_disk", "fail_fsync", "throttle_cpu", "limit_memory", "exhaust_files", "fail_names",
@@ -80,7 +80,7 @@ def _cancel(timeline: StaticTimeline, one: TimedFault, other: TimedFault) -> str
     if targets[0] is None or targets[1] is None or not targets[0] & targets[1]:
         return ""
     first, second = one.injection.name, other.injection.name
-    if first in _MENDED_BY.get(second, ()) and one.length is not None:
+    if first in _HEALED_BY.get(second, ()) and one.length is not None:
         return f"`{second}` ends a fault that should last {one.end - (one.start or 0.0):g}s"
     if first == second and first in _OFFSETS and targets[0] == targets[1]:
         amounts = number(one.injection.amount), number(other.injection.amount)

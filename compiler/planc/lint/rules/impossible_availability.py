@@ -43,19 +43,19 @@ _DEAD = ("crash", "stop", "pause")
 def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
         for statement, expectation, _ in timeline.expectations(m.ExpectMeasure):
-            wanted = _wanted(expectation)
+            wanted = _required_share(expectation)
             for load in timeline.loads if wanted is not None else ():
                 fatal = [each for each in timeline.faults
-                         if each.block is load.block and _nobody_left(timeline, each)]  # fmt: skip
-                dark = sum(_seconds(each) for each in fatal)
+                         if each.block is load.block and _takes_down_all(timeline, each)]  # fmt: skip
+                outage = sum(_seconds(each) for each in fatal)
                 alone = len({each.workload.key for each in timeline.loads}) == 1
                 if not load.length or not alone or len(fatal) != 1:
                     continue
-                most = 1 - dark / load.length
+                most = 1 - outage / load.length
                 if wanted is not None and most < wanted:
                     yield Finding(
                         statement.span,
-                        f"all nodes are down for {dark:g}s of {load.length:g}s, so at most "
+                        f"all nodes are down for {outage:g}s of {load.length:g}s, so at most "
                         f"{most:.0%} can be served",
                         help="measure it `outside faults`, lower the target, or keep some "
                         "nodes running",
@@ -64,7 +64,7 @@ def check(plan: Subject) -> Iterator[Finding]:
                     break
 
 
-def _wanted(expectation: m.ExpectMeasure) -> float | None:
+def _required_share(expectation: m.ExpectMeasure) -> float | None:
     """Return the share of operations that the expectation requires to be served."""
     limit, window = number(expectation.value), expectation.measure.window
     if limit is None or (window is not None and window.form != "during faults"):
@@ -76,7 +76,7 @@ def _wanted(expectation: m.ExpectMeasure) -> float | None:
     return None
 
 
-def _nobody_left(timeline: StaticTimeline, timed_fault: TimedFault) -> bool:
+def _takes_down_all(timeline: StaticTimeline, timed_fault: TimedFault) -> bool:
     if (
         timed_fault.injection.name not in _DEAD
         or not timed_fault.certain

@@ -70,7 +70,7 @@ def _operations(timeline: StaticTimeline, measure: m.Measure) -> float | None:
         if count is None:
             return None
         if measure.window is not None and measure.window.form == "during faults":
-            seconds = _troubled(timeline, load.block)
+            seconds = _fault_seconds(timeline, load.block)
             if seconds is None or load.rate is None:
                 return None
             count = min(count, load.rate * seconds)
@@ -78,7 +78,7 @@ def _operations(timeline: StaticTimeline, measure: m.Measure) -> float | None:
     return total
 
 
-def _troubled(timeline: StaticTimeline, block: object) -> float | None:
+def _fault_seconds(timeline: StaticTimeline, block: object) -> float | None:
     """Return an upper bound on the seconds of a block during which a fault is active.
 
     One second is added for each fault, because an operation that starts shortly before it may

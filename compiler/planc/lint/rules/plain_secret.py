@@ -113,10 +113,10 @@ def _secret(value: str, where: str) -> str:
         if pattern.search(value):
             return name
     bare = value.rpartition(" ")[2]
-    return where if where and _looks_drawn(bare) else ""
+    return where if where and _looks_random(bare) else ""
 
 
-def _looks_drawn(value: str) -> bool:
+def _looks_random(value: str) -> bool:
     if len(value) < SHORTEST or not (re.search(r"\d", value) and re.search(r"[A-Za-z]", value)):
         return False
     counts = Counter(value).values()

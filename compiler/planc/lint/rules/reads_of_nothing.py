@@ -20,7 +20,7 @@ from planc.lint.timeline import Load, StaticTimeline
 from planc_vocabulary import Meaning, parse_meaning
 
 _PURE = ("read", "contains")
-_JUDGED = frozenset({
+_READ_PROPERTIES = frozenset({
     "linearizable", "sequential", "serializable", "strict-serializable", "session-serializable",
     "read-your-writes", "monotonic-reads", "writes-follow-reads", "replicas-equal",
     "snapshot-isolated", "read-committed", "repeatable-read",
@@ -69,14 +69,14 @@ def check(plan: Subject) -> Iterator[Finding]:
         ):
             continue
         for statement, expectation, _ in timeline.expectations(m.ExpectHistory):
-            if expectation.property in _JUDGED and not expectation.negated:
-                groups = _judged(timeline, expectation)
+            if expectation.property in _READ_PROPERTIES and not expectation.negated:
+                groups = _checked_groups(timeline, expectation)
                 loads = [load for group in groups for load in group]
-                if all(_see_nothing(group) for group in groups) and _reads(loads):
+                if all(_reads_nothing_written(group) for group in groups) and _reads(loads):
                     yield _finding(statement, loads)
 
 
-def _judged(timeline: StaticTimeline, expectation: m.ExpectHistory) -> list[list[Load]]:
+def _checked_groups(timeline: StaticTimeline, expectation: m.ExpectHistory) -> list[list[Load]]:
     """Return the workloads that the expectation covers, grouped by shared keys."""
     sharing: dict[str, list[Load]] = {}
     for load in timeline.loads:
@@ -90,7 +90,7 @@ def _judged(timeline: StaticTimeline, expectation: m.ExpectHistory) -> list[list
     ]
 
 
-def _see_nothing(loads: list[Load]) -> bool:
+def _reads_nothing_written(loads: list[Load]) -> bool:
     """Return whether a group of workloads only reads, or only writes, its shared keys."""
     verbs = set()
     for load in loads:

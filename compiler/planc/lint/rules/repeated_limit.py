@@ -18,7 +18,7 @@ from planc.lint.rule_inputs import File, Subject
 from planc.lint.static_values import shape
 from planc.syntax import nodes as n
 
-FROM = 4
+MIN_SCENARIOS = 4
 """The number of scenarios with the same limit at which the rule reports it."""
 
 
@@ -86,7 +86,7 @@ def check(plan: Subject) -> Iterator[Finding]:
             key = (measure.name, measure.stat, measure.of, expectation.form, shape(value))
             groups.setdefault(key, []).append((timeline.scenario.name, measure, value))
     for found in groups.values():
-        if len({name for name, _, _ in found}) >= FROM:
+        if len({name for name, _, _ in found}) >= MIN_SCENARIOS:
             yield _finding(plan.file, found)
 
 

@@ -54,24 +54,24 @@ _DECLARES = (
 def check(plan: Subject) -> Iterator[Finding]:
     declared = _declared(plan)
     # A scenario's cluster replaces the plan's cluster, also for workloads, so it shadows nothing.
-    beside = _declared(plan, clusters=False)
+    without_clusters = _declared(plan, clusters=False)
     for node in plan.file.tree.declarations:
         if isinstance(node, n.Scenario | n.FaultDeclaration):
-            yield from _within(node, declared, beside)
+            yield from _within(node, declared, without_clusters)
 
 
 def _declared(plan: Subject, *, clusters: bool = True) -> dict[str, Span]:
     """Return the names that are visible without an alias, with their locations."""
     unnamed = {plan.plan.path}
-    waiting = [plan.file]
-    while waiting:
-        for node in waiting.pop().tree.declarations:
+    pending = [plan.file]
+    while pending:
+        for node in pending.pop().tree.declarations:
             if isinstance(node, n.Use) and node.alias is None:
                 name = "".join(each for each in node.path.parts if isinstance(each, str))
                 for path, file in plan.files.items():
                     if path.endswith(name.lstrip("./")) and path not in unnamed:
                         unnamed.add(path)
-                        waiting.append(file)
+                        pending.append(file)
     return {
         node.name.id: node.name.span
         for path in sorted(unnamed)
@@ -81,12 +81,14 @@ def _declared(plan: Subject, *, clusters: bool = True) -> dict[str, Span]:
 
 
 def _within(
-    node: n.Scenario | n.FaultDeclaration, declared: dict[str, Span], beside: dict[str, Span]
+    node: n.Scenario | n.FaultDeclaration,
+    declared: dict[str, Span],
+    without_clusters: dict[str, Span],
 ) -> Iterator[Finding]:
     outer: dict[str, Span] = {}
     own = [each.name for each in node.body if isinstance(each, n.Cluster)]
     for name in [*_heads(node), *own]:
-        yield from _bound(name, beside if name in own else declared, {})
+        yield from _bound(name, without_clusters if name in own else declared, {})
         outer.setdefault(name.id, name.span)
     for part in parts(node.body):
         if isinstance(part, n.Let | n.For):

@@ -56,7 +56,7 @@ def check(plan: Subject) -> Iterator[Finding]:
             part = timed_check.part
             if isinstance(part, m.Eventually | m.WaitUntil):
                 within = number(part.within)
-                if within is not None and within < election and _speaks_of_leader(part.condition):
+                if within is not None and within < election and _mentions_leader(part.condition):
                     yield _finding(part, f"the scenario waits {within:g}s for a leader", election)
 
 
@@ -86,10 +86,10 @@ def _finding(part: m.Item, what: str, election: float) -> Finding:
 def _silences_leader(timed_fault: TimedFault) -> bool:
     if timed_fault.injection.name not in _SILENCING:
         return False
-    return any(_speaks_of_leader(target) for target in timed_fault.injection.targets)
+    return any(_mentions_leader(target) for target in timed_fault.injection.targets)
 
 
-def _speaks_of_leader(part: m.Condition) -> bool:
+def _mentions_leader(part: m.Condition) -> bool:
     return any(isinstance(each, m.Apply) and each.function in _OF_LEADER for each in m.walk(part))
 
 
@@ -99,9 +99,9 @@ def _election(timeline: StaticTimeline) -> float | None:
     services = timeline.services()
     if len(clusters) != 1 or not services:
         return None
-    said = {name: value for service in services for name, value in service.params}
-    said.update(clusters[0].settings)
-    for name, value in said.items():
+    params = {name: value for service in services for name, value in service.params}
+    params.update(clusters[0].settings)
+    for name, value in params.items():
         if "election" in name.lower():
             return number(value) if getattr(value, "type", "") == "duration" else None
     for service in services:

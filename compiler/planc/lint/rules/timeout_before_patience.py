@@ -42,13 +42,13 @@ from planc.syntax import nodes as n
 def check(plan: Subject) -> Iterator[Finding]:
     for scenario in plan.plan.scenarios:
         length = sum(map(_length, scenario.body))
-        patience = max((_patience(part) for part in scenario.body), default=0.0)
-        if scenario.timeout is not None and patience and length + patience > scenario.timeout:
+        deadline = max((_deadline(part) for part in scenario.body), default=0.0)
+        if scenario.timeout is not None and deadline and length + deadline > scenario.timeout:
             yield Finding(
                 _line(plan, scenario),
-                f"the steps take {length:g}s and one wait may take {patience:g}s more, but the "
+                f"the steps take {length:g}s and one wait may take {deadline:g}s more, but the "
                 f"timeout is {scenario.timeout:g}s",
-                help=f"allow for node startup as well: timeout {_rounded(length + patience)}s",
+                help=f"allow for node startup as well: timeout {_rounded(length + deadline)}s",
             )
 
 
@@ -64,7 +64,7 @@ def _length(part: m.Statement) -> float:
     return 0.0
 
 
-def _patience(part: m.Statement) -> float:
+def _deadline(part: m.Statement) -> float:
     """Return the longest time that a statement waits for a condition."""
     match part:
         case m.Eventually(within=within) | m.WaitUntil(within=within):

@@ -23,7 +23,7 @@ from planc.source import Span
 
 LARGEST = 1024 * 1024
 """The size in bytes of the largest module that is parsed."""
-_DRAWN = frozenset({
+_RANDOM_FUNCTIONS = frozenset({
     "random", "randint", "randrange", "choice", "choices", "shuffle", "sample", "uniform", "gauss",
     "expovariate", "betavariate", "normalvariate", "getrandbits", "randbytes", "triangular",
 })  # fmt: skip
@@ -56,7 +56,7 @@ _SEEDED_BY_ARGUMENT = frozenset({
 def check(plan: Subject) -> Iterator[Finding]:
     for reference, span in _references(plan):
         path = _found(plan, reference, span)
-        for line, what in _draws(path) if path is not None else ():
+        for line, what in _unseeded_calls(path) if path is not None else ():
             shown = path.relative_to(plan.root).as_posix() if path is not None else ""
             yield Finding(
                 span,
@@ -67,8 +67,8 @@ def check(plan: Subject) -> Iterator[Finding]:
 
 
 def _references(plan: Subject) -> Iterator[tuple[str, Span]]:
-    for timeline in plan.plan.scenarios:
-        for part in m.walk(timeline):
+    for scenario in plan.plan.scenarios:
+        for part in m.walk(scenario):
             if isinstance(part, m.PythonCall):
                 yield part.reference, part.span
             elif isinstance(part, m.ExpectHistory) and ":" in (part.model or ""):
@@ -93,7 +93,7 @@ def _found(plan: Subject, reference: str, span: Span) -> Path | None:
 
 
 @lru_cache(maxsize=256)
-def _draws(path: Path) -> tuple[tuple[int, str], ...]:
+def _unseeded_calls(path: Path) -> tuple[tuple[int, str], ...]:
     """Return the line and name of each unseeded random call in a module."""
     try:
         if path.stat().st_size > LARGEST:
@@ -141,5 +141,5 @@ def _unseeded(name: str, given: bool) -> bool:
     module, _, function = name.rpartition(".")
     if name in _SEEDED_BY_ARGUMENT:
         return not given
-    drawn = module in ("random", "numpy.random") and function in _DRAWN
+    drawn = module in ("random", "numpy.random") and function in _RANDOM_FUNCTIONS
     return drawn or name in _ALWAYS

@@ -43,8 +43,12 @@ def check(file: File) -> Iterator[Finding]:
         titles = used_names([node.title])
         names = [(loop.name, "the loop variable") for loop in node.loops]
         for table in tables:
-            told = titles if read.intersection(column.id for column in table.columns) else set()
-            names += [(column, "the column") for column in table.columns if column.id not in told]
+            title_names = (
+                titles if read.intersection(column.id for column in table.columns) else set()
+            )
+            names += [
+                (column, "the column") for column in table.columns if column.id not in title_names
+            ]
         for name, what in names:
             if name.id not in read | later:
                 titled = name.id in titles

@@ -52,7 +52,7 @@ _Named = (
 )
 def check(plan: Subject) -> Iterator[Finding]:
     implied = {
-        key for timeline in plan.plan.scenarios for key in (*timeline.clusters, *timeline.mocks)
+        key for scenario in plan.plan.scenarios for key in (*scenario.clusters, *scenario.mocks)
     }
     uses = [used_names([node]) for node in plan.file.tree.declarations]
     users = Counter(name for names in uses for name in names)

@@ -54,8 +54,8 @@ def check(plan: Subject) -> Iterator[Finding]:
         library = _library(plan, node)
         if library is None or library.path in needed:
             continue
-        said_here = {node.alias.id} if node.alias else _declared(library)
-        if not said_here & names:
+        provided = {node.alias.id} if node.alias else _declared(library)
+        if not provided & names:
             yield Finding(
                 node.span,
                 f"nothing from `{library.path}` is used",
@@ -65,8 +65,8 @@ def check(plan: Subject) -> Iterator[Finding]:
 
 
 def _keys(plan: m.Plan) -> Iterator[str]:
-    for timeline in plan.scenarios:
-        yield from (*timeline.clusters, *timeline.mocks)
+    for scenario in plan.scenarios:
+        yield from (*scenario.clusters, *scenario.mocks)
     for each in (*plan.declarations, *plan.scenarios):
         yield from m.references(each) if each.span.path == plan.path else ()
 
