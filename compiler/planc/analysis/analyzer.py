@@ -13,7 +13,7 @@ from planc.analysis.clients import client
 from planc.analysis.clusters import cluster
 from planc.analysis.dependencies import bare_nodes, dependencies_of, mentioned_clusters
 from planc.analysis.expressions import ExpressionResolver
-from planc.analysis.mocks import machine, mock
+from planc.analysis.mocks import mock
 from planc.analysis.preflight import check_declarations, check_plan
 from planc.analysis.project import Project, SourceTree
 from planc.analysis.python_modules import PythonModules
@@ -30,6 +30,7 @@ from planc.analysis.scope import Local, Scope
 from planc.analysis.services import service
 from planc.analysis.settings_block import SettingsBlock
 from planc.analysis.sql_interleavings import schedule
+from planc.analysis.state_machines import machine
 from planc.analysis.statement_context import StatementContext
 from planc.analysis.statements import StatementResolver
 from planc.analysis.symbols import Declared, FileSymbols, Symbol

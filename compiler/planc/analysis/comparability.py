@@ -7,15 +7,11 @@ type would give a condition that is true or false by accident.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from planc import model as m
+from planc.analysis.resolver_base import ResolverBase
 from planc.analysis.scope import Scope
 from planc.analysis.types import describe_type, fits
 from planc.syntax import nodes as n
-
-if TYPE_CHECKING:
-    from planc.analysis.expressions import ExpressionResolver
 
 NODE_FIELD_TYPES = {
     "name": "text", "ip": "text", "zone": "text", "cluster": "text", "role": "text",
@@ -25,7 +21,7 @@ _ONE_NODE = ("leader", "first", "last")
 
 
 def comparable(
-    resolver: ExpressionResolver,
+    resolver: ResolverBase,
     node: n.Binary,
     left: m.Expression,
     right: m.Expression,
@@ -57,7 +53,7 @@ def comparable(
     return True
 
 
-def report_nothing(resolver: ExpressionResolver, node: n.Expr, scope: Scope) -> None:
+def report_nothing(resolver: ResolverBase, node: n.Expr, scope: Scope) -> None:
     """Report a use of the result of an operation that returns nothing."""
     local = scope.find(node.id) if isinstance(node, n.Name) else None
     operation = f"`{local.what}`" if local and local.what else "the called operation"
@@ -69,13 +65,14 @@ def report_nothing(resolver: ExpressionResolver, node: n.Expr, scope: Scope) -> 
     )
 
 
-def _may_hold(resolver: ExpressionResolver, node: n.Binary, part: str, whole: m.ListOf) -> bool:
+def _may_hold(resolver: ResolverBase, node: n.Binary, part: str, whole: m.ListOf) -> bool:
     if not whole.items or any(_compatible(part, item.type) for item in whole.items):
         return True
     resolver.problems.report(
         "not-comparable",
         node.span,
-        f"{describe_type(part)} is never in a list in which each item is {describe_type(whole.items[0].type)}",
+        f"{describe_type(part)} is never in a list in which "
+        f"each item is {describe_type(whole.items[0].type)}",
     )
     return False
 

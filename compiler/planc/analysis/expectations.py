@@ -160,7 +160,8 @@ class ExpectationResolver:
         self.problems.report(
             "missing-unit" if proposed else "not-comparable",
             node.span,
-            f"{measure.name} is {describe_type(measure.type)}, but this is {describe_type(found.type)}",
+            f"{measure.name} is {describe_type(measure.type)}, "
+            f"but this is {describe_type(found.type)}",
             help=f"did you mean `{proposed}`?" if proposed else "",
             fix=replace(node.span, proposed),
         )

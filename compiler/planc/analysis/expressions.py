@@ -7,10 +7,9 @@ import re
 from planc import model as m
 from planc.analysis import member_access, numbers, operators
 from planc.analysis.diagnostic_sink import DiagnosticSink
-from planc.analysis.expression_checks import ExpressionChecks
 from planc.analysis.functions import FunctionResolver
-from planc.analysis.name_resolution import NameResolver
 from planc.analysis.python_modules import PythonModules
+from planc.analysis.resolver_base import ResolverBase
 from planc.analysis.scope import Local, Scope
 from planc.analysis.symbols import Symbol
 from planc.analysis.types import describe_type, fits
@@ -24,7 +23,7 @@ PEER_WORDS = ("name", "ip", "ip6", "index", "zone")
 _NOT_INTERPOLATED = ("cluster", "client", "service", "workload", "machine", "schedule", "history")
 
 
-class ExpressionResolver(ExpressionChecks):
+class ExpressionResolver(ResolverBase):
     """Resolves the expressions of all files, and reports to one diagnostic sink."""
 
     def __init__(
@@ -33,9 +32,7 @@ class ExpressionResolver(ExpressionChecks):
         registry: dict[str, Symbol],
         modules: PythonModules | None = None,
     ) -> None:
-        super().__init__(problems)
-        self.modules = modules
-        self.names = NameResolver(self, problems, registry)
+        super().__init__(problems, registry, modules)
         self.functions = FunctionResolver(self, problems)
 
     def analyse(self, node: n.Expr, scope: Scope) -> m.Expression:

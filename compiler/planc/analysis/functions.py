@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from planc import model as m
 from planc.analysis import numbers
 from planc.analysis.comparability import report_nothing
 from planc.analysis.dependencies import OTHERS
 from planc.analysis.diagnostic_sink import DiagnosticSink
+from planc.analysis.resolver_base import ResolverBase
 from planc.analysis.schema_files import schema_file
 from planc.analysis.scope import Scope
 from planc.analysis.types import describe_type, fits
@@ -18,16 +17,13 @@ from planc.syntax import nodes as n
 from planc.vocabulary import FUNCTIONS, FunctionDefinition
 from planc.vocabulary.functions import SCHEMA_FILE
 
-if TYPE_CHECKING:
-    from planc.analysis.expressions import ExpressionResolver
-
 _OF_ROLES = {"leader": ("leader",), "leaders": ("leader",), "followers": ("follower", "leader")}
 _COUNTED_BY = ("leaders", "followers", "leader")
 _WITH_PORT = ("endpoint", "url")
 
 
 class FunctionResolver:
-    def __init__(self, resolver: ExpressionResolver, problems: DiagnosticSink) -> None:
+    def __init__(self, resolver: ResolverBase, problems: DiagnosticSink) -> None:
         self.resolver = resolver
         self.problems = problems
 
@@ -144,16 +140,7 @@ class FunctionResolver:
                     f'"{needed[0]}"',
                 )
         if services and name == "status":
-            self.check_status(node.span, services)
-
-    def check_status(self, span: Span, services: list[m.Service]) -> None:
-        if not any(service.status for service in services):
-            self.problems.report(
-                "no-status",
-                span,
-                f"`{services[0].name}` does not declare a status request",
-                help='declare it in the service: status GET "/status" on PORT',
-            )
+            check_status(self.problems, node.span, services)
 
     def check_by(
         self, node: n.Call, word: FunctionDefinition, arguments: tuple[m.Expression, ...]
@@ -169,7 +156,7 @@ class FunctionResolver:
                 f"`by {node.by}` is allowed only in count(leaders(C)) and count(followers(C))",
             )
         elif isinstance(counted, m.Apply) and (services := self.resolver.names.services(counted)):
-            self.check_status(node.span, services)
+            check_status(self.problems, node.span, services)
 
     def result(self, word: FunctionDefinition, arguments: tuple[m.Expression, ...]) -> str:
         """Return the result type. For min, max, first and last it depends on the arguments."""
@@ -275,3 +262,14 @@ class FunctionResolver:
                 )
         name = m.Constant(span=span, type="text", value=zone)
         return self.selector(span, "zone", name, population)
+
+
+def check_status(problems: DiagnosticSink, span: Span, services: list[m.Service]) -> None:
+    """Report a use of the status of nodes whose services declare no status request."""
+    if not any(service.status for service in services):
+        problems.report(
+            "no-status",
+            span,
+            f"`{services[0].name}` does not declare a status request",
+            help='declare it in the service: status GET "/status" on PORT',
+        )

@@ -2,17 +2,13 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from planc import model as m
+from planc.analysis.functions import check_status
+from planc.analysis.name_resolution import is_another_node, name_span, resolve_qualified
+from planc.analysis.resolver_base import ResolverBase
 from planc.analysis.scope import Scope
-from planc.analysis.symbols import Symbol
 from planc.analysis.types import describe_type
-from planc.source.span import Span
 from planc.syntax import nodes as n
-
-if TYPE_CHECKING:
-    from planc.analysis.expressions import ExpressionResolver
 
 NODE_FIELDS = (
     "name", "ip", "ip6", "zone", "index", "cluster", "running", "role", "status", "data", "log",
@@ -24,13 +20,13 @@ RESULT_FIELDS = ("outcome", "error", "status", "headers", "text", "json")
 """The fields of a call's result that exist even if the operation returns nothing."""
 
 
-def attribute(resolver: ExpressionResolver, node: n.Attribute, scope: Scope) -> m.Expression:
+def attribute(resolver: ResolverBase, node: n.Attribute, scope: Scope) -> m.Expression:
     """Resolve `value.name`."""
     owner = node.value
     if isinstance(owner, n.Name):
         local = scope.find(owner.id)
         if local is None and owner.id in scope.file.aliases and not scope.owners(owner.id):
-            symbol = of_alias(resolver, node, scope, "name")
+            symbol = resolve_qualified(resolver.problems, node, scope, "name")
             return (
                 resolver.names.reference(symbol, node.span)
                 if symbol
@@ -46,14 +42,14 @@ def attribute(resolver: ExpressionResolver, node: n.Attribute, scope: Scope) -> 
     return _field(resolver, node, resolver.analyse(owner, scope))
 
 
-def _field(resolver: ExpressionResolver, node: n.Attribute, owner: m.Expression) -> m.Expression:
+def _field(resolver: ResolverBase, node: n.Attribute, owner: m.Expression) -> m.Expression:
     span, name = node.span, node.name
     if owner.type == "cluster" and isinstance(owner, m.Reference):
         return _of_cluster(resolver, node, owner)
     if owner.type == "nodes":
         _known(resolver, node, "node", NODE_FIELDS)
         if name == "status" and (services := resolver.names.services(owner)):
-            resolver.functions.check_status(span, services)
+            check_status(resolver.problems, span, services)
     elif owner.type == "mock":
         _known(resolver, node, "mock", MOCK_FIELDS)
     elif owner.type not in WITH_FIELDS and not (owner.type == "nothing" and name in RESULT_FIELDS):
@@ -66,9 +62,7 @@ def _field(resolver: ExpressionResolver, node: n.Attribute, owner: m.Expression)
     return m.Member(span=span, type="any", value=owner, field=name)
 
 
-def _of_cluster(
-    resolver: ExpressionResolver, node: n.Attribute, owner: m.Reference
-) -> m.Expression:
+def _of_cluster(resolver: ResolverBase, node: n.Attribute, owner: m.Reference) -> m.Expression:
     cluster = resolver.names.model(owner.key)
     if not isinstance(cluster, m.Cluster):
         return resolver.placeholder(node.span)
@@ -92,17 +86,7 @@ def _of_cluster(
     return m.Member(span=node.span, type="any", value=owner, field=node.name)
 
 
-def is_another_node(word: str, node: str) -> bool:
-    """Return whether a word names another node instead of misspelling this one, as `lb` and `db`.
-
-    Suggesting this node would send a fault to the wrong place.
-    """
-    return len(word) <= 3 or word.rstrip("0123456789") == node.rstrip("0123456789")
-
-
-def _known(
-    resolver: ExpressionResolver, node: n.Attribute, what: str, fields: tuple[str, ...]
-) -> None:
+def _known(resolver: ResolverBase, node: n.Attribute, what: str, fields: tuple[str, ...]) -> None:
     if node.name not in fields:
         help = "write `ready(NODE)`" if (what, node.name) == ("node", "ready") else ""
         resolver.problems.unknown(
@@ -113,38 +97,3 @@ def _known(
             fields,
             help,
         )
-
-
-def of_alias(
-    resolver: ExpressionResolver, node: n.Attribute, scope: Scope, kind: str
-) -> Symbol | None:
-    """Resolve `alias.name`, where `alias` comes from `use "path" as alias`."""
-    library = scope.file.aliases.get(node.value.id) if isinstance(node.value, n.Name) else None
-    if library is None:
-        if not scope.file.incomplete:
-            resolver.problems.report(
-                f"unknown-{kind}" if kind != "name" else "unknown-name",
-                node.span,
-                f"the expression before `.{node.name}` is not a library",
-                help='name a library with `use "path" as name`',
-            )
-        return None
-    symbol = library.symbols.get(node.name)
-    if symbol is None and not library.incomplete:
-        resolver.problems.unknown(
-            "unknown-name",
-            name_span(node),
-            f"`{library.path}` does not declare `{node.name}`",
-            node.name,
-            library.symbols,
-        )
-    return symbol
-
-
-def name_span(node: n.Attribute) -> Span:
-    """Return the span of the name after the dot."""
-    span = node.span
-    width = len(node.name)
-    if span.line != span.end_line or span.end - span.start < width:
-        return span
-    return span._replace(start=span.end - width, column=span.end_column - width)

@@ -3,20 +3,17 @@
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING
 
 from planc import model as m
-from planc.analysis import member_access, numbers
+from planc.analysis import numbers
 from planc.analysis.diagnostic_sink import MAX_DIAGNOSTICS, DiagnosticSink
+from planc.analysis.expression_checks import ExpressionChecks
 from planc.analysis.scope import Scope
 from planc.analysis.symbols import FileSymbols, Symbol
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.vocabulary.expectations import MEASURES
 from planc_vocabulary.limits import CONSTANT_SIZE
-
-if TYPE_CHECKING:
-    from planc.analysis.expressions import ExpressionResolver
 
 _NODE_NAME = re.compile(r"n[1-9]\d*")
 _MEASURED = [word.name for word in MEASURES.values() if word.name.isidentifier()]
@@ -27,7 +24,7 @@ class NameResolver:
     """Resolves names. `registry` holds the declarations of all files by key."""
 
     def __init__(
-        self, resolver: ExpressionResolver, problems: DiagnosticSink, registry: dict[str, Symbol]
+        self, resolver: ExpressionChecks, problems: DiagnosticSink, registry: dict[str, Symbol]
     ) -> None:
         self.resolver = resolver
         self.problems = problems
@@ -69,7 +66,7 @@ class NameResolver:
             (
                 each
                 for each in scope.known()
-                if not (scope.owners(each) and member_access.is_another_node(node.id, each))
+                if not (scope.owners(each) and is_another_node(node.id, each))
             ),
             also=_MEASURED,
             help="a bare node name is available only in scenarios that use its cluster"
@@ -180,7 +177,7 @@ class NameResolver:
 
     def symbol(self, node: n.Name | n.Attribute, scope: Scope, kind: str) -> Symbol | None:
         if isinstance(node, n.Attribute):
-            return member_access.of_alias(self.resolver, node, scope, kind)
+            return resolve_qualified(self.problems, node, scope, kind)
         symbol = scope.file.find(node.id)
         if symbol is None and not scope.file.incomplete and not scope.is_incomplete():
             known = scope.file.of_kind(kind)
@@ -260,3 +257,46 @@ _MEANS: dict[str, m.ReferenceKind] = {
 def _nearest_of_kind(file: FileSymbols, kind: str) -> str:
     names = [f"`{name}`" for name in file.of_kind(kind)]
     return f"{kind}s in this file: {', '.join(names)}" if names else f"no {kind} is declared here"
+
+
+def resolve_qualified(
+    problems: DiagnosticSink, node: n.Attribute, scope: Scope, kind: str
+) -> Symbol | None:
+    """Resolve `alias.name`, where `alias` comes from `use "path" as alias`."""
+    library = scope.file.aliases.get(node.value.id) if isinstance(node.value, n.Name) else None
+    if library is None:
+        if not scope.file.incomplete:
+            problems.report(
+                f"unknown-{kind}" if kind != "name" else "unknown-name",
+                node.span,
+                f"the expression before `.{node.name}` is not a library",
+                help='name a library with `use "path" as name`',
+            )
+        return None
+    symbol = library.symbols.get(node.name)
+    if symbol is None and not library.incomplete:
+        problems.unknown(
+            "unknown-name",
+            name_span(node),
+            f"`{library.path}` does not declare `{node.name}`",
+            node.name,
+            library.symbols,
+        )
+    return symbol
+
+
+def name_span(node: n.Attribute) -> Span:
+    """Return the span of the name after the dot."""
+    span = node.span
+    width = len(node.name)
+    if span.line != span.end_line or span.end - span.start < width:
+        return span
+    return span._replace(start=span.end - width, column=span.end_column - width)
+
+
+def is_another_node(word: str, node: str) -> bool:
+    """Return whether a word names another node instead of misspelling this one, as `lb` and `db`.
+
+    Suggesting this node would send a fault to the wrong place.
+    """
+    return len(word) <= 3 or word.rstrip("0123456789") == node.rstrip("0123456789")

@@ -3,17 +3,14 @@
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING
 
 from planc import model as m
 from planc.analysis import numbers
 from planc.analysis.comparability import comparable
+from planc.analysis.resolver_base import ResolverBase
 from planc.analysis.scope import Scope
 from planc.analysis.types import COMPUTABLE, QUANTITIES, describe_type, fits, replace, with_unit
 from planc.syntax import nodes as n
-
-if TYPE_CHECKING:
-    from planc.analysis.expressions import ExpressionResolver
 
 COMPARISONS = ("==", "!=", "<", "<=", ">", ">=")
 _LONGEST_FOLDED = 4096
@@ -25,7 +22,7 @@ _PRODUCTS = {
 _QUOTIENTS = {("number", "duration"): "rate", ("number", "rate"): "duration"}
 
 
-def unary(resolver: ExpressionResolver, node: n.Unary, scope: Scope) -> m.Expression:
+def unary(resolver: ResolverBase, node: n.Unary, scope: Scope) -> m.Expression:
     """Resolve `not x` or `-x`."""
     if node.op == "not":
         inner = condition(resolver, node.operand, scope, "the operand of `not`")
@@ -42,7 +39,7 @@ def unary(resolver: ExpressionResolver, node: n.Unary, scope: Scope) -> m.Expres
     return m.Operator(span=node.span, type=value.type, op="negate", operands=(value,))
 
 
-def condition(resolver: ExpressionResolver, node: n.Expr, scope: Scope, what: str) -> m.Expression:
+def condition(resolver: ResolverBase, node: n.Expr, scope: Scope, what: str) -> m.Expression:
     """Resolve an expression that must be true or false."""
     found = resolver.analyse(node, scope)
     if not fits(found.type, "bool"):
@@ -56,7 +53,7 @@ def condition(resolver: ExpressionResolver, node: n.Expr, scope: Scope, what: st
     return found
 
 
-def binary(resolver: ExpressionResolver, node: n.Binary, scope: Scope) -> m.Expression:
+def binary(resolver: ResolverBase, node: n.Binary, scope: Scope) -> m.Expression:
     """Resolve a binary operator."""
     op = node.op
     if op in ("and", "or"):
@@ -71,7 +68,7 @@ def binary(resolver: ExpressionResolver, node: n.Binary, scope: Scope) -> m.Expr
     return _arithmetic(resolver, node, left, right)
 
 
-def _logic(resolver: ExpressionResolver, node: n.Binary, scope: Scope) -> m.Expression:
+def _logic(resolver: ResolverBase, node: n.Binary, scope: Scope) -> m.Expression:
     """Resolve `a and b`, `a or b`, or `x or none`, which is none if x is missing."""
     if node.op == "or" and isinstance(node.right, n.NoneLiteral):
         value = resolver.analyse(node.left, scope)
@@ -84,7 +81,7 @@ def _logic(resolver: ExpressionResolver, node: n.Binary, scope: Scope) -> m.Expr
 
 
 def _comparison(
-    resolver: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
+    resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> m.Expression:
     if not _comparable(node.op, left.type, right.type):
         _not_comparable(resolver, node, left, right)
@@ -104,7 +101,7 @@ def _comparison(
 
 
 def _check_role(
-    resolver: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
+    resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> None:
     """Check that a role is compared only with a role that the service declares."""
     match left:
@@ -131,7 +128,7 @@ def _comparable(op: str, left: str, right: str) -> bool:
 
 
 def _not_comparable(
-    resolver: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
+    resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> None:
     small = isinstance(left, m.Measure) and left.name in ("latency", "send lag")
     for bare, other in ((node.right, left), (node.left, right)):
@@ -153,7 +150,7 @@ def _not_comparable(
 
 
 def _search(
-    resolver: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
+    resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> m.Expression:
     whole, side = (right, node.right) if node.op == "in" else (left, node.left)
     allowed = ("text",) if node.op == "matches" else ("list", "text", "record", "nodes", "cluster")
@@ -170,7 +167,7 @@ def _search(
     return m.Operator(span=node.span, type="bool", op=node.op, operands=(left, right))
 
 
-def check_pattern(resolver: ExpressionResolver, pattern: m.Expression, node: n.Expr) -> None:
+def check_pattern(resolver: ResolverBase, pattern: m.Expression, node: n.Expr) -> None:
     """Report a pattern that is not a string, or a constant one that does not compile."""
     if not fits(pattern.type, "text"):
         resolver.problems.report("wrong-type", node.span, "a pattern must be a string")
@@ -184,7 +181,7 @@ def check_pattern(resolver: ExpressionResolver, pattern: m.Expression, node: n.E
 
 
 def _arithmetic(
-    resolver: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
+    resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> m.Expression:
     result = _result(node.op, left.type, right.type)
     if result is None:
@@ -194,7 +191,7 @@ def _arithmetic(
 
 
 def _wrong_operands(
-    resolver: ExpressionResolver, node: n.Binary, left: m.Expression, right: m.Expression
+    resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> None:
     for bare, other in ((node.right, left), (node.left, right)):
         proposed = with_unit(bare, other.type)
@@ -210,7 +207,8 @@ def _wrong_operands(
     resolver.problems.report(
         "wrong-operand",
         node.span,
-        f"`{node.op}` cannot be applied to {describe_type(left.type)} and {describe_type(right.type)}",
+        f"`{node.op}` cannot be applied to {describe_type(left.type)} "
+        f"and {describe_type(right.type)}",
     )
 
 
@@ -243,7 +241,7 @@ def _product(left: str, right: str) -> str | None:
 
 
 def _folded(
-    resolver: ExpressionResolver,
+    resolver: ResolverBase,
     node: n.Binary,
     type_name: str,
     left: m.Expression,
@@ -268,7 +266,7 @@ def _folded(
     return m.Operator(span=node.span, type=type_name, op=node.op, operands=(left, right))
 
 
-def conditional(resolver: ExpressionResolver, node: n.Conditional, scope: Scope) -> m.Expression:
+def conditional(resolver: ResolverBase, node: n.Conditional, scope: Scope) -> m.Expression:
     """Resolve `if A then B else C`."""
     test = condition(resolver, node.condition, scope, "the condition after `if`")
     then, otherwise = resolver.analyse(node.then, scope), resolver.analyse(node.otherwise, scope)

@@ -11,19 +11,17 @@ import re
 from collections.abc import Mapping
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, cast, get_args
+from typing import Any, cast, get_args
 from urllib.parse import quote, unquote
 
 from planc import model as m
 from planc.analysis.file_paths import PathError, resolve
+from planc.analysis.resolver_base import ResolverBase
 from planc.diagnostics import Severity
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc_vocabulary.schemas import BadSchema, Document
 from planc_vocabulary.schemas.openapi_directions import Direction, for_direction
-
-if TYPE_CHECKING:
-    from planc.analysis.expressions import ExpressionResolver
 
 _SCALARS = {
     "null": "~|null|Null|NULL|",
@@ -41,7 +39,7 @@ _documents: dict[tuple[str, bytes], Any] = {}
 _DIRECTIONS = get_args(Direction)
 
 
-def schema_file(resolver: ExpressionResolver, node: n.Call) -> m.Expression:
+def schema_file(resolver: ResolverBase, node: n.Call) -> m.Expression:
     span = node.arguments[0].span
     text = resolver.plain(node.arguments[0], "the path")
     if resolver.modules is None or span.path not in resolver.modules.project.files:
@@ -81,7 +79,7 @@ def schema_file(resolver: ExpressionResolver, node: n.Call) -> m.Expression:
     return literal
 
 
-def _direction(resolver: ExpressionResolver, node: n.Call) -> Direction | None:
+def _direction(resolver: ResolverBase, node: n.Call) -> Direction | None:
     text = [resolver.plain(each, "the direction") for each in node.arguments[1:]]
     if len(text) > 1 or not set(text) <= set(_DIRECTIONS):
         raise BadSchema(

@@ -314,7 +314,10 @@ class StatementResolver:
         elif not fits(found.type, "list"):
             self.resolver.mismatch(values, found.type, "list", "the values to search")
         elif (kind := element_type(found)) not in (*COMPUTABLE, "any"):
-            message = f"`find largest` compares numbers or amounts, but each of these is {describe_type(kind)}"
+            message = (
+                "`find largest` compares numbers or amounts, "
+                f"but each of these is {describe_type(kind)}"
+            )
             help = "for example, `[100/s, 200/s, 400/s]`"
             self.problems.report("wrong-type", values.span, message, help=help)
         return found

@@ -9,12 +9,12 @@ from itertools import product
 
 from planc import model as m
 from planc.analysis.diagnostic_sink import DiagnosticSink
+from planc.analysis.preflight.evaluator import Evaluator
 from planc.analysis.preflight.findings import Findings
 from planc.analysis.preflight.node_sets import Nodes, one, place
 from planc.analysis.preflight.statements import BUDGET, StatementChecker, sample
 from planc.analysis.preflight.values import (
     UNKNOWN,
-    Evaluator,
     Names,
     Record,
     Value,

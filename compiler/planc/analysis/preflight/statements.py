@@ -7,11 +7,12 @@ from collections.abc import Sequence
 from typing import TypeVar
 
 from planc import model as m
+from planc.analysis.preflight.evaluator import Evaluator
 from planc.analysis.preflight.findings import Reach
 from planc.analysis.preflight.node_sets import Nodes, one, require_hook, require_port
+from planc.analysis.preflight.selectors import require_nodes
 from planc.analysis.preflight.values import (
     UNKNOWN,
-    Evaluator,
     Names,
     Range,
     Record,
@@ -228,7 +229,11 @@ class StatementChecker:
         for target, value, nodes in zip(targets, values, sides, strict=True):
             if isinstance(target, m.Apply) and target.function == "others":
                 self._check_others(target.span, sides)
-            if evaluator.require_nodes(value, target.span) and nodes and fault.name in _HOOKS_ONLY:
+            if (
+                require_nodes(self.findings, value, target.span)
+                and nodes
+                and fault.name in _HOOKS_ONLY
+            ):
                 require_hook(self.findings, nodes, fault.name, target.span)
         if fault.name == "flap" and amount:
             lasts = number(evaluator.value(fault.duration, names)) or self._length or 0

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from planc import model as m
-from planc.analysis.preflight.values import Evaluator, Names, lowest, number
+from planc.analysis.preflight.evaluator import Evaluator
+from planc.analysis.preflight.values import Names, lowest, number
 from planc.source.span import Span
 from planc_vocabulary import limits
 from planc_vocabulary.limits import Limit

@@ -45,8 +45,11 @@ def check(plan: Subject) -> Iterator[Finding]:
         for statement, expectation, _ in timeline.expectations(m.ExpectMeasure):
             wanted = _required_share(expectation)
             for load in timeline.loads if wanted is not None else ():
-                fatal = [each for each in timeline.faults
-                         if each.block is load.block and _takes_down_all(timeline, each)]  # fmt: skip
+                fatal = [
+                    each
+                    for each in timeline.faults
+                    if each.block is load.block and _takes_down_all(timeline, each)
+                ]
                 outage = sum(_seconds(each) for each in fatal)
                 alone = len({each.workload.key for each in timeline.loads}) == 1
                 if not load.length or not alone or len(fatal) != 1:

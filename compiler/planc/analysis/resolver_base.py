@@ -1,0 +1,24 @@
+"""Base class of the expression resolver, on which its component resolvers depend."""
+
+from __future__ import annotations
+
+from planc.analysis.diagnostic_sink import DiagnosticSink
+from planc.analysis.expression_checks import ExpressionChecks
+from planc.analysis.name_resolution import NameResolver
+from planc.analysis.python_modules import PythonModules
+from planc.analysis.symbols import Symbol
+
+
+class ResolverBase(ExpressionChecks):
+    """Name resolution and checks, with `analyse` left abstract.
+
+    The resolvers for operators, functions and members call `analyse` on their operands. They depend
+    on this class, and not on `ExpressionResolver`, which dispatches to them.
+    """
+
+    def __init__(
+        self, problems: DiagnosticSink, registry: dict[str, Symbol], modules: PythonModules | None
+    ) -> None:
+        super().__init__(problems)
+        self.modules = modules
+        self.names = NameResolver(self, problems, registry)
