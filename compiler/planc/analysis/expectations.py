@@ -109,8 +109,7 @@ class ExpectationResolver:
         end = self.resolver.plain(node.end, "the name of a mark") if node.end else None
         return m.Window(span=node.span, form=node.kind, start=start, end=end)
 
-    # --- measures
-    # -----------------------------------------------------------------------------------
+    # --- measures ---------------------------------------------------------------------------------
 
     def measure(self, node: n.ExpectMeasure, scope: Scope) -> m.ExpectMeasure:
         measure = self.resolver.measure(node.measure, scope)

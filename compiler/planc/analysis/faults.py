@@ -66,8 +66,7 @@ class FaultResolver:
             return self.resolver.names.reference(symbol, node.span)
         return self.nodes(node, scope)
 
-    # --- amounts and durations
-    # ----------------------------------------------------------------------
+    # --- amounts and durations --------------------------------------------------------------------
 
     def amount(
         self, node: n.Fault, definition: FaultDefinition, scope: Scope
@@ -161,8 +160,7 @@ class FaultResolver:
             )
         return self.resolver.amount(node.every, scope, "duration", "`every`", positive=True)
 
-    # --- targets
-    # ------------------------------------------------------------------------------------
+    # --- targets ----------------------------------------------------------------------------------
 
     def check_sides(self, node: n.Fault, targets: tuple[m.Expression, ...]) -> None:
         """Check that `others` is one of several sides, and that no node is on two sides."""

@@ -167,8 +167,7 @@ class FunctionResolver:
             return "nodes"
         return word.returns
 
-    # --- node selectors
-    # -----------------------------------------------------------------------------
+    # --- node selectors ---------------------------------------------------------------------------
 
     def target(self, node: n.Expr, scope: Scope) -> m.Expression:
         """Resolve `any 2 of T`, `each of T`, `all of T`, `zone NAME of T` or `others`."""

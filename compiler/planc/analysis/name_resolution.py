@@ -191,8 +191,7 @@ class NameResolver:
             )
         return symbol
 
-    # --- queries about declarations
-    # -----------------------------------------------------------------
+    # --- queries about declarations ---------------------------------------------------------------
 
     def model(self, key: str) -> m.Declaration | None:
         symbol = self.registry.get(key)

@@ -142,8 +142,7 @@ class _Checks:
                 return
             able -= lacking
 
-    # --- claims and expectations
-    # --------------------------------------------------------------------
+    # --- claims and expectations ------------------------------------------------------------------
 
     def check_catches(self, clusters: list[m.Cluster]) -> None:
         """Check that each planted bug in `catches` belongs to a service of the scenario."""

@@ -62,8 +62,7 @@ class _Scenario:
         assert isinstance(symbol.node, n.Cluster)
         return cluster(self.resolver, symbol.node, symbol.key, self.scope, own=True)
 
-    # --- the scenario
-    # -------------------------------------------------------------------------------
+    # --- the scenario -----------------------------------------------------------------------------
 
     def model(self) -> m.Scenario:
         loops, cases = self.loops(), self.cases()

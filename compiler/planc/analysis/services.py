@@ -176,8 +176,7 @@ class _Service:
         )
         return m.Stop(span=node.span, signal=node.signal, kill_after=seconds)
 
-    # --- probes
-    # -------------------------------------------------------------------------------------
+    # --- probes -----------------------------------------------------------------------------------
 
     def response_scope(self, node: n.Node) -> Scope:
         """Return the scope of an expression over a probe's response."""
@@ -251,8 +250,7 @@ class _Service:
             for line in lines
         )
 
-    # --- planted bugs and hooks
-    # ---------------------------------------------------------------------
+    # --- planted bugs and hooks -------------------------------------------------------------------
 
     def plants(self) -> tuple[m.PlantedBug, ...]:
         lines = self.body.every(n.Plant)

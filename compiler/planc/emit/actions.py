@@ -141,8 +141,7 @@ class Actions:
         ]
         return [keyword("after_ready", Lambda(name, planc("sequence", *steps)))]
 
-    # --- faults
-    # -------------------------------------------------------------------------------------
+    # --- faults -----------------------------------------------------------------------------------
 
     def inject(self, node: m.FaultInjection) -> Call:
         arguments = self.fault_arguments(node)

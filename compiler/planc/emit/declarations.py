@@ -111,8 +111,7 @@ class Declarations:
             "plant", Constant(node.sentence), *arguments, *self.pairs("params", node.params)
         )
 
-    # --- clusters, clients, workloads
-    # ---------------------------------------------------------------
+    # --- clusters, clients, workloads -------------------------------------------------------------
 
     def cluster(self, node: m.Cluster) -> list[Argument]:
         """Return the arguments that planc.cluster and s.cluster share."""
@@ -218,8 +217,7 @@ class Declarations:
         high = [self.exprs.number(values.high)] if values.high is not None else []
         return planc("sized", self.exprs.number(values.low), *high)
 
-    # --- mocks, state machines, schedules
-    # -----------------------------------------------------------
+    # --- mocks, state machines, schedules ---------------------------------------------------------
 
     def mock(self, node: m.Mock) -> list[Argument]:
         routes = [
@@ -272,8 +270,7 @@ class Declarations:
         found = [keyword("given", given)] if node.given else []
         return planc("interleaving", Constant(node.title), *turns, *found)
 
-    # --- argument helpers
-    # ---------------------------------------------------------------------------
+    # --- argument helpers -------------------------------------------------------------------------
 
     def numbers(self, **values: m.Expression | None) -> list[Argument]:
         return [keyword(name, self.exprs.number(value)) for name, value in values.items() if value]

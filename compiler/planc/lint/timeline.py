@@ -282,8 +282,7 @@ class _TimelineBuilder:
         self.steps(substitute_parameters(declared.body, given), replace(at, place=at.place or part))
         self.open.pop()
 
-    # --- workloads
-    # ----------------------------------------------------------------------------------
+    # --- workloads --------------------------------------------------------------------------------
 
     def run(self, part: m.Run | m.Over) -> None:
         block = self.block(part)

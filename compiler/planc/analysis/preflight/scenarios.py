@@ -152,8 +152,7 @@ class _Scenarios:
         found = (self.evaluator.declared(line.service.key) for line in cluster.members)
         return [each for each in found if isinstance(each, m.Service)]
 
-    # --- cluster start
-    # ------------------------------------------------------------------------------
+    # --- cluster start ----------------------------------------------------------------------------
 
     def _start(self, cluster: m.Cluster, names: Names) -> None:
         evaluator = self.evaluator
