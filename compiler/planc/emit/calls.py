@@ -31,7 +31,7 @@ def request(exprs: Expressions, node: m.Probe | m.Action) -> Code:
         case m.SqlTransaction(operations=operations):
             return planc("transaction", *map(Constant, operations))
         case m.ProtocolRequest(form=form, arguments=arguments):
-            return planc("request", Constant(form), *map(of.lower, arguments))
+            return planc("request", Constant(form), *map(exprs.lower, arguments))
 
 
 def python(exprs: Expressions, node: m.PythonCall) -> Call:

@@ -23,7 +23,7 @@ class RequestContext:
 
     @property
     def expressions(self) -> ExpressionResolver:
-        return self.client.of
+        return self.client.resolver
 
 
 class ParameterPositions(NamedTuple):
