@@ -8,8 +8,8 @@ from dataclasses import dataclass, replace
 
 from planc.errors import UsageError, suggestion
 from planc.hunt.base_scenario import Load, Start
-from planc.vocabulary.units import UNITS
 from planc_vocabulary import limits
+from planc_vocabulary.units import UNITS
 
 NODES = "nodes"
 _AMOUNT = r"\s*(\d+(?:\.\d+)?)([A-Za-z%/]*)\s*"

@@ -31,7 +31,7 @@ from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
 from planc.project.project import Project
 from planc.syntax import nodes as n
-from planc.vocabulary.units import UNITS
+from planc_vocabulary.units import UNITS
 
 _USUAL = 10.0
 """Seconds of a load whose length is not known before it runs."""

@@ -26,8 +26,8 @@ from planc.vocabulary.keywords import (
     SEVERITIES,
     SIGNALS,
 )
-from planc.vocabulary.types import TypeName
-from planc.vocabulary.units import UNITS, Unit
+from planc_vocabulary.type_names import TypeName
+from planc_vocabulary.units import UNITS, Unit
 
 __all__ = [
     "BACKENDS",

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import cast
 
-from planc.vocabulary.types import TypeName
+from planc_vocabulary.type_names import TypeName
 
 
 @dataclass(frozen=True, slots=True)

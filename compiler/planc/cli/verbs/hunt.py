@@ -27,9 +27,9 @@ from planc.hunt.search import Hunt, Score, Tries
 from planc.project.host_capabilities import require_backend
 from planc.project.project import Project
 from planc.runner.session import on_stop_signal
-from planc.vocabulary.units import UNITS
 from planc_vocabulary import limits
 from planc_vocabulary.plant_option import OnePlant
+from planc_vocabulary.units import UNITS
 
 if TYPE_CHECKING:
     import argparse

@@ -10,7 +10,7 @@ from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.string_scanner import scan_string, unescape
 from planc.syntax.tree_builder.base import BuilderBase, Children, plain_text
-from planc.vocabulary.units import UNIT_MISSPELLINGS, UNITS
+from planc_vocabulary.units import UNIT_MISSPELLINGS, UNITS
 
 
 class Expressions(BuilderBase):

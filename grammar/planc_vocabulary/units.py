@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from planc.vocabulary.types import TypeName
+from planc_vocabulary.type_names import TypeName
 
 
 @dataclass(frozen=True, slots=True)
