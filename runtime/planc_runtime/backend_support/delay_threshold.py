@@ -1,7 +1,7 @@
-"""When a packet counts as late: the same on simulated links and on real ones.
+"""The threshold above which a packet counts as delayed, on simulated and real links alike.
 
-Alone, because the process that carries real packets starts with every scenario that needs it.
+It has its own module so that the switch process can import it without slowing its start.
 """
 
 FELT = 0.001
-"""Seconds: what a narrow link adds below this is lost in what any link takes."""
+"""A rate limit that adds fewer seconds than this is indistinguishable from normal latency."""

@@ -1,7 +1,7 @@
-"""What of a fault a system has met, in the same words on every backend that can count it.
+"""Conversion of a backend's counters to the `Effect` of a fault, worded alike for all backends.
 
-A backend counts; here stands what its counts mean for a fault, what is said where they are 0, and
-what would change that. Where nothing can be counted a backend gives no effect, and nobody guesses.
+Each function selects the counters that matter for a fault, and supplies the explanation and the fix
+for the case that all are zero. A backend that cannot count reports no effect and never guesses.
 """
 
 from __future__ import annotations
@@ -11,19 +11,21 @@ from collections.abc import Mapping
 from planc_runtime.interfaces.fault_evidence import Effect
 from planc_runtime.interfaces.fault_rules import DiskRule, LinkRule, ResourceRule
 
-_CROSS = "nothing crossed {where} meanwhile; a load that uses these links would meet it"
+_CROSS = "no traffic crossed {where} during the fault; add a load that uses these links"
 _CONNECT = (
-    "nobody connected over {where} meanwhile, and connections that are open go on; clients that"
-    " connect anew would meet it"
+    "no connection was opened over {where} during the fault, and open connections are not "
+    "affected; use clients that reconnect"
 )
-_RESET = "no connection was open on {where}; a client that keeps its connections would meet it"
-_WAIT = "no packet had to wait on {where}; more load, or a lower rate, would meet it"
-_CHANCE = "none of the {sent:,} packets on {where} was hit; more load, or a greater share, would be"
+_RESET = "no connection was open on {where}; use a client that keeps its connections open"
+_WAIT = "no packet was queued on {where}; increase the load or lower the rate"
+_CHANCE = (
+    "none of the {sent:,} packets on {where} was affected; increase the load or the probability"
+)
 
 _OF_LINKS = {
     "cut": ("packets", "cut off", _CROSS),
     "refuse": ("connections", "refused", _CONNECT),
-    "reset": ("ends of connections", "reset", _RESET),
+    "reset": ("connection endpoints", "reset", _RESET),
     "delay": ("packets", "delayed", _CROSS),
     "jitter": ("packets", "delayed", _CROSS),
     "loss": ("packets", "dropped", _CHANCE),
@@ -32,14 +34,15 @@ _OF_LINKS = {
     "corrupt": ("packets", "corrupted", _CHANCE),
     "rate": ("packets", "held up", _WAIT),
 }
-"""For each field of a rule: what it befalls, the name of a backend's count, and what to say where
-that is 0."""
+"""For each field of a rule: the unit that is counted, the name of the backend's counter, and the
+message for a count of zero.
+"""
 
 
 def of_links(rule: LinkRule, where: str, counts: Mapping[str, int]) -> Effect | None:
-    """Return what a rule has done; `counts` are by the names above, and `sent` is all there was.
+    """Return the effect of a link rule, or None if the rule is not a fault.
 
-    None for a rule that is no trouble.
+    `counts` uses the counter names above, and `sent` is the total number of packets.
     """
     troubles = [words for name, words in _OF_LINKS.items() if getattr(rule, name)]
     if not troubles:
@@ -52,48 +55,50 @@ def of_links(rule: LinkRule, where: str, counts: Mapping[str, int]) -> Effect | 
 
 
 def of_clock(node: str, reads: int) -> Effect:
-    unmet = f"{node} never read its wall clock meanwhile, and so cannot be misled by it"
-    return Effect({"readings of the wrong time": reads}, unmet)
+    unmet = f"{node} never read its wall clock during the fault, so the wrong time cannot affect it"
+    return Effect({"reads of the wrong time": reads}, unmet)
 
 
 def of_names(node: str, unresolved: int) -> Effect:
-    unmet = f"{node} looked no name up meanwhile; connections that begin anew would meet it"
-    return Effect({"names not found": unresolved}, unmet)
+    unmet = f"{node} looked up no name during the fault; make it open new connections"
+    return Effect({"failed name lookups": unresolved}, unmet)
 
 
 def of_power_cut(node: str, seen: int) -> Effect:
-    unmet = f"{node} had written nothing; a load that writes before the cut would meet it"
-    return Effect({"changes and syncs of files before": seen}, unmet)
+    unmet = f"{node} had written nothing; add a load that writes before the power cut"
+    return Effect({"earlier file changes and syncs": seen}, unmet)
 
 
 def of_disk(rule: DiskRule, node: str, counts: Mapping[str, int]) -> Effect:
-    """Return what became of a node's calls: `refused`, `asked`, `delayed`, `failed`."""
+    """Return the effect of a disk rule from the counters `refused`, `asked`, `delayed`,
+    `failed`.
+    """
     if rule.full:
         met = {
             "writes refused": counts.get("refused", 0),
-            "questions for room answered with none": counts.get("asked", 0),
+            "queries that found no free space": counts.get("asked", 0),
         }
         return Effect(
-            met, f"{node} wrote nothing that needs room meanwhile; a load that writes would meet it"
+            met, f"{node} wrote nothing that needs space during the fault; add a load that writes"
         )
     what, name = ("syncs failed", "failed") if rule.fail_sync else ("syncs delayed", "delayed")
-    unmet = f"{node} synced nothing meanwhile; a load that it makes durable would meet it"
+    unmet = f"{node} synced nothing during the fault; add a load whose writes it makes durable"
     return Effect({what: counts.get(name, 0)}, unmet)
 
 
 def of_limits(rule: ResourceRule, node: str, counts: Mapping[str, int]) -> Effect | None:
-    """Return what limits have kept a node from: `starved`, `short`, `stopped`.
+    """Return the effect of resource limits from the counters `starved`, `short` and `stopped`.
 
-    What was not counted is not there.
+    A counter that the backend does not keep is absent from `counts`.
     """
     limits = [
         (rule.files, "starved", "calls without a descriptor",
-         f"{node} opened no file and no connection meanwhile, and what is open goes on;"
-         " clients that connect anew would meet it"),
-        (rule.memory is not None, "short", "requests for memory refused",
-         f"{node} never asked for more memory than it may have; more load would meet it"),
-        (rule.cpu is not None, "stopped", "times out of processor",
-         f"{node} never wanted more than its share; more load, or a smaller share, would meet it"),
+         f"{node} opened no file or connection during the fault, and open ones are not affected; "
+         "use clients that reconnect"),
+        (rule.memory is not None, "short", "memory allocations refused",
+         f"{node} never requested more memory than its limit; increase the load"),
+        (rule.cpu is not None, "stopped", "times throttled",
+         f"{node} never needed more than its CPU share; increase the load or lower the share"),
     ]  # fmt: skip
     found = [(counts.get(name), what, unmet) for asked, name, what, unmet in limits if asked]
     met = {what: count for count, what, _ in found if count is not None}

@@ -1,4 +1,4 @@
-"""Files below a node's data that lose their end or themselves, whoever has them open."""
+"""Truncation and deletion of files in a node's data directory, even while they are open."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ class Change(NamedTuple):
     """Relative to the data directory."""
     before: int
     after: int | None
-    """Bytes that are left; None where the file is gone."""
+    """The remaining size in bytes, or None if the file was deleted."""
 
     def __str__(self) -> str:
         left = "gone" if self.after is None else f"{self.after} bytes left"
@@ -30,11 +30,13 @@ class Change(NamedTuple):
 
 
 def matching(data: Path, pattern: str) -> dict[str, int]:
-    """Return the sizes of the files whose path below `data` matches, sorted; links are none."""
+    """Return the sizes of the regular files in `data` that match, sorted by path. Links are
+    skipped.
+    """
     sizes = {}
     for path in sorted(Path(folder, name) for folder, _, names in os.walk(data) for name in names):
         name = path.relative_to(data).as_posix()
-        # The node goes on meanwhile, and may have removed it.
+        # The node is still running and may have removed the file.
         with suppress(FileNotFoundError):
             if fnmatch.fnmatch(name, pattern) and stat.S_ISREG((found := path.lstat()).st_mode):
                 sizes[name] = found.st_size
@@ -43,7 +45,7 @@ def matching(data: Path, pattern: str) -> dict[str, int]:
 
 @contextmanager
 def opened(path: Path) -> Iterator[int]:
-    """Have a descriptor to change a file by, also one that its node has made read-only."""
+    """Open a file for writing, even if the node has made it read-only."""
     try:
         handle = os.open(path, os.O_RDWR)
     except PermissionError:
@@ -58,7 +60,7 @@ def opened(path: Path) -> Iterator[int]:
 
 
 def damage(data: Path, pattern: str, what: Damage, draw: Random) -> list[Change]:
-    """Damage every file below `data` whose relative path matches; return what was read back."""
+    """Damage every file in `data` whose relative path matches, and return the sizes read back."""
     found = []
     for name, before in matching(data, pattern).items():
         left = what(before, draw)
@@ -75,7 +77,7 @@ def damage(data: Path, pattern: str, what: Damage, draw: Random) -> list[Change]
 
 def proof(node: str, pattern: str, changes: list[Change]) -> Evidence:
     if not changes:
-        return skipped(f"no file matches {pattern!r} below the data of {node}")
+        return skipped(f"no file matches {pattern!r} in the data directory of {node}")
     shown = "; ".join(map(str, changes[:_SHOWN]))
     more = f"; and {len(changes) - _SHOWN} more" if len(changes) > _SHOWN else ""
     told = f"{len(changes)} files of {node}, read back: {shown}{more}"

@@ -1,9 +1,9 @@
-"""An event loop that an interrupt wakes, whenever it arrives.
+"""An event loop that wakes up for a signal regardless of when the signal arrives.
 
-Python runs the handler of a signal between two instructions of the main thread. A signal that
-comes after the last of them and before the loop has begun to wait, or that the kernel gives to
-another thread, would be noticed when the wait is over: without a timer, never. So the kernel's
-side of the handler writes into a socket that the loop waits for as well.
+Python runs signal handlers between two instructions of the main thread. A signal that arrives just
+before the loop blocks, or that the kernel delivers to another thread, would be handled only after
+the wait. Without a timer, that is never. The C-level handler therefore writes to a socket that the
+loop also waits on.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ T = TypeVar("T")
 
 
 def run(main: Callable[[], Awaitable[T]]) -> T:
-    """Do as `asyncio.run` does, without an interrupt that is lost."""
+    """Run `main` like `asyncio.run`, but without losing interrupts."""
 
     async def woken() -> T:
         with _woken_by_signals():
@@ -32,7 +32,7 @@ def run(main: Callable[[], Awaitable[T]]) -> T:
 @contextlib.contextmanager
 def _woken_by_signals() -> Iterator[None]:
     if threading.current_thread() is not threading.main_thread():
-        # Signals are the main thread's affair, which does not run this loop.
+        # Only the main thread handles signals, and it is not running this loop.
         yield
         return
     loop = asyncio.get_running_loop()

@@ -1,6 +1,6 @@
-"""A fork of the test process that goes on acting from some of its hosts, with a loop of its own.
+"""Forked copies of the test process that keep access to some hosts and run their own event loop.
 
-A fork, because what a plan's operations were bound to are functions that cannot travel.
+Forking is necessary because the operations of a plan are bound to functions that cannot be pickled.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ _LENGTH = 8
 
 
 class Channel:
-    """Objects between a process and its fork."""
+    """A channel for pickled objects between a process and its fork."""
 
     def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self._reader, self._writer = reader, writer
@@ -41,7 +41,7 @@ class Channel:
             self._writer.write(len(data).to_bytes(_LENGTH) + data)
 
     async def hear(self) -> Any:
-        """Return what is said next; raises EOFError when the other one is gone."""
+        """Return the next message. Raises EOFError if the peer has exited."""
         try:
             length = int.from_bytes(await self._reader.readexactly(_LENGTH))
             return pickle.loads(await self._reader.readexactly(length))
@@ -59,7 +59,7 @@ Work = Callable[[Channel], Awaitable[None]]
 
 @contextlib.asynccontextmanager
 async def forked(work: Work, hosts: Sequence[Context]) -> AsyncIterator[Channel]:
-    """Let a fork do some work; it is gone when this is left. Raises OSError."""
+    """Run `work` in a fork, which is killed when the block exits. Raises OSError."""
     process, end = _fork(work, hosts)
     try:
         channel = await Channel.over(end)
@@ -81,7 +81,7 @@ def _fork(work: Work, hosts: Sequence[Context]) -> tuple[int, socket.socket]:
     ours, theirs = socket.socketpair()
     with theirs, line.another() if line else contextlib.nullcontext() as to_lab:
         with warnings.catch_warnings():
-            # Of other threads: the fork touches nothing of theirs.
+            # The warning is about other threads, whose state the fork does not touch.
             warnings.simplefilter("ignore", DeprecationWarning)
             process = os.fork()
         if process:
@@ -92,7 +92,8 @@ def _fork(work: Work, hosts: Sequence[Context]) -> tuple[int, socket.socket]:
                 line.move(to_lab)
             for host in hosts:
                 host.run(socket_patch.renew)
-            # This thread is in the middle of a task of the parent's loop.
+            # This thread is inside a task of the parent's loop, so the new loop needs its own
+            # thread.
             thread = threading.Thread(target=asyncio.run, args=(_live(work, theirs),))
             thread.start()
             thread.join()
@@ -101,7 +102,9 @@ def _fork(work: Work, hosts: Sequence[Context]) -> tuple[int, socket.socket]:
 
 
 def _part(kept: Container[int]) -> None:
-    """Let go of what is the parent's: its connections must end when it closes them, or dies."""
+    """Release the parent's sockets and pipes, which must close when the parent closes them or
+    dies.
+    """
     gc.freeze()
     signal.set_wakeup_fd(-1)
     signal.signal(signal.SIGINT, signal.SIG_IGN)
@@ -110,7 +113,7 @@ def _part(kept: Container[int]) -> None:
         with contextlib.suppress(OSError):
             mode = os.fstat(descriptor).st_mode
             if descriptor not in kept and (stat.S_ISSOCK(mode) or stat.S_ISFIFO(mode)):
-                # The number stays taken, since objects still know it.
+                # Keep the number allocated, because Python objects still refer to it.
                 os.dup2(nothing, descriptor)
 
 
@@ -120,5 +123,5 @@ async def _live(work: Work, end: socket.socket) -> None:
     with contextlib.suppress(EOFError):
         await work(channel)
     await channel.close()
-    # Nobody waits for threads that hang in a driver.
+    # Do not wait for threads that hang in a driver.
     os._exit(0)

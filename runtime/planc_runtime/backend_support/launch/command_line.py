@@ -1,4 +1,4 @@
-"""From a Launch, which no backend owns, to the program, arguments and environment of a process."""
+"""Conversion of a backend-independent `Launch` to the arguments and environment of a process."""
 
 from __future__ import annotations
 
@@ -15,16 +15,16 @@ _ROOT = Path(__file__).resolve().parents[3]
 
 
 def command(launch: Launch, placement: Placement) -> list[str]:
-    """Return the arguments, the first of them the path of an executable file.
+    """Return the arguments, of which the first is the path of an executable file.
 
-    Raises CannotRun with the program's name when there is no such program.
+    Raises CannotRun with the program's name if it does not exist.
     """
     if launch.argv:
         env = {**os.environ, **launch.env}
         whose = f" of node {placement.name!r}"
         return [find_program(launch.argv[0], placement.data, env, whose), *launch.argv[1:]]
     if launch.entry:
-        # -P: the working directory is the node's data; nothing in it may pass for a module.
+        # -P keeps files in the node's data directory from shadowing modules.
         return [
             sys.executable,
             "-P",
@@ -36,10 +36,9 @@ def command(launch: Launch, placement: Placement) -> list[str]:
 
 
 def environment(launch: Launch, directory: Path) -> dict[str, str]:
-    """Return the node's whole environment: ours, the launch's own words, and what we must add.
+    """Return a node's environment: that of this process, the launch's variables and planc's own.
 
-    What pytest says in the environment is left out: many a program behaves differently when it
-    believes itself to be under test.
+    Pytest's variables are removed, because many programs behave differently under test.
     """
     ours = {name: text for name, text in os.environ.items() if not name.startswith("PYTEST_")}
     env = {**ours, **launch.env}
@@ -60,7 +59,7 @@ def environment(launch: Launch, directory: Path) -> dict[str, str]:
 
 
 def find_program(name: str, folder: Path, env: Mapping[str, str], whose: str = "") -> str:
-    """Return the path of a program that is called in a folder; raises CannotRun saying `whose`."""
+    """Resolve a program relative to a directory or on the PATH. `whose` is added to the error."""
     if os.sep in name:
         found = folder / name
         if found.is_file() and os.access(found, os.X_OK):

@@ -1,11 +1,11 @@
-"""Coverage of the code inside node processes: of Python however they end, of Go when they may end.
+"""Coverage measurement inside Python and Go node processes.
 
-A folder with a `sitecustomize` at the front of PYTHONPATH makes every Python interpreter below the
-node measure itself, whatever started it. It saves at exit, at SIGTERM, when the keeper asks ahead
-of a SIGKILL, and every second for the sake of processes that are ended by others.
+A `sitecustomize` directory at the front of PYTHONPATH makes every Python interpreter of the node
+measure itself. It saves its data at exit, on SIGTERM, on request before a SIGKILL, and every second
+in case another process kills it.
 
-A Go program that was built with `go build -cover` measures itself, and writes to the folder that
-GOCOVERDIR names when its main returns; of one that is killed nothing is known.
+A Go program built with `go build -cover` writes to GOCOVERDIR when its main function returns. A
+killed Go program leaves no data.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from planc_runtime.errors import CannotRun
 STARTUP = Path(__file__).with_name("coverage_startup")
 
 GO = "go"
-"""The folder beside the data of coverage.py that Go programs write to."""
+"""The subdirectory of the coverage directory to which Go programs write."""
 
 _OWN_CODE = Path(__file__).resolve().parents[2]
 
@@ -31,20 +31,20 @@ disable_warnings = no-data-collected
 """
 
 _FOREIGN = ("COVERAGE_PROCESS_START", "COVERAGE_PROCESS_CONFIG")
-"""A measurement of the test process that its children would join: two do not go together."""
+"""Variables that would make nodes join the test process' own measurement, which conflicts."""
 
 
 def measure(env: dict[str, str], directory: Path, node: str) -> None:
-    """Prepare the measuring of one node and put what that needs into its environment.
+    """Prepare the coverage measurement of a node and add the necessary variables to `env`.
 
-    Data files come to `directory`/coverage/, one for each process, with the static context
-    `<name of the directory>|<node>`; what Go programs write, to coverage/go/ there, unless the
-    service says another GOCOVERDIR. Raises CannotRun when the folder cannot be written.
+    Each process writes one data file to `directory`/coverage/, with the static context `<name of
+    the directory>|<node>`. Go programs write to coverage/go/ unless the service sets GOCOVERDIR.
+    Raises CannotRun if the directory is not writable.
     """
     folder = directory.absolute() / "coverage"
     settings = folder / f"{node}.ini"
     context = f"{directory.name}|{node}"
-    # Coverage puts environment variables into its settings; a dollar sign of ours is just that.
+    # Coverage expands environment variables in its settings, so dollar signs must be escaped.
     text = _SETTINGS.format(omit=_OWN_CODE / "*", context=context).replace("$", "$$")
     try:
         (folder / GO).mkdir(parents=True, exist_ok=True)
@@ -58,10 +58,10 @@ def measure(env: dict[str, str], directory: Path, node: str) -> None:
 
 
 def tidy(directory: Path) -> None:
-    """Remove what nodes were writing when they died; what they had published is complete.
+    """Remove the partial files of nodes that died while saving. Published files are complete.
 
-    Of a Go program that never wrote its counters only the list of its statements is there. Go's
-    tools would take it for one that ran nothing, and say 0.0 %.
+    A Go program that never wrote its counters leaves only its metadata, which Go's tools would
+    report as 0.0 % coverage.
     """
     folder = directory / "coverage"
     for partial in folder.glob(".partial.*"):

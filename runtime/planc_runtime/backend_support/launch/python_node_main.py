@@ -1,7 +1,7 @@
-"""Run a Python service as a process of its own: `python -m ... package.module:main`.
+"""Main program of a Python service that runs as a process: `python -m ... package.module:main`.
 
-The service sees what it would see in a simulation: a NodeInfo, a running asyncio loop, and a
-cancellation when it is asked to stop. A service that wants SIGTERM for itself just handles it.
+As in a simulation, the service gets a NodeInfo and a running asyncio loop, and is cancelled when it
+should stop. It can install its own SIGTERM handler instead.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from planc_runtime.interfaces.node import NodeInfo
 
 
 def resolve(entry: str) -> Callable[[NodeInfo], Awaitable[Any]]:
-    """Import what `package.module:callable` names; exits with a plain message when it cannot."""
+    """Import `package.module:callable`. Exit with a plain message if that fails."""
     module, _, name = entry.partition(":")
     try:
         found: Any = importlib.import_module(module)

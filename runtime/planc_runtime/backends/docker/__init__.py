@@ -1,1 +1,1 @@
-"""The backend `docker`: the same plans, every node a container."""
+"""The `docker` backend, which runs every node in a container."""

@@ -1,4 +1,4 @@
-"""The backend `docker`: a scenario in a real asyncio loop, its nodes containers."""
+"""Entry point of the `docker` backend, which runs a scenario in a real asyncio loop."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ class DockerBackend:
         self._options = chosen
 
     def execute(self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
-        """Run `main(world)`; the world is closed on every path out, Ctrl-C included."""
+        """Run `main(world)` and close the world on every exit path, including Ctrl-C."""
         chosen = self._options or config.read(Path.cwd())
         return interruptible_loop.run(lambda: _in_world(settings, chosen, main))
 

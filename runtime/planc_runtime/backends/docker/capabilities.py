@@ -1,4 +1,4 @@
-"""What can be done to containers, and why the rest cannot."""
+"""The capabilities of a Docker world, and the reasons for those that are missing."""
 
 from __future__ import annotations
 
@@ -8,18 +8,23 @@ from typing import Any
 _LIFE = frozenset({"crash", "stop", "restart", "pause", "signal", "probe"})
 _QUOTA = "throttle_cpu"
 FILES = frozenset({"fill_disk", "lose_unsynced"})
-"""What needs that all changes of files are seen."""
+"""Capabilities that require all file changes to be intercepted."""
 WATCHING = FILES | {"slow_disk", "fail_fsync"}
-"""What needs that a program is started with its system calls watched."""
-OF_AN_IMAGE = "programs of an image are started by the engine, which does not let us watch them"
+"""Capabilities that require the program to start with its system calls intercepted."""
+OF_AN_IMAGE = (
+    "the container engine starts the programs of an image, so planc cannot intercept their "
+    "system calls"
+)
 
 
 def of(
     lab: frozenset[str], missing: Mapping[str, str], engine: Mapping[str, Any]
 ) -> tuple[frozenset[str], dict[str, str]]:
-    """Return the abilities of a world, from those of its lab and what the engine says of itself."""
+    """Derive the capabilities of a world from its test network and the engine's information."""
     found = (_LIFE | lab) - {_QUOTA}
     reasons = {name: why for name, why in missing.items() if name != _QUOTA}
     if engine.get("CpuCfsQuota", True):
         return found | {_QUOTA}, reasons
-    return found, reasons | {_QUOTA: "the engine's kernel has no quota for processors"}
+    return found, reasons | {
+        _QUOTA: "the kernel of the container engine does not support CPU quotas"
+    }

@@ -1,12 +1,12 @@
-"""What planc.yaml says about this backend: which image a service's nodes are made of.
+"""The `docker` section of planc.yaml, which selects the image of each service.
 
     backends:
       docker:
-        image: debian:12            # of every service; without it, this machine's own files
+        image: debian:12            # for all services; the default is this host's own files
         images:
-          etcd: quay.io/coreos/etcd:v3.5.17   # of one service
+          etcd: quay.io/coreos/etcd:v3.5.17   # for one service
 
-The runtime reads the file itself, so that `pytest generated` finds the same images as `planc run`.
+The runtime reads the file itself, so `pytest generated` uses the same images as `planc run`.
 """
 
 from __future__ import annotations
@@ -29,12 +29,12 @@ class Options:
     images: Mapping[str, str] = field(default_factory=dict)
 
     def image_of(self, service: str) -> str | None:
-        """Return the image of a service's nodes; None is a root of this machine's own files."""
+        """Return the image of a service, or None if it runs from this host's own files."""
         return self.images.get(service, self.image)
 
 
 def read(start: Path) -> Options:
-    """Read the nearest planc.yaml at or above a folder; raises CannotRun for a mistake in it."""
+    """Read the nearest planc.yaml in or above a directory. Raises CannotRun if it is invalid."""
     for folder in (start, *start.parents):
         for name in _FILES:
             if (file := folder / name).is_file():
@@ -55,16 +55,16 @@ def _parse(file: Path) -> Options:
 
 def _checked(found: Any) -> Options:
     if not isinstance(found, dict):
-        raise CannotRun(f"{_FILE}: backends: `docker` must hold settings by their names")
+        raise CannotRun(f"{_FILE}: backends: `docker` must be a mapping of settings")
     for name in found:
         if name not in _WORDS:
-            raise _mistake(str(name), f"is no setting of it; there are {', '.join(_WORDS)}")
+            raise _mistake(str(name), f"is not a setting; the settings are {', '.join(_WORDS)}")
     image, images = found.get("image"), found.get("images") or {}
     if not isinstance(image, str | None):
         raise _mistake("image", "must be the name of an image")
     words = (*images, *images.values()) if isinstance(images, dict) else (None,)
     if not all(isinstance(word, str) for word in words):
-        raise _mistake("images", "must hold names of images by the services they are for")
+        raise _mistake("images", "must map service names to image names")
     return Options(image, images)
 
 

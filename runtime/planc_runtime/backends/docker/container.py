@@ -1,4 +1,4 @@
-"""One container of a node: how it is made, what it says, and how it ends."""
+"""The container of a node: its creation, its output and its termination."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ from planc_runtime.linux.process.log_limit import BoundedLog
 
 _SIGNALS = range(129, 129 + 64)
 _LOG_WITHIN = 10.0
-"""Seconds after the end of a container in which its last words must have come."""
+"""Seconds after a container exits within which its remaining output must arrive."""
 
 
 @dataclass(frozen=True, slots=True)
 class Recipe:
-    """What a container is made from; the same recipe needs no other container."""
+    """The settings of a container. A container is reused as long as they do not change."""
 
     name: str
     image: str
@@ -32,13 +32,13 @@ class Recipe:
     mounts: tuple[Any, ...]
     labels: Mapping[str, str]
     network: str
-    """The container whose network it shares."""
+    """The container whose network namespace this one shares."""
     watched: bool = False
-    """Its system calls that concern disks wait for an answer of the lab."""
+    """True if the netns server intercepts its file system calls."""
 
 
 class Container:
-    """Use `make()`; it may be started again and again, as a machine's files outlive a crash."""
+    """A container that is created with `make()`. It can be restarted, and keeps its files if so."""
 
     def __init__(self, engine: Engine, recipe: Recipe, made: Any) -> None:
         self._engine = engine
@@ -48,18 +48,20 @@ class Container:
 
     @classmethod
     async def make(cls, engine: Engine, recipe: Recipe) -> Container:
-        """Raises CannotRun with the engine's reason."""
+        """Create the container. Raises CannotRun with the engine's reason."""
         from docker.errors import DockerException, ImageNotFound
 
         try:
             made = await engine.ask(_create, engine, recipe)
         except ImageNotFound:
             raise CannotRun(
-                f"node {recipe.name!r}: the engine has no image {recipe.image!r}",
+                f"node {recipe.name!r}: the container engine has no image {recipe.image!r}",
                 help=f"docker pull {recipe.image}, or docker build",
             ) from None
         except DockerException as trouble:
-            raise CannotRun(f"node {recipe.name!r}: no container: {told(trouble)}") from None
+            raise CannotRun(
+                f"node {recipe.name!r}: cannot create its container: {told(trouble)}"
+            ) from None
         return cls(engine, recipe, made)
 
     @property
@@ -68,7 +70,9 @@ class Container:
         return found
 
     async def start(self, log: Path) -> int:
-        """Start its program, output appended to the log; return the number of its first process."""
+        """Start the program, append its output to the log, and return the pid of the init
+        process.
+        """
         from docker.errors import DockerException
 
         try:
@@ -77,7 +81,7 @@ class Container:
             raise CannotRun(f"node {self.recipe.name!r} does not start: {told(trouble)}") from None
 
     def _start(self, log: Path) -> int:
-        # Attached before the start, or its first words would be lost.
+        # Attach before the start, or the first output would be lost.
         said = self._made.attach(stdout=True, stderr=True, stream=True, logs=False)
         self._listener = threading.Thread(target=_write, args=(said, log), daemon=True)
         self._listener.start()
@@ -90,7 +94,7 @@ class Container:
         return found
 
     async def look(self) -> dict[str, Any]:
-        """Return all that the engine knows about it."""
+        """Return the engine's full description of the container."""
         return await self._engine.ask(self._inspect)
 
     async def state(self) -> dict[str, Any]:
@@ -98,7 +102,7 @@ class Container:
         return found
 
     async def signal(self, name: str) -> bool:
-        """Send a signal to its first process; False when it does not run any more."""
+        """Send a signal to the init process. Return False if the container is no longer running."""
         return await self._tried(self._made.kill, name)
 
     async def pause(self) -> bool:
@@ -122,7 +126,7 @@ class Container:
             await self._engine.ask(self._made.remove, force=True, v=True)
 
     async def heard(self) -> None:
-        """Wait until all that it has said is in the log."""
+        """Wait until all output is in the log."""
         if self._listener is not None:
             await self._engine.ask(self._listener.join, _LOG_WITHIN)
 
@@ -139,7 +143,7 @@ class Container:
 
 
 def status_of(code: int) -> int:
-    """Return minus the signal's number for a status that a signal gives, as a shell has it."""
+    """Convert a shell-style status of 128 + n to the negated signal number."""
     return -(code - 128) if code in _SIGNALS else code
 
 
@@ -151,7 +155,7 @@ def _create(engine: Engine, recipe: Recipe) -> Any:
         entrypoint=[recipe.argv[0]],
         command=list(recipe.argv[1:]),
         environment=dict(recipe.env),
-        # Somebody has to collect orphans and pass signals on: few programs expect to be process 1.
+        # Few programs expect to be pid 1, so an init process reaps orphans and forwards signals.
         init=True,
         labels=dict(recipe.labels),
         log_config=LogConfig(type="none"),
@@ -163,7 +167,7 @@ def _create(engine: Engine, recipe: Recipe) -> Any:
 
 
 def _write(said: Any, log: Path) -> None:
-    """Write down what a container says, as much of it as a log may hold."""
+    """Append the output of a container to its log, within the size limit."""
     bounded, due = BoundedLog(str(log)), 0.0
     with contextlib.suppress(Exception), log.open("ab", buffering=0) as file:
         for words in said:

@@ -1,9 +1,8 @@
-"""From a Launch, which no backend owns, to what a node's container is made from.
+"""Conversion of a backend-independent `Launch` to the settings of a container.
 
-A node whose service has no image runs this machine's own files, which is what makes a plan for
-`local` a plan for `docker`: the same program at the same path. One that has an image runs what is
-in it: the plan's command is executed as it stands, found on the image's own PATH, and the image's
-entry point is not asked.
+A node whose service has no image runs from this host's own files, with the same programs at the
+same paths. That is why a plan for `local` also works on `docker`. A node with an image runs the
+plan's command unchanged, resolved on the image's PATH, and the image's entry point is ignored.
 """
 
 from __future__ import annotations
@@ -35,7 +34,7 @@ _NAMING = {"/etc/nsswitch.conf": "nsswitch.conf", "/etc/gai.conf": "gai.conf"}
 
 
 class Recipes:
-    """Makes the recipes of one world's nodes."""
+    """A builder of the container settings for the nodes of one world."""
 
     def __init__(
         self, settings: Settings, options: Options, marks: Labels, image: str, names: Path
@@ -47,7 +46,7 @@ class Recipes:
         self._names = names
 
     def make(self, launch: Launch, placement: Placement, holder: str) -> Recipe:
-        """Raises CannotRun when there is nothing to run."""
+        """Build the settings of a node's container. Raises CannotRun if there is nothing to run."""
         image = self._options.image_of(launch.service)
         watched = image is None and bool(self._settings.faults & WATCHING)
         if image is None:
@@ -72,22 +71,24 @@ class Recipes:
         )
 
     def store(self, node: str) -> Path:
-        """Return where the lab keeps the journal of a node's disk."""
+        """Return the directory of a node's write journal."""
         return self._settings.directory.absolute() / _STORES / node
 
     def _watching(self, placement: Placement) -> list[str]:
-        """Return what stands before a program whose calls are watched; see `shim`."""
+        """Return the command prefix that intercepts a program's system calls; see
+        `seccomp_shim`.
+        """
         asked = self._settings.faults
         store = str(self.store(placement.name)) if "lose_unsynced" in asked else None
         if store is not None:
-            # Made here, so that whoever runs the test may take out what the lab puts in as root.
+            # Create it here, so that the user can delete the files that the server writes as root.
             self.store(placement.name).mkdir(parents=True, exist_ok=True)
         files = {"data": str(placement.data), "store": store} if asked & FILES else None
         start = ["-I", "-S", "-c", _SHIM, str(host_image.PACKAGES)]
         return [sys.executable, *start, str(self._names), json.dumps(files)]
 
     def _mounts(self, launch: Launch, placement: Placement, program: Path | None) -> list[Any]:
-        """Return what a node sees; `program` is one of this machine's own, None one of an image."""
+        """Return a node's mounts. `program` is a program of this host, or None for an image."""
         own = program is not None
         shown = [*launch.path, *([launch.cwd] if launch.cwd else [])]
         if program is not None:
@@ -104,7 +105,7 @@ class Recipes:
         return [*_unique(mounts), *self._naming(placement.name)]
 
     def _naming(self, node: str) -> list[Any]:
-        """Return the files that a node looks names up in: those of the lab, and no others."""
+        """Return the mounts that restrict a node's name lookups to the test network."""
         found = [host_image.bound(self._names / f"{node}.hosts", target="/etc/hosts")]
         for target, name in _NAMING.items():
             if (file := self._names / name).exists():
@@ -113,19 +114,21 @@ class Recipes:
 
 
 def _project() -> list[Path]:
-    """Return the folder that the run was started in, unless that would be all of the machine."""
+    """Return the working directory of the run, unless it is the root directory."""
     here = Path.cwd()
     return [] if here == Path(here.anchor) else [here]
 
 
 def _beside(program: Path) -> list[Path]:
-    """Return the folder of a program that lies elsewhere, and of the file that it is a link to."""
+    """Return the installation directories of a program and its link target, unless already
+    mounted.
+    """
     folders = dict.fromkeys(map(_installation, (program.parent, program.resolve().parent)))
     return [folder for folder in folders if not host_image.shows(folder)]
 
 
 def _installation(folder: Path) -> Path:
-    """Return what a folder of programs belongs to: a virtual environment, a pyenv, a prefix."""
+    """Return the installation that contains a bin directory: a virtual environment or a prefix."""
     above = folder.parent
     whole = folder.name in _OF_PROGRAMS and any((above / name).is_dir() for name in _LIBRARIES)
     return above if whole else folder
@@ -140,7 +143,7 @@ def _command(launch: Launch, placement: Placement) -> list[str]:
 
 
 def _environment(launch: Launch) -> dict[str, str]:
-    """Return what is added to the image's environment; nothing of this machine's is."""
+    """Return the variables to add to the image's environment. None are inherited from this host."""
     env = dict(launch.env)
     path = [str(folder) for folder in launch.path]
     if launch.entry:
@@ -152,5 +155,5 @@ def _environment(launch: Launch) -> dict[str, str]:
 
 
 def _unique(mounts: list[Any]) -> list[Any]:
-    """Drop mounts of the same place; the last one counts, so that what is writable stays so."""
+    """Keep only the last mount for each target, so that a writable mount stays writable."""
     return list({mount["Target"]: mount for mount in mounts}.values())

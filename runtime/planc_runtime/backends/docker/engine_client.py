@@ -1,9 +1,8 @@
-"""The engine of containers on this machine, asked through the docker SDK.
+"""Client for the local container engine, based on the Docker SDK.
 
-The SDK waits for its answers, so it is asked from threads of its own: the event loop goes on, and
-these threads know nothing of the lab that sockets of the scenario are led into. The engine has to
-run on this machine: nodes share folders with the tester, and the tester's sockets are made beside
-the containers.
+SDK calls block, so they run in a dedicated thread pool. The event loop keeps running, and these
+threads stay outside the test network. The engine must run on this host, because nodes share
+directories with the test process, which also creates sockets in their network.
 """
 
 from __future__ import annotations
@@ -22,31 +21,30 @@ VARIABLE = "DOCKER_HOST"
 DEFAULT = "unix:///var/run/docker.sock"
 _INSTALL_SDK = "install it with: pip install 'planc[docker]'"
 _START_ENGINE = (
-    f"install docker and start it (systemctl start docker), or let {VARIABLE} name its socket; in"
-    ' planc\'s own folder, root may say: eval "$(tests/docker/engine start)"'
+    f"install docker and start it (systemctl start docker), or set {VARIABLE} to its socket"
 )
 _PATIENCE = 60
-"""Seconds for one answer; an engine that starts many containers at once takes its time."""
+"""Timeout of one request in seconds. An engine that starts many containers at once is slow."""
 _THREADS = 16
 
 
 class Engine:
-    """Use `connect()`; `close()` lets go of the connection and of the threads."""
+    """A connection that is opened with `connect()`. `close()` releases it and its threads."""
 
     def __init__(self, client: Any, socket: str) -> None:
         self.client = client
         self.socket = socket
-        """Path of the socket that it listens on."""
+        """The path of the engine's socket."""
         self._threads = ThreadPoolExecutor(_THREADS, thread_name_prefix="planc-docker")
 
     @classmethod
     def connect(cls) -> Engine:
-        """Find the engine that the environment names; raises CannotRun with the way to one."""
+        """Connect to the engine that the environment selects. Raises CannotRun with a fix."""
         address = os.environ.get(VARIABLE) or DEFAULT
         if not address.startswith("unix://"):
             raise CannotRun(
-                f"the engine of containers at {address} is not on this machine",
-                help=f"let {VARIABLE} name a local socket: unix:///PATH",
+                f"the container engine at {address} is not on this host",
+                help=f"set {VARIABLE} to a local socket: unix:///PATH",
             )
         try:
             import docker
@@ -58,13 +56,13 @@ class Engine:
             )
         except docker.errors.DockerException as trouble:
             raise CannotRun(
-                f"no engine of containers answers at {address}: {_reason(trouble)}",
+                f"no container engine responds at {address}: {_reason(trouble)}",
                 help=_START_ENGINE,
             ) from None
         return cls(client, address.removeprefix("unix://"))
 
     async def ask(self, request: Callable[..., T], *arguments: Any, **named: Any) -> T:
-        """Call something of the SDK in a thread of ours; what it raises comes back as it is."""
+        """Call an SDK function in the thread pool. Its exceptions propagate unchanged."""
         loop = asyncio.get_running_loop()
         return await loop.run_in_executor(self._threads, lambda: request(*arguments, **named))
 
@@ -78,12 +76,12 @@ class Engine:
 
 
 def told(trouble: Exception) -> str:
-    """Return what the engine has to say about a failure, without the URL that it was asked at."""
+    """Return the engine's explanation of an error, without the request URL."""
     return str(getattr(trouble, "explanation", None) or trouble).strip()
 
 
 def _reason(trouble: Exception) -> str:
-    """Return the innermost reason: the SDK wraps it several times."""
+    """Return the innermost cause of an error, which the SDK wraps several times."""
     inner: BaseException = trouble
     while (below := inner.__cause__ or inner.__context__) is not None:
         inner = below

@@ -1,4 +1,4 @@
-"""Whether nodes can be containers here, for whoever wants to know before anything is started."""
+"""Availability check for the container engine, used before anything is started."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from planc_runtime.errors import CannotRun
 
 
 def examine() -> dict[str, Any]:
-    """Return which engine a run would use, or why there is none and what would bring one."""
+    """Describe the engine that a run would use, or the reason why there is none and the fix."""
     try:
         engine = Engine.connect()
     except CannotRun as trouble:

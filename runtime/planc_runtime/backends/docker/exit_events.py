@@ -1,4 +1,4 @@
-"""What the engine tells by itself: that a container of ours has ended, and with which status."""
+"""Subscription to the engine's events that report the exit status of a run's containers."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ Died = Callable[[str, int], None]
 
 
 class Watch:
-    """Listens from the moment it is made; nothing that happens later is missed."""
+    """A listener for container exits. It receives every event after its creation."""
 
     def __init__(self, engine: Engine, marks: Labels, died: Died) -> None:
         self._died = died
@@ -34,7 +34,7 @@ class Watch:
             self._events.close()
 
     def _listen(self) -> None:
-        # However the line ends, by our hand or with the engine: there is nothing more to tell.
+        # The stream ends when it is closed or the engine stops. Neither needs to be reported.
         with contextlib.suppress(Exception):
             for event in self._events:
                 actor = event["Actor"]

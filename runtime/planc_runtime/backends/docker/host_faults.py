@@ -1,4 +1,4 @@
-"""Troubles of containers' machines as leases: laid by the lab or the engine, and read back."""
+"""Clock, disk and resource faults for containers, verified by reading values back."""
 
 from __future__ import annotations
 
@@ -23,7 +23,9 @@ Tell = Callable[[int, State], Awaitable[State]]
 
 
 class Troubles:
-    """Lays troubles on the machines of a world's nodes; `tell` speaks to the lab."""
+    """The injector of host faults for one Docker world. `tell` sends a state to the netns
+    server.
+    """
 
     def __init__(self, tell: Tell, seed: int) -> None:
         self._tell_lab = tell
@@ -54,10 +56,12 @@ class Troubles:
         return await lay(node.machine.disks, rule, begin, end)
 
     async def cut_power(self, node: DockerNode, store: Path) -> Evidence:
-        """Take back what a node that is down has not synced."""
+        """Discard the unsynced writes of a node that is down."""
         name = node.placement.name
         if node.life is not None:
-            return skipped(f"{name} runs; only a node that is down can lose its unsynced writes")
+            return skipped(
+                f"{name} is running; only a node that is down can lose its unsynced writes"
+            )
         return readback_evidence.of_cut(
             name, await asyncio.to_thread(cut, node.placement.data, store)
         )
@@ -89,7 +93,7 @@ class Troubles:
             return readback_evidence.together(proofs)
 
         def states() -> list[State]:
-            """Return what the rule is about and the lab does, as it now is."""
+            """Return the current states that the rule affects and that the netns server applies."""
             kinds = ((rule.files, machine.files), (rule.memory is not None, machine.memory))
             return [state() for concerned, state in kinds if concerned]
 
@@ -99,12 +103,12 @@ class Troubles:
         return self._flips.flip(node.placement, pattern, count)
 
     async def _tell(self, node: DockerNode, state: State) -> State | None:
-        """Tell the lab; None when there is no process (any more) that it could reach."""
+        """Send a state to the netns server. Return None if the node has no running process."""
         return None if node.life is None else await self._tell_lab(node.life.pid, state)
 
 
 class _Share:
-    """Less processor by the kernel's own account: the quota of the container's control group."""
+    """CPU throttling through the quota of the container's control group."""
 
     def __init__(self, node: DockerNode, rule: ResourceRule) -> None:
         self._node = node
@@ -124,8 +128,8 @@ class _Share:
     async def end(self) -> Evidence:
         name, container = self._node.placement.name, self._node.container
         if container is None or self._node.life is None:
-            return skipped(f"{name} does not run any more")
-        # Lifted first: what the engine knows of its containers takes it a while.
+            return skipped(f"{name} is no longer running")
+        # Remove the limit first, because the engine is slow to return statistics.
         await self._node.grant_cpu()
         stops = _account(await container.stats())["throttled"] - self._before.get("throttled", 0)
         told = f"{name} was throttled by the kernel in {stops} periods"

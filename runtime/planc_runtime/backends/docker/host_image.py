@@ -1,8 +1,7 @@
-"""A root file system that needs no registry: this machine's own files, seen from a container.
+"""A container image that exposes this host's own files and needs no registry.
 
-A container made of it has what a node of the backend `local` has: the same programs, the same
-Python, the same packages at the same paths, all read-only. The image itself is empty but for the
-folders that they are mounted on, and is handed to the engine when it does not have it yet.
+Its containers see the same programs, Python and packages at the same paths as a `local` node, all
+read-only. The image contains only the mount points, and is imported into the engine on first use.
 """
 
 from __future__ import annotations
@@ -24,15 +23,15 @@ if TYPE_CHECKING:
 
 REPOSITORY = "planc/this-machine"
 PACKAGES = Path(__file__).resolve().parents[3]
-"""The folder that holds the package planc_runtime."""
+"""The directory that contains the package planc_runtime."""
 
 _PROGRAMS = ("/usr", "/bin", "/lib", "/lib32", "/lib64", "/libx32", "/opt")
 _SETTINGS = (
     "alternatives", "group", "ld.so.cache", "ld.so.conf", "ld.so.conf.d", "localtime",
     "mime.types", "passwd", "protocols", "services", "ssl",
 )  # fmt: skip
-"""What programs read below /etc, and nothing that is secret or names another machine."""
-# The engine mounts its own first process on /sbin/docker-init, so that cannot be a link into /usr.
+"""The files in /etc that programs need. None of them is secret or names another host."""
+# The engine mounts its init process on /sbin/docker-init, so /sbin cannot be a link into /usr.
 _EMPTY = {
     **dict.fromkeys(("dev", "etc", "run", "sbin", "var"), 0o755),
     **dict.fromkeys(("proc", "sys"), 0o555),
@@ -41,24 +40,24 @@ _EMPTY = {
 
 
 def bound(source: str | Path, *, writable: bool = False, target: str | None = None) -> Mount:
-    """Return the mount of something of this machine, at the same path unless told otherwise."""
+    """Return a bind mount of a host path, at the same path unless `target` is given."""
     from docker.types import Mount
 
     return Mount(target or str(source), str(source), type="bind", read_only=not writable)
 
 
 def mounts() -> list[Mount]:
-    """Return what a root of this machine's files is made of."""
+    """Return the mounts that make up the root file system."""
     return [bound(source) for source in _sources()]
 
 
 def shows(folder: Path) -> bool:
-    """Tell whether a root of this machine's files has a folder of it."""
+    """Return whether the root file system already includes a directory of this host."""
     return any(folder.is_relative_to(source) for source in _sources())
 
 
 def provide(engine: Engine) -> str:
-    """Return the name of the image, after the engine was given it where it did not have it."""
+    """Import the image into the engine if it is missing, and return its name."""
     from docker.errors import ImageNotFound
 
     content = _archive()
@@ -81,7 +80,7 @@ def _sources() -> tuple[str, ...]:
 
 
 def _outermost(folders: list[str], around: list[str]) -> list[str]:
-    """Return the folders that do not lie in another one that is mounted anyway."""
+    """Return the directories that are not inside another mounted directory."""
     found: list[str] = []
     for folder in sorted(folders):
         if not any(Path(folder).is_relative_to(outer) for outer in (*around, *found)):
@@ -90,7 +89,7 @@ def _outermost(folders: list[str], around: list[str]) -> list[str]:
 
 
 def _archive() -> bytes:
-    """Return the image as a tar file; the same bytes on every machine of the same layout."""
+    """Return the image as a tar file, which is identical on all hosts with the same layout."""
     buffer = io.BytesIO()
     with tarfile.open(fileobj=buffer, mode="w") as archive:
         for name, mode in sorted(_EMPTY.items()):

@@ -1,7 +1,7 @@
-"""Whose a container is: labels that name the run and the process that answers for it.
+"""Container labels that identify the run and the process that owns it.
 
-Nothing else tells planc's containers from those of others. A process is named by its number, the
-moment it began and the machine it is on, so that a number that was given anew is not mistaken.
+The labels are the only thing that distinguishes planc's containers from others. A process is
+identified by its pid, start time and host, so a reused pid is not mistaken for it.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ RUN = "planc.run"
 OWNER = "planc.owner"
 MACHINE = "planc.machine"
 NODE = "planc.node"
-"""The node's name; the lab and the holders of networks have a name of their own in it."""
+"""The node's name. The netns server and the network holders have descriptive names here."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,13 +36,13 @@ def owner(pid: int) -> str:
 
 
 def machine() -> str:
-    """Name the space in which numbers of processes mean anything: a boot, a pid namespace."""
+    """Identify the scope in which pids are meaningful: one boot and one pid namespace."""
     boot = Path("/proc/sys/kernel/random/boot_id").read_text().strip()
     return f"{boot}/{os.stat('/proc/self/ns/pid').st_ino}"
 
 
 def is_orphan(labels: Mapping[str, str]) -> bool:
-    """Tell whether the process that answered for a container is known to be gone."""
+    """Return whether the process that owned a container is known to have exited."""
     if labels.get(MACHINE) != machine() or OWNER not in labels:
         return False
     pid, _, began = labels[OWNER].partition("/")

@@ -1,12 +1,11 @@
-"""The lab in a container: the network of all nodes, and hands that reach into their processes.
+"""The netns server of a Docker world, which also injects host faults into the containers.
 
-One container of each world is neither a node nor a holder. It is privileged and sees the processes
-of the engine's machine, so that whoever may talk to the engine needs no privilege for what is done
-here: cables are laid into the nodes' network namespaces, limits and clocks of their processes are
-changed from outside. The network itself is the one of the backend `local`, in this container's own
-namespace: no bridge of the engine's, no firewall of the machine's.
+Each world has one privileged container that shares the pid namespace of the engine's host, so the
+user needs only access to the engine. The server attaches the nodes' network namespaces and changes
+the limits and clocks of their processes. It builds the same test network as the `local` backend in
+its own namespace, without the engine's bridge or the host's firewall.
 
-Started as `python -I -S -c ... main(folder)`; the line is a socket in that folder.
+It is started as `python -I -S -c ... main(folder)` and connects to a socket in that directory.
 """
 
 from __future__ import annotations
@@ -32,20 +31,23 @@ from planc_runtime.linux.process.cpu_wait import CpuWaitMeter
 
 SOCKET = "lab.sock"
 _BORN_WITHIN = 10.0
-"""Seconds that a container's first process may take to start the node's program, and that to say
-who it is: milliseconds, unless the machine is busy with other things."""
+"""Seconds that a container may take to start the node's program, and the program to identify
+itself. This takes milliseconds unless the host is overloaded.
+"""
 _TICK = 0.001
 
 
 class ContainerStation(Station):
-    """A station that can do to processes of containers what keepers do to their children."""
+    """A netns server that injects into containers what node supervisors inject into their
+    children.
+    """
 
     def __init__(self, channel: socket.socket, names: str, selector: selectors.BaseSelector):
         super().__init__(channel, names)
         self._selector = selector
         self._cpu_meter = CpuWaitMeter()
         self._machines: dict[int, Machine] = {}
-        """By the number of a container's first process."""
+        """The injectors by the pid of each container's init process."""
 
         self._door = _listen()
         selector.register(self._door, selectors.EVENT_READ)
@@ -55,14 +57,16 @@ class ContainerStation(Station):
         return min((wait for wait in waits if wait is not None), default=None)
 
     def attend(self, ready: Set[object]) -> None:
-        """Do what is due: programs that want to be watched, calls that wait, clocks."""
+        """Accept new programs, and handle pending system calls and clock updates."""
         if self._door in ready:
             self._let_in()
         for machine in self._machines.values():
             machine.attend(ready)
 
     def _let_in(self) -> None:
-        """Watch a program that is about to begin; its parent is its container's first process."""
+        """Accept the listener of a starting program, whose parent is its container's init
+        process.
+        """
         line, _ = self._door.accept()
         line.settimeout(_BORN_WITHIN)
         with line, contextlib.suppress(OSError):
@@ -77,7 +81,7 @@ class ContainerStation(Station):
         return self._machines.setdefault(pid, Machine(self._selector, pid))
 
     def _do_examine(self) -> Reply:
-        """Try what this kernel allows, in the network and to processes."""
+        """Probe the network and process capabilities of this kernel."""
         network, nodes = network_mode.probe(ROOT), feature_probe.find()
         return {
             "capabilities": sorted({*network.capabilities, *nodes.capabilities}),
@@ -88,7 +92,7 @@ class ContainerStation(Station):
         return self._hub.number(name), []
 
     def _do_machine(self, pid: int, state: State) -> Reply:
-        """Lay or lift a trouble of all processes below a container's first one."""
+        """Apply or remove a fault for all descendants of a container's init process."""
         deadline = time.monotonic() + _BORN_WITHIN
         while not procfs.descendants(pid) and procfs.read(pid) and time.monotonic() < deadline:
             time.sleep(_TICK)
@@ -96,7 +100,7 @@ class ContainerStation(Station):
             return self._machine(pid).obey(state), []
 
     def _do_ended(self, pid: int) -> Reply:
-        """Let go of a container that has ended; return what its calls have met."""
+        """Release a container that has exited, and return its effect counters."""
         machine = self._machines.pop(pid, None)
         if machine is None:
             return {}, []
@@ -120,7 +124,9 @@ class ContainerStation(Station):
 
 @contextlib.contextmanager
 def _as_owner_of(pid: int) -> Iterator[None]:
-    """Have the real user of a process, which is who may change its limits; stay root in effect."""
+    """Take the real uid and gid of a process, as changing its limits requires. Stay root in
+    effect.
+    """
     owner = os.stat(f"/proc/{pid}")
     os.setresgid(owner.st_gid, -1, -1)
     os.setresuid(owner.st_uid, -1, -1)
@@ -132,7 +138,7 @@ def _as_owner_of(pid: int) -> Iterator[None]:
 
 
 def _listen() -> socket.socket:
-    """Listen for programs that want to be watched, whoever they run as."""
+    """Listen for programs that request interception, under any user."""
     door = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     door.bind(seccomp_shim.SOCKET)
     os.chmod(seccomp_shim.SOCKET, 0o666)
@@ -142,8 +148,8 @@ def _listen() -> socket.socket:
 
 def main() -> None:
     folder = sys.argv[1]
-    libc.name_process("planc lab")
-    # The path of a socket may have 107 bytes only; the name has few.
+    libc.name_process("planc netns")
+    # A socket path is limited to 107 bytes, so use a relative one.
     os.chdir(folder)
     channel = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     channel.connect(SOCKET)

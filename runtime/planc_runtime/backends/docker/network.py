@@ -1,4 +1,4 @@
-"""The lab of a world of containers: started by the engine, reached over a socket in a folder."""
+"""Client for the test network of a Docker world, whose server runs in a privileged container."""
 
 from __future__ import annotations
 
@@ -18,26 +18,26 @@ from planc_runtime.linux.netns.bridge import NETWORK, NETWORK6
 from planc_runtime.linux.netns.network import TESTER, LabNetwork
 from planc_runtime.linux.netns.rpc_client import NetnsClient
 
-LAB = "the lab"
+LAB = "test network"
 _START = (
     "import sys; sys.path.insert(0, sys.argv.pop(1));"
     "from planc_runtime.backends.docker.netns_server import main; main()"
 )
 _PATIENCE = 20.0
 _POWERS = ("NET_ADMIN", "NET_RAW", "SYS_ADMIN", "SYS_PTRACE")
-"""Capabilities of the lab, beside those that containers have."""
+"""The Linux capabilities that the server needs in addition to the defaults."""
 _found: dict[str, NetworkMode] = {}
-"""What was found out, by the engine's socket."""
+"""Cached probe results, by the engine's socket."""
 
 
 class ContainerNetwork(LabNetwork):
-    """The test process' side of it; nodes are reserved first and join when they have a holder."""
+    """The test network of a Docker world. A node reserves its address before its holder exists."""
 
     def __init__(self, line: NetnsClient, engine: Engine, seed: str) -> None:
         super().__init__(line, _examined(line, engine), seed)
 
     def reserve(self, name: str) -> tuple[str, str | None]:
-        """Return the addresses that a node will have; the second where there is IPv6."""
+        """Return the future IPv4 address of a node, and its IPv6 address if there is one."""
         number = self.line.ask("number", name=name)
         without = self.address6(TESTER) is None
         return str(NETWORK[number]), None if without else str(NETWORK6[number])
@@ -46,7 +46,7 @@ class ContainerNetwork(LabNetwork):
 async def open_network(
     engine: Engine, marks: Labels, image: str, names: Path, seed: int
 ) -> ContainerNetwork:
-    """Start the lab's container and wait until it is on the line; raises CannotRun."""
+    """Start the container of the netns server and wait until it connects. Raises CannotRun."""
     with _listening(names) as listener:
         container = await engine.ask(_start, engine, marks, image, names)
         try:
@@ -57,7 +57,7 @@ async def open_network(
 
 
 def _examined(line: NetnsClient, engine: Engine) -> NetworkMode:
-    """Return what the lab can do on the engine's machine, which is tried once per process."""
+    """Return the capabilities of the engine's host, which are probed once per process."""
     if engine.socket not in _found:
         found = line.ask("examine")
         _found[engine.socket] = NetworkMode(
@@ -67,7 +67,7 @@ def _examined(line: NetnsClient, engine: Engine) -> NetworkMode:
 
 
 def _listening(folder: Path) -> socket.socket:
-    """Listen at a socket in a folder, however long its path is."""
+    """Listen on a socket in a directory, regardless of the length of its path."""
     folder.mkdir(parents=True, exist_ok=True)
     listener = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     place = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
@@ -90,7 +90,7 @@ def _start(engine: Engine, marks: Labels, image: str, names: Path) -> Any:
         return _run(engine, marks, image, names)
     except DockerException as trouble:
         raise CannotRun(
-            f"the engine does not start the container of the network lab: {told(trouble)}",
+            f"the container engine cannot start the container of the test network: {told(trouble)}",
             help="it needs the capabilities " + ", ".join(_POWERS),
         ) from None
 
@@ -99,13 +99,13 @@ def _run(engine: Engine, marks: Labels, image: str, names: Path) -> Any:
     api = engine.client.api
     settings = api.create_host_config(
         cap_add=list(_POWERS),
-        # All of the scenario's folder: names, and the journals of disks, are written there.
+        # Mount the whole scenario directory, which receives the hosts files and write journals.
         mounts=[*host_image.mounts(), host_image.bound(names.parent, writable=True)],
         network_mode="none",
         pid_mode="host",
         security_opt=["seccomp=unconfined", "apparmor=unconfined"],
     )
-    # What hosts allow is set below /proc/sys, each in its own namespace.
+    # The server sets per-namespace sysctls in /proc/sys.
     settings["ReadonlyPaths"] = []
     made = api.create_container(
         image,
@@ -119,12 +119,12 @@ def _run(engine: Engine, marks: Labels, image: str, names: Path) -> Any:
 
 
 def _accept(listener: socket.socket, container: Any) -> socket.socket:
-    """Wait for the lab's call; raises CannotRun with its last words when it has died instead."""
+    """Wait for the server to connect. Raises CannotRun with its last output if it exited."""
     for _ in range(int(_PATIENCE / 0.5)):
         with contextlib.suppress(TimeoutError):
             return listener.accept()[0]
         container.reload()
         if container.status == "exited":
             said = container.logs(tail=5).decode(errors="replace").strip()
-            raise CannotRun(f"the container of the network lab has ended: {said}")
-    raise CannotRun(f"the container of the network lab is silent for {_PATIENCE:.0f} s")
+            raise CannotRun(f"the container of the test network exited: {said}")
+    raise CannotRun(f"the container of the test network did not connect within {_PATIENCE:.0f} s")

@@ -1,8 +1,8 @@
-"""Containers that hold a node's network: it has to be there before the node and outlive it.
+"""Placeholder containers that hold the network namespace of each node.
 
-A container's network namespace goes with its last process, and the engine cannot be told to enter
-one that somebody else has made. So each node's network belongs to a container that does nothing,
-and the node's own ones share it, as the containers of a pod do.
+The namespace must exist before the node starts and outlive its crashes. A container's namespace
+disappears with its last process, and the engine cannot join one that it did not create. So an idle
+container owns the namespace and the node's containers share it, as in a Kubernetes pod.
 """
 
 from __future__ import annotations
@@ -21,9 +21,9 @@ _PATIENT = ["sleep", "infinity"]
 
 
 def _settings() -> dict[str, str]:
-    """Return what the network of a node allows: any port to anybody, and IPv6 where there is any.
+    """Return the sysctls of a node's network, which allow all ports and enable IPv6 if available.
 
-    The engine switches IPv6 off in networks that it does not give an address.
+    The engine disables IPv6 in networks to which it assigns no address.
     """
     found = {"net.ipv4.ip_unprivileged_port_start": "0"}
     for scope in ("all", "default"):
@@ -33,7 +33,7 @@ def _settings() -> dict[str, str]:
 
 
 class Holders:
-    """They are all started at once, and waited for when they are needed."""
+    """The holders of one world. They start concurrently and are awaited when they are needed."""
 
     def __init__(
         self, engine: Engine, marks: Labels, image: str, network: ContainerNetwork
@@ -45,19 +45,19 @@ class Holders:
         self._tasks: dict[str, asyncio.Task[str]] = {}
 
     def begin(self, node: str) -> None:
-        """Start the holder of a node's network; does not wait for it."""
+        """Start the holder of a node's network without waiting for it."""
         self._tasks[node] = asyncio.ensure_future(self._make(node))
 
     async def of(self, node: str) -> str:
-        """Return the id of a node's holder, once the node is a host of the lab."""
+        """Wait until a node is attached to the test network, and return the id of its holder."""
         return await asyncio.shield(self._tasks[node])
 
     async def ready(self, names: set[str]) -> None:
-        """Wait until all nodes among these hosts are in the lab."""
+        """Wait until all nodes among these hosts are attached to the test network."""
         await asyncio.gather(*(self.of(name) for name in sorted(names & set(self._tasks))))
 
     async def close(self) -> None:
-        """Wait for what the engine was asked for; it cannot be called back."""
+        """Wait for pending requests to the engine, which cannot be cancelled."""
         await asyncio.gather(*self._tasks.values(), return_exceptions=True)
 
     async def _make(self, node: str) -> str:
@@ -67,7 +67,8 @@ class Holders:
             container = await self._engine.ask(self._start, node)
         except DockerException as trouble:
             raise CannotRun(
-                f"the engine starts no container for the network of {node!r}: {told(trouble)}"
+                f"the container engine cannot start the network container of {node!r}: "
+                f"{told(trouble)}"
             ) from None
         self._network.place(node, container.attrs["State"]["Pid"])
         found: str = container.id

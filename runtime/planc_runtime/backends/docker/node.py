@@ -1,4 +1,4 @@
-"""One node of a world of containers: the book-keeping around its incarnations."""
+"""A node of the `docker` backend, which tracks its incarnations."""
 
 from __future__ import annotations
 
@@ -20,29 +20,31 @@ from planc_runtime.interfaces.node import Launch, NodeState, Placement, StopPoli
 from planc_runtime.linux.host_faults.active_rules import Conditions, State
 
 PERIOD = 100_000
-"""Microseconds in which a control group may use up its share of a core: the kernel's default."""
+"""The period of the CPU quota in microseconds, which is the kernel's default."""
 _GONE_WITHIN = 10.0
-"""Seconds in which the engine must tell of the end of a container that was killed."""
+"""Seconds within which the engine must report the exit of a killed container."""
 
 
 class Incarnation:
-    """One life of a node, from the start of its container to the end of it."""
+    """One run of a node, from the start of its container to its exit."""
 
     def __init__(self) -> None:
         self.pid = 0
-        """Of the container's first process, as the engine's machine has it."""
+        """The pid of the container's init process on the engine's host."""
         self.ended: asyncio.Future[int] = asyncio.get_running_loop().create_future()
         self.asked: NodeState | None = None
-        """What its end means, if it comes because we asked for it."""
+        """The state that the node enters if it exits at planc's request."""
 
 
 class Hands(NamedTuple):
-    """What the lab does to a container, by the number of its first process."""
+    """Calls to the netns server that act on a container, identified by the pid of its init
+    process.
+    """
 
     tell: Callable[[int, State], Awaitable[State]]
-    """Lay or lift a trouble; returns what was read back."""
+    """Applies or removes a fault and returns the values that were read back."""
     forget: Callable[[int], Awaitable[State]]
-    """Let go of one that has ended; returns what its calls have met."""
+    """Releases a container that has exited and returns its effect counters."""
 
 
 class DockerNode:
@@ -66,11 +68,11 @@ class DockerNode:
         self._life: Incarnation | None = None
         self.container: Container | None = None
         self.pauses = 0
-        """How many pauses are in force."""
+        """The number of active pauses."""
         self.met: dict[Hashable, State] = {}
-        """What the calls of lives that have ended have met."""
+        """The final effect counters of past incarnations."""
         self.machine = Conditions()
-        """The troubles of the machine it runs on, from one incarnation to the next."""
+        """The active faults of the node's host, which persist across incarnations."""
 
     @property
     def placement(self) -> Placement:
@@ -78,7 +80,7 @@ class DockerNode:
 
     @property
     def life(self) -> Incarnation | None:
-        """The incarnation that runs now."""
+        """The running incarnation, if any."""
         return None if self._life is None or self._life.ended.done() else self._life
 
     @property
@@ -99,9 +101,9 @@ class DockerNode:
         """Start a new incarnation; see `Node.start`."""
         async with self._starting:
             if self.life is not None:
-                return skipped(f"{self._placement.name} runs already")
+                return skipped(f"{self._placement.name} is already running")
             if launch.stop.signal not in signal.Signals.__members__:
-                raise CannotRun(f"there is no signal {launch.stop.signal!r} to stop a node with")
+                raise CannotRun(f"the stop signal {launch.stop.signal!r} does not exist")
             began = time.monotonic()
             life = await self._begin(launch)
             self._policy, self.pauses = launch.stop, 0
@@ -109,7 +111,7 @@ class DockerNode:
         assert self.container is not None
         return installed(
             f"container {self.container.id[:12]} runs after "
-            f"{(time.monotonic() - began) * 1000:.0f} ms, its first process is {life.pid}",
+            f"{(time.monotonic() - began) * 1000:.0f} ms, its init process is {life.pid}",
             pid=life.pid,
             container=self.container.id,
             image=self.container.recipe.image,
@@ -133,7 +135,7 @@ class DockerNode:
         return self._life
 
     async def _burden(self, life: Incarnation) -> None:
-        """Lay the troubles of the machine on a life that has just begun."""
+        """Apply the active host faults to a new incarnation."""
         for state in self.machine.states():
             if state["what"] == "cpu":
                 await self.grant_cpu()
@@ -141,37 +143,38 @@ class DockerNode:
                 await self._hands.tell(life.pid, state)
 
     async def grant_cpu(self) -> int:
-        """Grant the share of a core that the rules in force come to; return the quota in us."""
+        """Set the CPU share that the active rules allow, and return the quota in microseconds."""
         share = self.machine.cpu()["share"]
-        # The kernel grants no less than a millisecond; 0 would leave it as it is, -1 lifts it.
+        # The minimum is one millisecond. A quota of 0 would change nothing, and -1 removes the
+        # limit.
         quota = -1 if share is None else max(1000, round(share * PERIOD))
         assert self.container is not None
         await self.container.update(cpu_quota=quota, cpu_period=PERIOD)
         return quota
 
     async def stop(self) -> Evidence:
-        """End it as its StopPolicy says; see `Node.stop`."""
+        """Stop the node according to its StopPolicy; see `Node.stop`."""
         return await self._end(NodeState.STOPPED, self._policy.signal, self._policy.kill_after)
 
     async def kill(self) -> Evidence:
-        """SIGKILL to the container's first process, whose end takes all others along."""
+        """Send SIGKILL to the container's init process, which terminates all other processes."""
         return await self._end(NodeState.CRASHED, "SIGKILL", _GONE_WITHIN)
 
     async def signal(self, name: str) -> Evidence:
-        """Send a signal to its first process, which passes it on to the node's own."""
+        """Send a signal to the init process, which forwards it to the node's program."""
         life, container = self.life, self.container
         if life is None or container is None or not await container.signal(f"SIG{name}"):
-            return skipped(f"{self._placement.name} was {self.state.value} already")
+            return skipped(f"{self._placement.name} was already {self.state.value}")
         return installed(f"container {container.id[:12]} was sent SIG{name}")
 
     async def wait_exit(self) -> int:
-        """Wait until the current incarnation ends, for whatever reason."""
+        """Wait until the current incarnation exits for any reason."""
         if self._life is None:
             raise StepFailed(f"node {self._placement.name!r} was never started")
         return await asyncio.shield(self._life.ended)
 
     async def died(self, code: int) -> None:
-        """Take note of what the engine tells: the container has ended."""
+        """Handle the engine's report that the container exited."""
         life = self.life
         if life is not None:
             assert self.container is not None
@@ -183,22 +186,22 @@ class DockerNode:
     async def _end(self, meaning: NodeState, name: str, within: float) -> Evidence:
         life, container = self.life, self.container
         if life is None or container is None:
-            return skipped(f"{self._placement.name} was {self.state.value} already")
+            return skipped(f"{self._placement.name} was already {self.state.value}")
         began = time.monotonic()
         life.asked = meaning
         if not await container.signal(name):
             life.asked = None
             status = await asyncio.shield(life.ended)
-            return skipped(f"{self._placement.name} had ended by itself, with status {status}")
+            return skipped(f"{self._placement.name} had already exited with status {status}")
         forced = not await _within(life, within)
         if forced:
             await container.signal("SIGKILL")
             if not await _within(life, _GONE_WITHIN):
-                return indeterminate(f"{self._placement.name} is not seen to end after SIGKILL")
+                return indeterminate(f"{self._placement.name} was not seen to exit after SIGKILL")
         took = (time.monotonic() - began) * 1000
         return installed(
-            f"container {container.id[:12]} ended with status {life.ended.result()}, {took:.0f} ms "
-            f"after {name}" + (" and SIGKILL" if forced else ""),
+            f"container {container.id[:12]} exited with status {life.ended.result()}, {took:.0f} "
+            f"ms after {name}" + (" and SIGKILL" if forced else ""),
             container=container.id,
             milliseconds=took,
             signal="SIGKILL" if forced else name,

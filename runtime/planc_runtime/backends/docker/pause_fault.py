@@ -1,4 +1,4 @@
-"""Pauses of containers: the engine freezes and thaws their control group."""
+"""The pause fault for containers, which freezes their control group."""
 
 from __future__ import annotations
 
@@ -8,17 +8,17 @@ from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, ins
 
 
 async def pause(node: DockerNode) -> PauseLease:
-    """Freeze all processes of a node by their control group, and read its state back."""
+    """Freeze all processes of a node and read the container's state back."""
     return PauseLease(node, await _freeze(node), lambda: _thaw(node))
 
 
 async def _freeze(node: DockerNode) -> Evidence:
     name = node.placement.name
     if node.life is None or node.container is None:
-        return skipped(f"{name} was {node.state.value} already")
+        return skipped(f"{name} was already {node.state.value}")
     node.pauses += 1
     if node.pauses == 1 and not await node.container.pause():
-        return skipped(f"{name} ended before it could be paused")
+        return skipped(f"{name} exited before it could be paused")
     return await _seen(node, paused=True)
 
 

@@ -1,7 +1,7 @@
-"""The test process' side of the reaper, and the search for what earlier runs have left.
+"""Client for the reaper process, and removal of the containers that earlier runs left behind.
 
-A reaper can be killed together with its test process. Then the containers stay until the next world
-begins, which removes those whose process is gone.
+If a reaper is killed together with its test process, the containers remain until the next world
+starts. That world removes all containers whose owner has exited.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ _PATIENCE = 30.0
 
 
 class Reaper:
-    """Start it before the first container is made."""
+    """A handle to the reaper process, which must be started before the first container."""
 
     def __init__(self, engine: Engine, marks: Labels) -> None:
         self._engine = engine
@@ -42,20 +42,20 @@ class Reaper:
         return self._process.pid
 
     async def finish(self) -> None:
-        """Have all containers of the run removed; raises CannotRun when some are left."""
+        """Remove all containers of the run. Raises CannotRun if some remain."""
         self.let_go(orderly=True)
         try:
             _, said = await self._engine.ask(self._process.communicate, timeout=_PATIENCE)
         except subprocess.TimeoutExpired:
             said = b"it takes too long"
         if self._process.returncode != 0:
-            words = said.decode(errors="replace").strip() or "the process that does it was killed"
+            words = said.decode(errors="replace").strip() or "the reaper process was killed"
             raise CannotRun(f"containers of this run are left behind: {words}")
 
     def let_go(self, *, orderly: bool = False) -> None:
-        """Close its standard input, which is its sign to begin; does not wait.
+        """Close the reaper's standard input, which starts the cleanup, and return without waiting.
 
-        Orderly is an end when the engine has answered all that it was asked.
+        `orderly` means that the engine has responded to all requests.
         """
         if (line := self._process.stdin) is not None:
             self._process.stdin = None
@@ -76,6 +76,6 @@ def remove_orphans(engine: Engine) -> int:
         try:
             engine.client.api.remove_container(orphan, force=True, v=True)
         except (NotFound, APIError):
-            # Another world that has just begun removes it as well.
+            # Another world that is starting may be removing it too.
             continue
     return len(orphans)

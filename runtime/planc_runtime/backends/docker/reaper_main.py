@@ -1,13 +1,12 @@
-"""Removes a run's containers when the test is over, however it ended.
+"""Reaper process that removes the containers of a run when the test process exits.
 
-A process of its own that waits for the end of its standard input, which the test process holds
-open: closing it is how a world ends, and a SIGKILL closes it as well. There is one way out, and
-every run takes it. Started without the packages of this Python, for the sake of its start; hence it
-speaks to the engine's socket itself: two requests, and no more than HTTP.
+It waits for the end of its standard input, which the test process holds open. Closing the world and
+SIGKILL both close the pipe, so every run is cleaned up on the same path. To start quickly, the
+script runs without site-packages and sends its two HTTP requests to the engine directly.
 
-    python -I -S reaper.py SOCKET LABEL
+    python -I -S reaper_main.py SOCKET LABEL
 
-Ends with status 0 when nothing is left, else with 1 and a sentence on standard error.
+The exit status is 0 if no container is left. Otherwise it is 1, with a message on standard error.
 """
 
 from __future__ import annotations
@@ -24,13 +23,15 @@ from typing import Any
 from urllib.parse import quote
 
 ORDERLY = b"."
-"""Said before the end of the input by a test process that waits for nothing from the engine."""
+"""Sent before the end of the input if the test process has no pending request to the engine."""
 
 _PATIENCE = 20.0
-"""Seconds until what cannot be removed is given up."""
+"""Seconds after which the reaper gives up on containers that cannot be removed."""
 _AGAIN = 0.05
 _STILL_TO_COME = 1.0
-"""Seconds in which the engine may finish a container that was asked for before a SIGKILL."""
+"""Seconds during which the engine may still create a container that was requested before a
+SIGKILL.
+"""
 _THREADS = 8
 
 
@@ -46,9 +47,9 @@ class _Connection(http.client.HTTPConnection):
 
 
 def remove_all(path: str, label: str, watch: float = 0.0) -> str | None:
-    """Remove all containers of a label; return what went wrong if any is left.
+    """Remove all containers with a label. Return an error message if any is left.
 
-    For so many seconds, none being there is not taken for the end.
+    For the first `watch` seconds, keep polling even if there is no container.
     """
     watched = time.monotonic() + watch
     deadline = watched + _PATIENCE
@@ -88,7 +89,7 @@ def _ask(path: str, method: str, url: str) -> bytes:
 
 def main() -> None:
     path, label = sys.argv[1:]
-    # Ctrl-C and a closing terminal are the test process' affair: it ends the world in its own time.
+    # The test process handles Ctrl-C and hangups, and closes the world when it is ready.
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.SIG_IGN)
     said = b""

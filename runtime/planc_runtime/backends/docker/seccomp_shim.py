@@ -1,14 +1,13 @@
-"""Start a node's program with its system calls watched: the last thing before the exec.
+"""Launcher that installs a seccomp filter in a container and then executes the node's program.
 
-A filter is installed by the process itself, so this stands between the engine and the program, in
-scenarios that trouble a disk and for nodes that have this machine's Python. It hands the listener
-to the lab, whose process answers the calls, and becomes the program. One mistake of it is the
-node's: it ends, and the reason is in the log.
+Only a process itself can install a filter, so this shim runs between the engine and the program. It
+is used in scenarios with disk faults, for nodes that have this host's Python. It passes the
+listener to the netns server, which handles the calls. If the shim fails, the node exits with the
+reason in its log.
 
     python -I -S -c ... main() FOLDER FILES PROGRAM ARGUMENT...
 
-FOLDER holds the lab's socket; FILES is what of them is watched: a JSON object for
-`Machine.watch`, or null.
+FOLDER contains the server's socket. FILES is a JSON object for `HostFaultInjector.watch`, or null.
 """
 
 from __future__ import annotations
@@ -35,11 +34,11 @@ def main() -> None:
         hand_over(line, seccomp.listen(watched))
         os.execv(program[0], program)
     except OSError as trouble:
-        sys.exit(f"planc: the program cannot be watched: {trouble}")
+        sys.exit(f"planc: cannot intercept the program's system calls: {trouble}")
 
 
 def _call(folder: str) -> socket.socket:
-    """Connect to the lab; the path of a socket may be short only, so it is gone to."""
+    """Connect to the server from inside its directory, because socket paths must be short."""
     here = os.open(".", os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     line = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     os.chdir(folder)

@@ -1,4 +1,4 @@
-"""The machines of one scenario as containers: addresses, folders, the lab they hang on."""
+"""The world of the `docker` backend: addresses, directories, containers and their network."""
 
 from __future__ import annotations
 
@@ -33,13 +33,13 @@ from planc_runtime.interfaces.node import Placement
 from planc_runtime.linux.host_faults.active_rules import State
 
 _FIRST_PORT = 20000
-"""Of the ports that are given where a plan asks for any: each node has all of them to itself."""
+"""The first port to assign if a plan requests any port. Each node has its own port space."""
 _ENDING = 3.0
-"""Seconds that nodes under coverage have to end by themselves, so that they save their data."""
+"""Seconds that nodes under coverage get to exit gracefully and save their data."""
 
 
 class DockerWorld:
-    """Containers; see `World` for the contract. Use `open()`."""
+    """A `World` of containers. Create it with `open()`."""
 
     name = "docker"
     real_time = True
@@ -63,7 +63,7 @@ class DockerWorld:
 
     @classmethod
     async def open(cls, settings: Settings, options: Options) -> DockerWorld:
-        """Find the engine and start the lab; raises CannotRun when either is impossible."""
+        """Connect to the engine and start the test network. Raises CannotRun if either fails."""
         engine = Engine.connect()
         try:
             world = cls(settings, engine, Reaper(engine, Labels.new()), options)
@@ -104,9 +104,9 @@ class DockerWorld:
         return self.node(self.place(name, ports))
 
     def place(self, name: str, ports: dict[str, int]) -> Placement:
-        """Reserve address, ports and directories; port 0 asks for any."""
+        """Reserve an address, ports and directories. Port 0 requests any port."""
         if name in self._nodes:
-            raise PlancError(f"there is a node {name!r} already")
+            raise PlancError(f"a node {name!r} already exists")
         data = self._settings.directory.absolute() / "data" / name
         _make(data)
         address, address6 = self.network.reserve(name)
@@ -128,11 +128,11 @@ class DockerWorld:
         return self._nodes[placement.name]
 
     def uses_image(self, service: str) -> bool:
-        """Tell whether the programs of a service come with an image rather than this machine."""
+        """Return whether the programs of a service come from an image instead of this host."""
         return self._options.image_of(service) is not None
 
     def host(self, name: str) -> contextvars.Context:
-        """A load client is this process itself; its sockets are on a host of the lab."""
+        """Return a context of this process whose sockets are on a host of the test network."""
         return self.network.host(name)
 
     async def impair(self, pairs: Pairs, rule: LinkRule) -> FaultHandle:
@@ -183,19 +183,21 @@ class DockerWorld:
         return float(self.network.line.ask("cpu_wait", pids=pids)["seconds"])
 
     def _require(self, node: str, *wanted: str) -> None:
-        """Raise NotSupported unless a node's program was begun with its calls watched."""
+        """Raise NotSupported unless the node's program was started with its system calls
+        intercepted.
+        """
         container = self._nodes[node].container
         for ability in wanted:
             reason = self.missing.get(ability, "")
             if ability not in self._settings.faults:
-                reason = "the world was not told before its nodes began (Settings.troubles)"
+                reason = "the fault was not declared before the nodes started (Settings.faults)"
             elif container is not None and not container.recipe.watched:
                 reason = capabilities.OF_AN_IMAGE
             if reason:
                 raise NotSupported(self.name, f"{ability.replace('_', ' ')} here: {reason}")
 
     async def _forget(self, pid: int) -> State:
-        """Tell the lab that a container has ended, unless the lab itself has."""
+        """Report a container's exit to the netns server, unless the server has exited too."""
         with contextlib.suppress(CannotRun):
             found: State = self.network.line.ask("ended", pid=pid)
             return found
@@ -213,14 +215,15 @@ class DockerWorld:
                 ending.add_done_callback(self._endings.discard)
 
     async def close(self) -> None:
-        """End every node and remove all containers; bounded, whatever the nodes do."""
+        """Terminate all nodes and remove all containers, in bounded time."""
         try:
             await self._end_nodes()
             if self._network is not None:
                 await self._holders.close()
             await self._reaper.finish()
         finally:
-            # Without this, a second Ctrl-C would leave the containers to the life of this process.
+            # Without this, a second Ctrl-C would leave the containers running until this process
+            # exits.
             self._reaper.let_go()
             self._watch.close()
             if self._network is not None:
@@ -229,7 +232,7 @@ class DockerWorld:
             node_coverage.tidy(self._settings.directory)
 
     async def _end_nodes(self) -> None:
-        """Kill the nodes; where they measure themselves, give them time to save."""
+        """Kill the nodes, or stop them gracefully if they must save coverage data."""
         running = [node for node in self._nodes.values() if node.life is not None]
         endings = [node.stop() if self._settings.coverage else node.kill() for node in running]
         if endings:
@@ -244,4 +247,4 @@ def _make(folder: Path) -> None:
     try:
         folder.mkdir(parents=True, exist_ok=True)
     except OSError as trouble:
-        raise CannotRun(f"cannot create the folder {folder}: {trouble.strerror}") from None
+        raise CannotRun(f"cannot create the directory {folder}: {trouble.strerror}") from None

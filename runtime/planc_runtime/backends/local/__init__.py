@@ -1,1 +1,1 @@
-"""Real processes on this machine, without privileges, containers or leftovers."""
+"""The `local` backend, which runs nodes as processes on this host and needs no privileges."""

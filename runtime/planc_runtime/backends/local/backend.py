@@ -1,4 +1,4 @@
-"""The backend `local`: a scenario in a real asyncio loop, its nodes real processes."""
+"""Entry point of the `local` backend, which runs a scenario in a real asyncio loop."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ class LocalBackend:
     name = "local"
 
     def execute(self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
-        """Run `main(world)`; the world is closed on every path out, Ctrl-C included."""
+        """Run `main(world)` and close the world on every exit path, including Ctrl-C."""
         return interruptible_loop.run(lambda: _in_world(settings, main))
 
 

@@ -1,7 +1,7 @@
-"""Programs that run where a host of the world is, without being its node.
+"""Auxiliary commands, such as setup commands and probes, that run on a host of a local world.
 
-A command on a node, a set-up, a probe: each has a keeper of its own, as a node has, so that all it
-starts ends with it, and with the world at the latest.
+Each has its own node supervisor, so all its processes exit with it, or with the world at the
+latest.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from planc_runtime.linux.supervisor.client import Control, Incarnation
 
 
 class RunningErrand:
-    """See `protocols.backend.Running`."""
+    """A command under a node supervisor; see `interfaces.backend.RunningCommand`."""
 
     def __init__(self, control: Control, life: Incarnation) -> None:
         self._control = control
@@ -38,7 +38,7 @@ class RunningErrand:
 
 
 class Errands:
-    """Begins them; `directory` is the scenario's folder."""
+    """The launcher of a world's commands. `directory` is the scenario directory."""
 
     def __init__(self, control: Control, directory: Path) -> None:
         self._control = control
@@ -48,15 +48,15 @@ class Errands:
     async def run(
         self, host: str, errand: HostCommand, clock: list[State], led: dict[str, str] | None
     ) -> RunningErrand:
-        """Start a program on a host; raises CannotRun when its exec does not succeed.
+        """Start a program on a host. Raises CannotRun if the exec fails.
 
-        `clock` is that of the host, if it is wrong; `led` says how connections of the host are led.
+        `clock` is the host's clock fault, if any, and `proxy` is the host's proxy configuration.
         """
         launch, (name, *arguments) = errand.launch, errand.argv
         if launch is None:
             env, folder = {**os.environ, **errand.env}, Path.cwd()
         else:
-            # What it does is not the node's own doing: it is not measured.
+            # The command is not part of the node, so its coverage is not measured.
             launch = replace(launch, coverage=False)
             env = {**command_line.environment(launch, self._directory), **errand.env}
             folder = launch.cwd or launch.info.data

@@ -1,4 +1,4 @@
-"""The networks that a local world can have: the lab, or this machine's loopback interface."""
+"""Setup of a local world's network and supervisor, according to the network mode."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from planc_runtime.linux.proxy.network import RedirectNetwork
 from planc_runtime.linux.supervisor.client import Control, Equipment
 
 _NAMES = "names"
-"""Folder of the scenario in which the nodes' hosts files lie."""
+"""The subdirectory of the scenario that holds the nodes' hosts files."""
 
 Owner = Callable[[int], str | None]
 
@@ -30,16 +30,16 @@ Owner = Callable[[int], str | None]
 class Network(Protocol):
     capabilities: frozenset[str]
     missing: Mapping[str, str]
-    """Why abilities that a network could have are not there."""
+    """The reason for each missing network capability."""
 
     def place(self, name: str) -> str:
-        """Give a node, or a host, an address of its own."""
+        """Assign an address to a node or another host."""
 
     def address6(self, name: str) -> str | None:
         """Return a host's IPv6 address, if it has one."""
 
     def leads(self, name: str) -> dict[str, str] | None:
-        """Return how a node's connections are to be led, where they are."""
+        """Return the proxy configuration of a node, or None if its connections are not proxied."""
 
     def seats(self) -> int | None:
         """See `RunsErrands`."""
@@ -48,19 +48,19 @@ class Network(Protocol):
         """Return a TCP port at a node's address that was free just now."""
 
     def require_free(self, placement: Placement, owner: Owner) -> None:
-        """Raise CannotRun when a node could not listen on one of its ports."""
+        """Raise CannotRun if a node could not listen on one of its ports."""
 
     def host(self, name: str) -> contextvars.Context: ...
 
     @property
     def broken(self) -> str | None:
-        """Say what it worked with and lost, if it did."""
+        """A description of the failure if a process of the network has died."""
 
     def close(self) -> None: ...
 
 
 class Loopback:
-    """All nodes on this machine's own network, each at its own address below 127."""
+    """A network without isolation, in which each node has its own address in 127.0.0.0/8."""
 
     capabilities: frozenset[str] = frozenset()
 
@@ -85,7 +85,7 @@ class Loopback:
         return None
 
     def seats(self) -> None:
-        """All act from one host."""
+        """Return None, because all code acts as one host."""
 
     def choose_port(self, name: str) -> int:
         return port_check.choose(self._addresses[name])
@@ -101,7 +101,7 @@ class Loopback:
 
 
 async def open_network(settings: Settings, log: Path) -> tuple[Network, Control]:
-    """Open the best network of this machine and start its warden; raises CannotRun."""
+    """Open the best available network and start the supervisor. Raises CannotRun."""
     rung = network_mode.select()
     if rung.name == LOOPBACK:
         return await _open_loopback(rung, settings, log)
@@ -156,4 +156,4 @@ async def _start(kept: socket.socket, rung: NetworkMode, settings: Settings, log
     try:
         return await Control.open(Equipment(kept, rung.name, names), log)
     except OSError as trouble:
-        raise CannotRun(f"cannot start the warden of the nodes: {trouble.strerror}") from None
+        raise CannotRun(f"cannot start the supervisor of the nodes: {trouble.strerror}") from None

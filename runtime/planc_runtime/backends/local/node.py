@@ -1,4 +1,4 @@
-"""One node of a local world: the book-keeping around its incarnations."""
+"""A node of the `local` backend, which tracks its incarnations."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from planc_runtime.linux.host_faults.active_rules import Conditions
 from planc_runtime.linux.supervisor.client import Control, Exit, Incarnation
 
 SAVING = 2.0
-"""Seconds that a kill waits, at most, for coverage data to be written."""
+"""The maximum number of seconds that a kill waits for coverage data to be written."""
 
 
 class LocalNode:
@@ -44,12 +44,12 @@ class LocalNode:
         self._life: Incarnation | None = None
         self._policy = StopPolicy()
         self._asked: NodeState = NodeState.CRASHED
-        """What the end of the current incarnation means, if it comes because we asked for it."""
+        """The state that the node enters if it exits at planc's request."""
         self._starting = asyncio.Lock()
         self.pauses = 0
-        """How many pauses are in force."""
+        """The number of active pauses."""
         self.machine = Conditions()
-        """The troubles of the machine it runs on, from one incarnation to the next."""
+        """The active faults of the node's host, which persist across incarnations."""
 
     @property
     def placement(self) -> Placement:
@@ -57,7 +57,7 @@ class LocalNode:
 
     @property
     def life(self) -> Incarnation | None:
-        """The incarnation that runs now."""
+        """The running incarnation, if any."""
         return None if self._life is None or self._life.ended.done() else self._life
 
     @property
@@ -79,7 +79,7 @@ class LocalNode:
         """Start a new incarnation; see `Node.start`."""
         async with self._starting:
             if self.life is not None:
-                return skipped(f"{self._placement.name} runs already", pid=self._pid())
+                return skipped(f"{self._placement.name} is already running", pid=self._pid())
             argv = self._prepare(launch)
             began = time.monotonic()
             self._life = await self._begin(launch, argv)
@@ -90,11 +90,11 @@ class LocalNode:
         return installed(f"pid {self._pid()} runs after {took:.0f} ms", pid=self._pid(), argv=argv)
 
     def _prepare(self, launch: Launch) -> list[str]:
-        """Do what must be right before a process is made; return its arguments."""
+        """Check the preconditions of a start, write the files, and return the arguments."""
         place = self._placement
         argv = command_line.command(launch, place)
         if launch.stop.signal not in signal.Signals.__members__:
-            raise CannotRun(f"there is no signal {launch.stop.signal!r} to stop a node with")
+            raise CannotRun(f"the stop signal {launch.stop.signal!r} does not exist")
         self._require_free(place)
         write_files(launch, place)
         return argv
@@ -120,7 +120,7 @@ class LocalNode:
             raise CannotRun(f"node {place.name!r}: {trouble.message}") from None
 
     async def stop(self) -> Evidence:
-        """End it as its StopPolicy says; see `Node.stop`."""
+        """Stop the node according to its StopPolicy; see `Node.stop`."""
         life = self.life
         if life is None:
             return self._down_already()
@@ -134,7 +134,7 @@ class LocalNode:
         return self._ended(end, took)
 
     async def kill(self) -> Evidence:
-        """SIGKILL everything the node started; see `Node.kill`."""
+        """Send SIGKILL to all processes of the node; see `Node.kill`."""
         life = self.life
         if life is None:
             return self._down_already()
@@ -143,19 +143,19 @@ class LocalNode:
         return self._ended(await asyncio.shield(life.ended), "SIGKILL")
 
     async def signal(self, name: str) -> Evidence:
-        """Send a signal to its main process."""
+        """Send a signal to the node's main process."""
         life = self.life
         if life is None:
             return self._down_already()
         number = signal.Signals[f"SIG{name}"]
         reply = await self._control.ask(life, "signal", signal=int(number))
         if reply is None or not reply["pids"]:
-            return skipped(f"{self._placement.name} ended before it got SIG{name}")
+            return skipped(f"{self._placement.name} exited before it received SIG{name}")
         pids = reply["pids"]
         return installed(f"pid {', '.join(map(str, pids))} was sent SIG{name}", pids=pids)
 
     async def wait_exit(self) -> int:
-        """Wait until the current incarnation ends, for whatever reason."""
+        """Wait until the current incarnation exits for any reason."""
         if self._life is None:
             raise StepFailed(f"node {self._placement.name!r} was never started")
         return (await asyncio.shield(self._life.ended)).status
@@ -165,14 +165,16 @@ class LocalNode:
         return self._life.started.result().pid
 
     def _down_already(self) -> Evidence:
-        return skipped(f"{self._placement.name} was {self.state.value} already")
+        return skipped(f"{self._placement.name} was already {self.state.value}")
 
     def _ended(self, end: Exit, means: str) -> Evidence:
         if end.lost:
-            return indeterminate(f"the warden of {self._placement.name} died; its nodes with it")
+            return indeterminate(
+                f"the supervisor of {self._placement.name} died, and its nodes with it"
+            )
         if end.milliseconds is None:
             name = self._placement.name
-            return skipped(f"{name} had ended by itself, with status {end.status}")
+            return skipped(f"{name} had already exited with status {end.status}")
         pids = ", ".join(map(str, end.pids))
         return installed(
             f"{'pids' if len(end.pids) > 1 else 'pid'} {pids} gone {end.milliseconds:.0f} ms "

@@ -1,4 +1,4 @@
-"""Pauses of processes: the keeper stops and continues all that a node has started."""
+"""The pause fault for local nodes, whose supervisor sends SIGSTOP and SIGCONT to all processes."""
 
 from __future__ import annotations
 
@@ -10,22 +10,22 @@ from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, ins
 from planc_runtime.linux.supervisor.client import Control
 
 _WITHIN = 5.0
-"""Seconds in which every process must be seen stopped, or running again."""
+"""Seconds within which every process must be seen stopped, or running again."""
 
 
 async def pause(node: LocalNode, control: Control) -> PauseLease:
-    """SIGSTOP everything the node started, and read its state back."""
+    """Send SIGSTOP to all processes of the node and read their state back."""
     return PauseLease(node, await _stop(node, control), lambda: _go_on(node, control))
 
 
 async def _stop(node: LocalNode, control: Control) -> Evidence:
     name = node.placement.name
     if node.life is None:
-        return skipped(f"{name} was {node.state.value} already")
+        return skipped(f"{name} was already {node.state.value}")
     node.pauses += 1
     reply = await control.ask(node.life, "pause", within=_WITHIN)
     if reply is None:
-        return skipped(f"{name} ended before it could be paused")
+        return skipped(f"{name} exited before it could be paused")
     if not reply["done"]:
         return indeterminate(f"{name} was sent SIGSTOP but not seen stopped", pids=reply["pids"])
     return installed(f"{_pids(reply)} in state T", pids=reply["pids"])
@@ -37,7 +37,7 @@ async def _go_on(node: LocalNode, control: Control) -> Evidence | None:
     if reply is None:
         return None
     if not reply["done"]:
-        told = f"{node.placement.name} was sent SIGCONT but is seen stopped"
+        told = f"{node.placement.name} was sent SIGCONT but is still stopped"
         return indeterminate(told, pids=reply["pids"])
     return installed(f"{_pids(reply)} seen running again", pids=reply["pids"])
 

@@ -1,4 +1,4 @@
-"""The machines of one scenario on this machine: addresses, folders and the warden's nodes."""
+"""The world of the `local` backend: addresses, directories and supervised node processes."""
 
 from __future__ import annotations
 
@@ -32,33 +32,32 @@ from planc_runtime.linux.proxy.network import RedirectNetwork
 from planc_runtime.linux.supervisor.client import Control
 
 ON_ANY_NETWORK = frozenset({"crash", "stop", "restart", "pause", "signal", "probe"})
-"""What can be done to local processes on any network."""
+"""The capabilities that every host and network mode has."""
 
 _WATCHING = frozenset({"fill_disk", "lose_unsynced"})
-"""Troubles for which every change of a node's files must be seen."""
+"""Faults that require all changes to a node's files to be intercepted."""
 
 LIMITS = frozenset({"exhaust_files", "limit_memory"})
-"""Troubles that a node meets when it asks for something in vain."""
+"""Faults whose effect is a refused request for a resource."""
 
 _ROOMY = 60
-"""Bytes of a path after which 47 are left for what a node makes there."""
+"""The longest data path that leaves 47 of the 107 bytes of a Unix socket path to the node."""
 
 _STORES = "unsynced"
-"""Folder of the scenario for what a power cut would bring back."""
+"""The subdirectory of the scenario for the write journals."""
 
 _WARDEN_LOG = "warden.log"
 
 _ENDING = 3.0
-"""Seconds that nodes have to be killed, and to save their coverage data before."""
+"""Seconds allowed for saving coverage data and killing the nodes."""
 _CLOSING = 1.5
-"""Seconds that the warden has to end what is left, before it is killed itself; and what the nodes
-have not needed of theirs."""
+"""Seconds that the supervisor gets to clean up before it is killed, plus any time left over."""
 _DYING = 0.5
-"""Seconds in which what was killed must be gone; as many more as are left of those above."""
+"""Seconds within which killed processes must be gone, plus any time left over."""
 
 
 class LocalWorld:
-    """Real processes; see `World` for the contract. Use `open()`."""
+    """A `World` of real processes. Create it with `open()`."""
 
     name = "local"
     real_time = True
@@ -79,7 +78,7 @@ class LocalWorld:
 
     @classmethod
     async def open(cls, settings: Settings) -> LocalWorld:
-        """Make the network and start the warden; raises CannotRun when either is impossible."""
+        """Create the network and start the supervisor. Raises CannotRun if either fails."""
         logs = settings.directory / "logs"
         _make(settings.directory / "data")
         _make(logs)
@@ -91,10 +90,11 @@ class LocalWorld:
 
     @property
     def broken(self) -> str | None:
-        """Say whether the warden, or what leads connections, was ended from outside."""
+        """A description of the failure if the supervisor or the proxy was terminated externally."""
         if self._control.lost:
             return (
-                f"the warden of the nodes (pid {self._control.warden_pid}) was ended from outside"
+                f"the supervisor of the nodes (pid {self._control.warden_pid}) was terminated "
+                "externally"
             )
         return self._network.broken
 
@@ -102,9 +102,9 @@ class LocalWorld:
         return self.node(self.place(name, ports))
 
     def place(self, name: str, ports: dict[str, int]) -> Placement:
-        """Reserve address, ports and directories; port 0 asks for any that is free."""
+        """Reserve an address, ports and directories. Port 0 requests any free port."""
         if name in self._nodes:
-            raise PlancError(f"there is a node {name!r} already")
+            raise PlancError(f"a node {name!r} already exists")
         address = self._network.place(name)
         data = self._data / name
         _make(data)
@@ -130,11 +130,11 @@ class LocalWorld:
         return self._nodes[placement.name]
 
     def host(self, name: str) -> contextvars.Context:
-        """A load client is this process itself; in the lab its sockets are on a host of its own."""
+        """Return a context of this process whose sockets belong to a separate host, if possible."""
         return self._network.host(name)
 
     async def exec_command(self, host: str, errand: HostCommand) -> RunningErrand:
-        """Run a program where a host is, as its node sees the network, the names and the clock."""
+        """Run a program on a host, with the same network, names and clock as the host's node."""
         self._network.host(host)
         node = self._nodes.get(host)
         clock = [node.machine.clock()] if node is not None and node.machine.clocks else []
@@ -178,9 +178,9 @@ class LocalWorld:
         return await self._machines.cut_power(self._nodes[node], self._store(node))
 
     def _watched_files(self, placement: Placement) -> dict[str, Any] | None:
-        """Return what the keeper of a node is to see of it; None where nobody asks for it.
+        """Return the calls that a node's supervisor must intercept, or None if no fault needs any.
 
-        It costs some microseconds a call, and has to be begun before the node's first instruction.
+        Interception costs a few microseconds per call and must start before the first instruction.
         """
         asked = self._settings.faults & self.capabilities
         seen: dict[str, Any] = dict.fromkeys(asked & LIMITS, True)
@@ -196,7 +196,7 @@ class LocalWorld:
         if ability not in self.capabilities:
             raise self._cannot(ability)
         if ability not in self._settings.faults:
-            reason = "the world was not told before its nodes began (Settings.troubles)"
+            reason = "the fault was not declared before the nodes started (Settings.faults)"
             raise NotSupported(self.name, ability.replace("_", " "), help=reason)
 
     def _cannot(self, ability: str) -> NotSupported:
@@ -233,7 +233,7 @@ class LocalWorld:
         self._network.require_free(placement, self._owner)
 
     def _owner(self, pid: int) -> str | None:
-        """Tell which node a process belongs to."""
+        """Return the name of the node that a process belongs to."""
         mine = (name for name, node in self._nodes.items() if pid in self._pids(node))
         return next(mine, None)
 
@@ -244,9 +244,9 @@ class LocalWorld:
         return [process.pid for process in procfs.descendants(keeper)]
 
     async def close(self) -> None:
-        """End every node and the warden; bounded, whatever the nodes do.
+        """Terminate all nodes and the supervisor, in bounded time.
 
-        Raises CannotRun when a process of theirs is left: no verdict is worth more than that.
+        Raises CannotRun if a process survives, because that matters more than any verdict.
         """
         running = {name: self._pids(node) for name, node in self._nodes.items()}
         until = time.monotonic() + _ENDING + _CLOSING
@@ -255,7 +255,7 @@ class LocalWorld:
             await self._control.close(max(_CLOSING, until - time.monotonic()))
             await _require_ended(running, max(until, time.monotonic() + _DYING))
         finally:
-            # Without this, a second Ctrl-C would leave the nodes to the life of this process.
+            # Without this, a second Ctrl-C would leave the nodes running until this process exits.
             self._control.drop()
             self._network.close()
             node_coverage.tidy(self._settings.directory)
@@ -271,13 +271,13 @@ class LocalWorld:
 
 
 async def _require_ended(running: dict[str, list[int]], deadline: float) -> None:
-    """Wait for processes to be gone; raises CannotRun with those that are not in time."""
+    """Wait for processes to exit. Raises CannotRun with those that miss the deadline."""
     while left := {name: alive for name, pids in running.items() if (alive := _alive(pids))}:
         if time.monotonic() > deadline:
             told = ", ".join(f"{name} (pid {', '.join(map(str, p))})" for name, p in left.items())
             raise CannotRun(
-                f"what was started could not be ended: {told}",
-                help="a process in an uninterruptible wait outlives SIGKILL: look at its disk",
+                f"some processes could not be terminated: {told}",
+                help="a process in uninterruptible sleep survives SIGKILL; check its disk",
             )
         await asyncio.sleep(0.01)
 
@@ -288,14 +288,14 @@ def _alive(pids: list[int]) -> list[int]:
 
 
 def _remove_empty(log: Path) -> None:
-    """The warden says nothing unless it breaks; an empty file would only ask to be opened."""
+    """Remove the supervisor's log if it is empty, which it is unless the supervisor failed."""
     with contextlib.suppress(OSError):
         if log.stat().st_size == 0:
             log.unlink()
 
 
 def _named_shortly(settings: Settings) -> Path:
-    """Return the folder of all nodes' data by a name that leaves room for that of a Unix socket."""
+    """Return a path to the data directories that is short enough for Unix sockets inside them."""
     data = settings.directory.absolute() / "data"
     if settings.alias is None or len(os.fsencode(data)) <= _ROOMY:
         return data
@@ -309,4 +309,4 @@ def _make(folder: Path) -> None:
     try:
         folder.mkdir(parents=True, exist_ok=True)
     except OSError as trouble:
-        raise CannotRun(f"cannot create the folder {folder}: {trouble.strerror}") from None
+        raise CannotRun(f"cannot create the directory {folder}: {trouble.strerror}") from None

@@ -1,9 +1,8 @@
-"""The ladder: by which means this machine lets us make a network, and what works on it.
+"""Selection of the network mode of the `local` backend, once per process.
 
-From the top: `root`, and `userns`, where an ordinary user owns namespaces; `redirect`, where
-nothing needs to be allowed, nodes have addresses of their own on this machine's network, and their
-connections are led through a process of ours; `loopback`, where not even that can be done, and
-links cannot be troubled. Found out once per process, before anything is started.
+In order of preference, the modes are `root`, `userns` (namespaces owned by an unprivileged user),
+`redirect` (loopback addresses and a proxy, which need no privilege) and `loopback` (no link
+faults).
 """
 
 from __future__ import annotations
@@ -23,7 +22,7 @@ from planc_runtime.linux.netns import namespaces
 from planc_runtime.linux.netns.rpc_server import LOOPBACK, REDIRECT, ROOT, USERNS
 
 VARIABLE = "PLANC_LOCAL_RUNG"
-"""Environment variable that forces a rung."""
+"""The environment variable that forces a network mode."""
 
 _PACKAGE_ROOT = Path(__file__).resolve().parents[3]
 _START = (
@@ -31,63 +30,63 @@ _START = (
     "from planc_runtime.linux.detection.network_probe import main; main()"
 )
 _PATIENCE = 60.0
-"""Seconds for a trial, which takes a tenth of one unless the machine is hopelessly busy."""
+"""Timeout of a probe in seconds. It takes about 0.1 s unless the host is overloaded."""
 _SHAPES = ("slow", "drop", "duplicate", "reorder", "corrupt", "limit")
-"""What the switch does, once packets can be led through it."""
+"""The capabilities that the switch provides."""
 NETWORK_CAPABILITIES = frozenset(
     {"partition", "refuse", "cut", "fail_names", "retransmit", "ipv6", "multicast", *_SHAPES}
 )
-"""All that comes with a network of our own."""
+"""All capabilities that depend on the network mode."""
 
 PROXY_CAPABILITIES = frozenset({"partition", "slow", "limit", "refuse", "cut"})
-"""What can be done to connections that are led."""
+"""The capabilities that the proxy provides."""
 MODES = (ROOT, USERNS, REDIRECT, LOOPBACK)
-"""From the top."""
-_NO_PACKETS = "connections are led as streams, which have no packets"
+"""The modes in order of preference."""
+_NO_PACKETS = "the proxy forwards TCP streams and does not see packets"
 _UNLED = {
-    "fail_names": "nodes read the hosts file of this machine",
-    "ipv6": "addresses below 127 are of IPv4",
-    "multicast": "all nodes share one interface, and groups on it",
-    "retransmit": "a setting of the whole machine, which is not ours",
+    "fail_names": "nodes read the hosts file of this host",
+    "ipv6": "the addresses in 127.0.0.0/8 are IPv4 only",
+    "multicast": "all nodes share one interface and its multicast groups",
+    "retransmit": "the setting is global to this host, so planc does not change it",
 }
-_SHARED = "all nodes share this machine's network"
+_SHARED = "all nodes share the network of this host"
 
 
 @dataclass(frozen=True, slots=True)
 class NetworkMode:
     name: str
     capabilities: frozenset[str] = frozenset()
-    """Those that come with the network, beside those that local processes have anyway."""
+    """The network capabilities. Those of processes do not depend on the mode."""
     missing: Mapping[str, str] = field(default_factory=dict)
-    """Why others are not there: ability -> reason."""
+    """The reason for each missing network capability."""
 
 
 def select(wanted: str | None = None) -> NetworkMode:
-    """Return the best rung of this machine, or the one that is wanted (or $PLANC_LOCAL_RUNG).
+    """Return the mode that `wanted` or the environment forces, or else the best available mode.
 
-    Raises CannotRun when a rung is forced that does not carry.
+    Raises CannotRun if a forced mode is unknown or not available.
     """
     wanted = wanted or os.environ.get(VARIABLE)
     if not wanted:
         return _best()
     if wanted not in MODES:
         raise CannotRun(
-            f"there is no rung {wanted!r} for local clusters",
+            f"there is no network mode {wanted!r}",
             help=f"{VARIABLE} is one of {', '.join(MODES)}",
         )
     rung = probe(wanted)
     if wanted != LOOPBACK and not rung.capabilities:
         raise CannotRun(
-            f"{VARIABLE} asks for the rung {wanted!r}, which this machine refuses: "
+            f"{VARIABLE} selects the network mode {wanted!r}, which this host does not allow: "
             f"{rung.missing['partition']}",
-            help="`planc doctor` says what would lift it",
+            help="unset it and run `planc doctor` for a fix",
         )
     return rung
 
 
 @functools.cache
 def probe(name: str) -> NetworkMode:
-    """Try a rung; one that does not carry has no abilities."""
+    """Probe a mode. A mode that is not available has no capabilities."""
     if name == LOOPBACK:
         return NetworkMode(LOOPBACK, missing=dict.fromkeys(NETWORK_CAPABILITIES, _SHARED))
     if name == ROOT and not namespaces.may_administer():
@@ -107,7 +106,7 @@ def probe(name: str) -> NetworkMode:
 
 def _without_power() -> str:
     if os.geteuid() == 0:
-        return "this process is root, but without CAP_SYS_ADMIN, as containers have it by default"
+        return "this process is root but lacks CAP_SYS_ADMIN, which is the default in containers"
     return "this process is not root (CAP_SYS_ADMIN)"
 
 
@@ -120,7 +119,7 @@ def _best() -> NetworkMode:
         return max(carrying, key=lambda rung: len(rung.capabilities))
     redirect = probe(REDIRECT)
     if redirect.capabilities:
-        reason = f"no network of our own: {rungs[-1].missing['partition']}"
+        reason = f"no network namespaces: {rungs[-1].missing['partition']}"
         missing = {name: f"{why} ({reason})" for name, why in redirect.missing.items()}
         return NetworkMode(REDIRECT, redirect.capabilities, missing)
     return NetworkMode(
@@ -134,5 +133,5 @@ def _run_trial(rung: str) -> dict[str, Any]:
         ended = subprocess.run(command, capture_output=True, timeout=_PATIENCE, check=True)
         found: dict[str, Any] = json.loads(ended.stdout)
     except (OSError, subprocess.SubprocessError, ValueError) as trouble:
-        return {"missing": {"partition": f"the trial failed: {trouble}"}}
+        return {"missing": {"partition": f"the probe failed: {trouble}"}}
     return found

@@ -1,9 +1,9 @@
-"""Try the lab on this machine, in a process of its own, and say what works.
+"""A probe that tests a network mode on this host, in a separate process.
 
-Nothing that a kernel claims to support is believed: a hub with two hosts is made, and each kind of
-trouble is laid on them once. What was made is gone with the process.
+It does not rely on what the kernel claims to support. It creates a bridge with two hosts and
+injects each kind of fault once. Everything that it creates disappears with the process.
 
-Run as `python -I -S -c ... main()` with the rung as its argument; prints a JSON object.
+It is run as `python -I -S -c ... main()` with the mode as its argument, and prints a JSON object.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ def main() -> None:
 
 
 def _try(rung: str) -> dict[str, Any]:
-    """Return the abilities that are missing, each with the reason."""
+    """Return the missing capabilities, each with its reason."""
     if rung == REDIRECT:
         return _try_redirect()
     try:
@@ -68,6 +68,6 @@ def _try_redirect() -> dict[str, Any]:
 
 def _reason(what: str, trouble: OSError) -> str:
     if what == BACKOFF and trouble.errno == errno.ENOENT:
-        return f"this kernel has no {BACKOFF}, which came with Linux 6.15"
+        return f"this kernel has no {BACKOFF}, which was added in Linux 6.15"
     code = trouble.errno or 0
     return f"{what}: {os.strerror(code)}"

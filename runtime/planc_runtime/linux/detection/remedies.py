@@ -1,4 +1,4 @@
-"""What stands between this machine and the lab, and the command that takes it away."""
+"""Suggested commands that allow this host to create the test network."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ _SWITCHES = {
     "user/max_user_namespaces": ("0", "15000"),
     "user/max_net_namespaces": ("0", "15000"),
 }
-"""Kernel settings, each with the value that refuses and one that allows."""
+"""Sysctls, each with the value that forbids namespaces and a value that allows them."""
 _MODULES = "bridge veth nf_tables nft_fwd_netdev nft_reject_ipv4 inet_diag tcp_diag"
 _CONTAINER = (
     "in a container: `docker run --cap-add SYS_ADMIN --cap-add NET_ADMIN "
@@ -20,7 +20,7 @@ _WRITABLE = "in a container: `docker run --security-opt systempaths=unconfined .
 
 
 def remedies(reasons: list[str], root: Path = Path("/proc")) -> list[str]:
-    """Return what could be done about refusals, most likely first; nothing when there are none."""
+    """Return fixes for the kernel's error messages, with the most likely one first."""
     if not reasons:
         return []
     found = [
@@ -39,7 +39,7 @@ def remedies(reasons: list[str], root: Path = Path("/proc")) -> list[str]:
 
 
 def _is_filtered(root: Path) -> bool:
-    """Tell whether a filter of system calls is laid on this process, as containers have it."""
+    """Return whether this process has a seccomp filter, as it does in a container."""
     return "\nSeccomp:\t2" in _text(root / "self/status")
 
 

@@ -1,12 +1,11 @@
-"""Addresses of a world's own: 127.A.B.1, 127.A.B.2, ... with 127.A.B leased while it lives.
+"""Reservation of a loopback range 127.A.B.0/24 for the lifetime of a world.
 
-Every address in 127/8 is this machine, needs no set-up and no privilege, and has all 65,535 ports:
-a node keeps the port numbers its plan names. What must not happen is that two worlds (a second
-terminal, another worker of pytest-xdist, another user) use the same ones.
+Every address in 127.0.0.0/8 is local, needs no setup or privilege, and has all 65,535 ports, so a
+node can keep the port numbers of its plan. Concurrent worlds (other terminals, xdist workers or
+users) must not share a range.
 
-The lock is a name in the kernel's table of abstract Unix sockets. It goes away with the last
-process that holds the socket, has no file that could be left behind, and is seen by exactly those
-who share the loopback interface, because both belong to the network namespace.
+The lock is the name of an abstract Unix socket. It disappears with the last process that holds the
+socket and leaves no file. Like the loopback interface, it is scoped to the network namespace.
 """
 
 from __future__ import annotations
@@ -18,12 +17,14 @@ import socket
 from planc_runtime.errors import CannotRun
 
 _FIRST, _LAST = 64, 127
-"""The second number of the prefix: clear of 127.0.0.1, 127.0.1.1 and 127.0.0.53."""
+"""The range of the second octet, which avoids 127.0.0.1, 127.0.1.1 and 127.0.0.53."""
 _NODES = 254
 
 
 class AddressLease:
-    """Hold one prefix; `socket` is the lock, to be inherited by whoever must keep it alive."""
+    """A reserved prefix. `socket` is the lock, which child processes inherit to keep it
+    reserved.
+    """
 
     def __init__(self, prefix: str, lock: socket.socket) -> None:
         self.prefix = prefix
@@ -32,10 +33,10 @@ class AddressLease:
 
     @classmethod
     def take(cls) -> AddressLease:
-        """Lease a free prefix; raises CannotRun when there is none.
+        """Reserve a free prefix. Raises CannotRun if there is none.
 
-        The search begins anywhere: a prefix that was just given back is unlikely to be next, so
-        that a late packet or connection of the world before does not find the world after.
+        The search starts at a random position. A prefix is therefore rarely reused at once, and
+        late packets of one world do not reach the next.
         """
         count = (_LAST - _FIRST + 1) * 256
         start = random.SystemRandom().randrange(count)
@@ -48,7 +49,7 @@ class AddressLease:
 
     def next_address(self) -> str:
         if self._given == _NODES:
-            raise CannotRun(f"the backend 'local' has room for {_NODES} nodes")
+            raise CannotRun(f"the backend 'local' supports at most {_NODES} nodes")
         self._given += 1
         return f"{self.prefix}.{self._given}"
 

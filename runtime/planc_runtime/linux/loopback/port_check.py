@@ -1,4 +1,4 @@
-"""Is a port free, and if not, who has it? Asked before a node starts, to say it in plain words."""
+"""A check that a node's ports are free, which names the process that holds a busy port."""
 
 from __future__ import annotations
 
@@ -27,11 +27,10 @@ def choose(address: str) -> int:
 def require_free(
     node: str, address: str, ports: Mapping[str, int], owner: Callable[[int], str | None]
 ) -> None:
-    """Raise CannotRun when a node could not listen on one of its TCP ports.
+    """Raise CannotRun if a node could not listen on one of its TCP ports.
 
-    `owner` tells the name of the node that a pid belongs to, if it belongs to one. The address is
-    tried with SO_REUSEADDR, as servers do: connections in TIME_WAIT from an earlier incarnation
-    are no reason to refuse, somebody who listens is.
+    `owner` returns the name of the node that a pid belongs to, if any. Like a server, the check
+    uses SO_REUSEADDR, so only a listener blocks a port and connections in TIME_WAIT do not.
     """
     for name, port in ports.items():
         with socket.socket() as probe:
@@ -59,11 +58,11 @@ def _taken(what: str, pid: int | None, owner: Callable[[int], str | None]) -> Ca
             f"{what} is taken by node {neighbour!r} ({holder})",
             help="every node must listen on its own address, {node.ip}, not on all of them",
         )
-    return CannotRun(f"{what} is taken by {holder}", help=f"end that program, or {_ELSEWHERE}")
+    return CannotRun(f"{what} is taken by {holder}", help=f"stop that program, or {_ELSEWHERE}")
 
 
 def _listener(address: str, port: int) -> int | None:
-    """Find who listens there; None when it belongs to a user we cannot look into."""
+    """Return the pid of the listener, or None if its process is not accessible."""
     sockets = {f"socket:[{inode}]" for inode in _inodes(address, port)}
     for pid in filter(str.isdigit, os.listdir("/proc")):
         try:
@@ -80,12 +79,12 @@ def _listener(address: str, port: int) -> int | None:
 
 
 def _inodes(address: str, port: int) -> list[str]:
-    """The listening sockets that stand in the way of the address: on it, or on all addresses."""
+    """Return the inodes of the sockets that listen on the address or on the wildcard address."""
     rows = []
     for table in ("/proc/net/tcp", "/proc/net/tcp6"):
         with contextlib.suppress(OSError), open(table) as file:
             rows += [line.split() for line in file.readlines()[1:]]
-    # The kernel prints an address as it lies in memory: 127.0.0.1 is 0100007F.
+    # The kernel prints addresses in host byte order: 127.0.0.1 is 0100007F.
     here = f"{int.from_bytes(socket.inet_aton(address), sys.byteorder):08X}"
     ends = {f"{host}:{port:04X}" for host in (here, "0" * 8, "0" * 32)}
     return [row[9] for row in rows if row[3] == _LISTEN and row[1] in ends]

@@ -1,1 +1,1 @@
-"""The network lab: every node of a local cluster on a machine of its own, as far as it can tell."""
+"""The test network, which gives every node its own network namespace and injects link faults."""

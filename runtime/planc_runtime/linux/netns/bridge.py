@@ -1,9 +1,9 @@
-"""The network itself: a bridge, a cable to every host, and what befalls packets between them.
+"""The bridge of the test network, its hosts, and the nftables rules for partitions and refusals.
 
-A host is a network namespace with one interface, for a node, for a load client, for the tester. All
-of them hang on one bridge in a namespace of its own, away from the machine's own network and from
-whatever firewall that has. Neighbours are known for ever and ports forward at once, so that the
-first packet between two hosts is as good as any later one.
+A host is a network namespace with one interface, used by a node, a load client or the test process.
+All hosts connect to one bridge in a separate namespace, isolated from the real network and its
+firewall. Neighbour entries are permanent and ports forward immediately, so the first packet between
+two hosts is as fast as any other.
 """
 
 from __future__ import annotations
@@ -22,19 +22,19 @@ from planc_runtime.linux.netns.rtnetlink import LOOPBACK, Interfaces
 
 NETWORK = ipaddress.ip_network("10.77.0.0/16")
 NETWORK6 = ipaddress.ip_network("fd77::/64")
-"""Unique local addresses, RFC 4193: host n is 10.77.0.n and fd77::n, n in hexadecimal."""
+"""Unique local addresses (RFC 4193). Host n is 10.77.0.n and fd77::n, with n in hexadecimal."""
 _LINK_LOCAL = ipaddress.ip_network("fe80::/64")
 INTERFACE = "eth0"
 _BRIDGE = "hub"
 _TO_ALL = (("224.0.0.0", 4), ("255.255.255.255", 32))
-"""Where multicast and broadcast go; whatever else is not here cannot be reached, at once."""
+"""The routes for multicast and broadcast. Any other address is immediately unreachable."""
 BACKOFF = "net.ipv4.tcp_rto_max_ms"
 _BACKOFF_FILE = "/proc/sys/net/ipv4/tcp_rto_max_ms"
 _BACKOFFS = (1.0, 120.0)
 _USUAL_BACKOFF = 120.0
-"""Seconds: what the kernel allows, and what it does by itself (TCP_RTO_MAX)."""
+"""The range that the kernel accepts and its default (TCP_RTO_MAX), in seconds."""
 _SETTLING = 10.0
-"""Seconds that a link may take until it carries packets."""
+"""Seconds that a link may take to come up."""
 _TICK = 0.0002
 
 Pair = tuple[str, str]
@@ -45,17 +45,17 @@ class Host:
     name: str
     address: str
     address6: str | None
-    """None where the machine has no IPv6."""
+    """None if the kernel has no IPv6."""
     mac: bytes
     network: int
     """Descriptor of its network namespace."""
     cable: str
-    """Name of the bridge's end of its cable, and `port` its index."""
+    """The name of the bridge-side end of its veth pair. `port` is the index of that interface."""
     port: int
     interfaces: Interfaces
-    """The configuration of its own namespace."""
+    """The rtnetlink connection to the host's namespace."""
     index: int
-    """Index of its interface there."""
+    """The index of the host's interface in its namespace."""
     refusals: nftables.Table | None = None
 
     @property
@@ -64,14 +64,14 @@ class Host:
 
 
 class Hub:
-    """Make it inside the namespace that is to be the hub's."""
+    """The bridge and its hosts. Create it inside the network namespace that it should occupy."""
 
     def __init__(self) -> None:
         self.network = namespaces.own_network()
         self.hosts: dict[str, Host] = {}
         self._numbers: dict[str, int] = {}
         self.without_ipv6 = ""
-        """Why hosts have no IPv6 address; empty when they have one."""
+        """The reason why hosts have no IPv6 address, or an empty string if they have one."""
         self._interfaces = Interfaces()
         self._bridge = self._interfaces.add_bridge(_BRIDGE)
         self._quieten(self._interfaces, self._bridge)
@@ -80,13 +80,15 @@ class Hub:
         self.links = _link_table()
 
     def number(self, name: str) -> int:
-        """Return the number that the addresses of that host have, or will have when it is up."""
+        """Return the number from which a host's addresses are derived. The host need not exist
+        yet.
+        """
         return self._numbers.setdefault(name, len(self._numbers) + 1)
 
     def add(self, name: str, network: int | None = None) -> Host:
-        """Bring up a host of that name, or return the one there is.
+        """Create a host, or return the existing host of that name.
 
-        Its namespace is a new one, or the one whose descriptor is handed over.
+        The host gets a new network namespace unless `network` is the descriptor of one.
         """
         if name in self.hosts:
             return self.hosts[name]
@@ -118,7 +120,9 @@ class Hub:
         return host
 
     def add_cable(self, name: str, other: str) -> int:
-        """Lay a cable that begins and ends here; return the index of its first end."""
+        """Create a veth pair with both ends in this namespace, and return the index of the first
+        end.
+        """
         index = self._interfaces.add_veth(name, other, b"\x02" + bytes(5), self.network)
         for end in (index, self._interfaces.index(other)):
             self._quieten(self._interfaces, end)
@@ -127,10 +131,11 @@ class Hub:
         return index
 
     def limit_backoff(self, name: str, seconds: float | None) -> float:
-        """Limit the pause between TCP's retransmissions on a host, for sockets made from now on.
+        """Limit TCP's retransmission timeout for the new sockets of a host. None restores the
+        default.
 
-        Return what the kernel made of it: it allows no less than a second. None is its own limit.
-        Raises OSError naming the setting when the kernel does not know it.
+        Return the value that the kernel applied, which is at least one second. Raises OSError with
+        the name of the setting if the kernel lacks it.
         """
         wanted = _USUAL_BACKOFF if seconds is None else seconds
         least, most = _BACKOFFS
@@ -145,18 +150,18 @@ class Hub:
                 raise OSError(trouble.errno, trouble.strerror, BACKOFF) from None
 
     def cut(self, add: Iterable[Pair], remove: Iterable[Pair]) -> None:
-        """Let packets of some pairs vanish on their way, and those of others pass again."""
+        """Start dropping the packets of the pairs in `add`, and stop for those in `remove`."""
         self.links.change("cut", map(self.key, add), map(self.key, remove))
 
     def cut_packets(self) -> dict[Pair, int]:
-        """Return how many packets have vanished between each pair that is cut."""
+        """Return the number of dropped packets for each partitioned pair."""
         ports = {host.port: host.name for host in self.hosts.values()}
         counts = self.links.counts("cut")
         pairs = {key: struct.unpack("=II", key) for key in counts}
         return {(ports[a], ports[b]): counts[key] for key, (a, b) in pairs.items()}
 
     def refuse(self, add: Iterable[Pair], remove: Iterable[Pair]) -> None:
-        """Let the target of a pair answer new connections of the source with a reset."""
+        """Make the target of each pair in `add` reset new connections from the source."""
         changes: dict[str, tuple[list[bytes], list[bytes]]] = {}
         for position, pairs in enumerate((add, remove)):
             for source, target in pairs:
@@ -175,29 +180,29 @@ class Hub:
         }
 
     def key(self, pair: Pair) -> bytes:
-        """Return what the table of links knows a pair by: the ports that its frames pass."""
+        """Return the key of a pair in the link table: the two bridge ports that its frames pass."""
         source, target = pair
         return struct.pack("=II", self.hosts[source].port, self.hosts[target].port)
 
     def _add_ipv6(self, interfaces: Interfaces, index: int, number: int) -> str | None:
-        """Give a host its IPv6 addresses; what the machine has switched off is no trouble.
+        """Assign a host's IPv6 addresses, or return None if IPv6 is disabled.
 
-        None is asked for on the network whether it is taken: the first packet would have to wait.
+        Duplicate address detection is skipped, because it would delay the first packet.
         """
         try:
-            # An address is worth nothing where a filter refuses the sockets.
+            # An address is useless if a seccomp filter forbids IPv6 sockets.
             socket.socket(socket.AF_INET6, socket.SOCK_DGRAM).close()
             interfaces.give_no_address(index)
             address = str(NETWORK6[number])
             interfaces.add_address(index, address, NETWORK6.prefixlen)
             interfaces.add_address(index, str(_LINK_LOCAL[number]), _LINK_LOCAL.prefixlen)
         except OSError as trouble:
-            self.without_ipv6 = f"the kernel gives no IPv6 address: {trouble.strerror}"
+            self.without_ipv6 = f"the kernel assigns no IPv6 address: {trouble.strerror}"
             return None
         return address
 
     def _quieten(self, interfaces: Interfaces, index: int) -> None:
-        """Keep an interface that is nobody's from talking of itself on the network."""
+        """Prevent an infrastructure interface from sending IPv6 autoconfiguration traffic."""
         try:
             interfaces.give_no_address(index)
         except OSError as trouble:
@@ -221,12 +226,12 @@ class Hub:
 
 
 def _link_table() -> nftables.Table:
-    """Make the table that sees every frame once for each port that it is about to leave by.
+    """Create the table that filters every frame once per outgoing port.
 
-    Frames of pairs that are `cut` end here. Those to a group end here for receivers to whom the
-    switch takes them (`led`); what is for one receiver alone never comes here when it is led.
-    What kernels tell routers of their groups ends here first, uncounted: there is no router, and no
-    program has said anything.
+    It drops the frames of pairs in the set `cut`. It also drops multicast frames for pairs in the
+    set `led`, because the switch delivers those. Unicast frames of such pairs never reach the
+    bridge. IGMP and MLD reports are dropped first and not counted, because they are not traffic of
+    the system.
     """
     table = nftables.Table(nftables.BRIDGE)
     ports = (
@@ -253,21 +258,21 @@ def _link_table() -> nftables.Table:
 
 
 def _settle(interfaces: Interfaces, index: int) -> None:
-    """Wait until an end of a cable carries packets; what came earlier would be lost."""
+    """Wait until an interface is up. Packets that are sent earlier would be lost."""
     deadline = time.monotonic() + _SETTLING
     while not interfaces.is_up(index):
         if time.monotonic() > deadline:
-            raise OSError(errno.ENETDOWN, "the cable stays down", INTERFACE)
+            raise OSError(errno.ENETDOWN, "the link stays down", INTERFACE)
         time.sleep(_TICK)
 
 
 def _padded(mac: bytes) -> bytes:
-    """Return a MAC address as nf_tables has it in its registers: whole words."""
+    """Pad a MAC address to whole words, as nf_tables stores it in registers."""
     return mac + b"\0\0"
 
 
 def _refusing_table() -> nftables.Table:
-    """Make the table that refuses connections from the hosts in its set, by either protocol."""
+    """Create the table that refuses IPv4 and IPv6 connections from the hosts in its set."""
     table = nftables.Table(nftables.INET)
     table.add_set("refused", 8)
     table.add_chain(
@@ -286,10 +291,7 @@ def _refusing_table() -> nftables.Table:
 
 
 def _ask_for_no_router() -> None:
-    """Keep a host from looking for routers: there are none, and what it says would count as talk.
-
-    Whoever asks what crossed a link means what programs said.
-    """
+    """Disable router solicitations, which would be counted as traffic of the system."""
     path = f"/proc/sys/net/ipv6/conf/{INTERFACE}/router_solicitations"
     if os.access(path, os.W_OK):
         with open(path, "w") as file:
@@ -297,7 +299,7 @@ def _ask_for_no_router() -> None:
 
 
 def _let_anybody_listen_anywhere() -> None:
-    """Allow ports below 1024 to whoever runs here: it is a machine of its own."""
+    """Allow unprivileged processes in this namespace to bind ports below 1024."""
     path = "/proc/sys/net/ipv4/ip_unprivileged_port_start"
     if os.access(path, os.W_OK):
         with open(path, "w") as file:

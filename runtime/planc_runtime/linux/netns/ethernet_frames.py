@@ -1,9 +1,9 @@
-"""Frames as they come out of the kernel, with the 10 bytes in front that say what is left to do.
+"""Inspection and corruption of Ethernet frames that start with a 10-byte virtio-net header.
 
-The kernel leaves checksums to the network card, and passes what the sender wrote in one go as one
-frame of up to 64 KiB. Both are good for speed: a frame that is only late is passed on as it is. One
-that is to be damaged needs its checksum finished first, or the damage would be made good by whoever
-finishes it later, and bad bytes would reach the application as good ones.
+The kernel offloads checksums to the network card and passes a large write as one frame of up to 64
+KiB. A frame that is only delayed is forwarded in that form, which is fast. Before a frame is
+corrupted, its checksum must be computed. Otherwise a later computation would cover the corruption,
+and the application would accept the bad bytes.
 """
 
 from __future__ import annotations
@@ -12,22 +12,25 @@ import struct
 from random import Random
 
 VNET_HEADER = 10
-"""Bytes before the frame itself; see struct virtio_net_hdr in the kernel."""
+"""The length of the header that precedes the frame; see struct virtio_net_hdr in the kernel."""
 LARGEST = 65536 + 64
 _NEEDS_CHECKSUM = 1
 _HEADERS = 14 + 20
-"""Ethernet and the least that follows: damage begins behind it, so that the frame still arrives."""
+"""The length of the Ethernet and minimal IP headers, which stay intact so that the frame
+arrives.
+"""
 _PROTOCOL = slice(VNET_HEADER + 12, VNET_HEADER + 14)
 _NETWORK = VNET_HEADER + 14
 OF_GROUPS = ((b"\x08\x00", (9, 2)), (b"\x86\xdd", (6, 0)))
-"""IGMP in IPv4, MLD in IPv6: a protocol, and where its header has which number. Of IPv6, only
-reports of groups have options for each router on the way."""
+"""IGMP in IPv4 and MLD in IPv6, as an EtherType with the offset and value of a header byte. In
+IPv6, only MLD messages have hop-by-hop options.
+"""
 
 
 def is_of_groups(frame: bytes) -> bool:
-    """Say whether a kernel tells routers which groups it listens to, by IGMP or MLD.
+    """Return whether a frame is an IGMP or MLD membership report.
 
-    It does so by itself when an interface comes up; no program has said anything.
+    The kernel sends these when an interface comes up, so they are not traffic of the system.
     """
     return any(
         frame[_PROTOCOL] == protocol and frame[_NETWORK + offset] == number
@@ -36,7 +39,7 @@ def is_of_groups(frame: bytes) -> bool:
 
 
 def checksum(data: bytes) -> int:
-    """Return the Internet checksum, RFC 1071, before it is complemented."""
+    """Return the Internet checksum (RFC 1071) before it is complemented."""
     total: int = sum(struct.unpack(f">{len(data) // 2}H", data[: len(data) & ~1]))
     if len(data) & 1:
         total += data[-1] << 8
@@ -46,9 +49,9 @@ def checksum(data: bytes) -> int:
 
 
 def damaged(frame: bytes, random: Random) -> bytes | None:
-    """Return the frame with one bit changed; None when it is several in one and cannot be.
+    """Return the frame with one bit flipped, or None if it is a batch of several segments.
 
-    The receiver's own checks are what the damage has to get past, as on a real cable.
+    As on a real link, it is up to the receiver's checksums to detect the corruption.
     """
     flags, several, _, _, start, offset = struct.unpack_from("=BBHHHH", frame)
     if several:

@@ -1,8 +1,8 @@
-"""Whether a trouble of links is what it should be, seen from outside by probes of our own.
+"""Verification of link faults with probes.
 
-A cut is proved by probes that vanish: the kernel counts what each element of the partition drops. A
-refusal is proved by attempts that are reset, a slow link by the time that probes take. Where other
-troubles lie on a link as well, a probe may be lost to them, and is not sent.
+A partition is verified by probes that increment its drop counters, a refusal by connection attempts
+that are reset, and a delay by the latency of probes. A link is not probed if another active fault
+could swallow the probe.
 """
 
 from __future__ import annotations
@@ -27,15 +27,16 @@ if TYPE_CHECKING:
     from planc_runtime.linux.netns.network import LabNetwork
 
 WITHIN = 5.0
-"""Seconds in which a probe must be seen to vanish, or to arrive: it takes microseconds, but the
-machine may be busy with other things, and only what does not happen takes so long."""
+"""Seconds within which a probe must be dropped or arrive. It normally takes microseconds, but the
+host may be busy, and only a failed verification waits this long.
+"""
 _SHOWN = 4
 _DISCARD = 9
-"""A port to knock at; whether anybody listens there does not matter."""
+"""The port for connection attempts. It does not matter whether anything listens on it."""
 
 
 async def prove(network: LabNetwork, pairs: Pairs, rule: LinkRule, laid: Evidence) -> Evidence:
-    """See a rule take hold on links; `laid` is what is known without looking."""
+    """Verify that a rule was applied. `laid` is the evidence from the injection itself."""
     proofs = [laid] if rule.reset or rule.retransmit is not None else []
     if rule.cut:
         proofs.append(await _see_drops(network, pairs))
@@ -51,7 +52,7 @@ async def _see_drops(network: LabNetwork, pairs: Pairs) -> Evidence:
     for source, target in pairs:
         network.prober.send(source, target)
     missing = await _until_counted(network, "cut", before, pairs)
-    return judged("packets vanish", f"{len(pairs)} probes dropped", pairs, missing)
+    return judged("packets are dropped", f"{len(pairs)} probes dropped", pairs, missing)
 
 
 async def _see_refusals(network: LabNetwork, pairs: Pairs) -> Evidence:
@@ -64,12 +65,12 @@ async def _see_refusals(network: LabNetwork, pairs: Pairs) -> Evidence:
         for knock in knocks:
             knock.close()
     more = len(pairs) - len(asked)
-    also = f", {more} links with other troubles not tried" if more else ""
+    also = f", {more} links with other faults not tested" if more else ""
     return judged("connections refused", f"{len(asked)} attempts reset{also}", pairs, missing)
 
 
 def _knocks(network: LabNetwork, source: str, target: str) -> Iterator[socket.socket]:
-    """Try to connect, by each protocol that both hosts have."""
+    """Start one connection attempt for each IP version that both hosts have."""
     for address in (network.address(target), network.address6(target)):
         if address is not None:
             family = socket.AF_INET6 if ":" in address else socket.AF_INET
@@ -81,7 +82,7 @@ def _knocks(network: LabNetwork, source: str, target: str) -> Iterator[socket.so
 
 
 async def _see_shape(network: LabNetwork, pairs: Pairs) -> Evidence:
-    """See that probes take the way through the switch, and as long as they have to."""
+    """Verify that probes pass through the switch and are delayed enough."""
     rules = {pair: rule for pair in sorted(pairs) if not (rule := network.rules.of(pair)).cut}
     before = {pair: state.get("probes", 0) for pair, state in shaped(network).items()}
     times = await asyncio.gather(*(_timed(network, *row) for row in rules.items()))
@@ -92,13 +93,13 @@ async def _see_shape(network: LabNetwork, pairs: Pairs) -> Evidence:
         if now.cut:
             continue
         steered = pair in after and after[pair].get("probes", 0) > before.get(pair, 0)
-        # Another trouble of the link may have ended while the probe was on its way.
+        # Another fault on the link may have been healed while the probe was in flight.
         least = min(each.delay - each.jitter for each in (rule, now))
         if not steered or seconds is None or seconds < least:
             wrong.append(pair)
     took = [seconds for seconds in times if seconds is not None]
     worst = f", a probe took {max(took) * 1000:.1f} ms" if took else ""
-    return judged("led through the switch", f"{len(took)} probes seen{worst}", pairs, wrong)
+    return judged("routed through the switch", f"{len(took)} probes seen{worst}", pairs, wrong)
 
 
 async def _timed(network: LabNetwork, pair: Pair, rule: LinkRule) -> float | None:
@@ -112,7 +113,7 @@ async def _until_counted(
     pairs: Collection[Pair],
     least: int = 1,
 ) -> list[Pair]:
-    """Return the pairs whose counter does not move on by so much in time."""
+    """Return the pairs whose counter does not increase by `least` in time."""
     loop = asyncio.get_running_loop()
     deadline = loop.time() + WITHIN
     while True:
@@ -124,7 +125,7 @@ async def _until_counted(
         await asyncio.sleep(0.002)
 
 
-# --- counts and words -----------------------------------------------------------------------------
+# --- counters and messages ---
 
 
 def counts(network: LabNetwork, what: str) -> Counter[Pair]:
@@ -143,13 +144,13 @@ def names(pairs: Iterable[Pair]) -> str:
 
 
 def arrivals_told(sent: int, lost: int) -> str:
-    """Say what probes have shown; none are sent where something else is still in force."""
+    """Describe the result of probes. None are sent on links with another active fault."""
     if not sent:
-        return "no probe was sent: they have other troubles"
+        return "no probe was sent, because other faults are active"
     return f"{sent - lost} probe{'s' if sent - lost != 1 else ''} arrived"
 
 
 def judged(what: str, proof: str, pairs: Pairs, wrong: list[Pair], **data: object) -> Evidence:
     if wrong:
-        return indeterminate(f"{names(pairs)}: not seen on {names(wrong)}", **data)
+        return indeterminate(f"{names(pairs)}: not verified on {names(wrong)}", **data)
     return installed(f"{names(pairs)}: {what} ({proof})", links=len(pairs), **data)

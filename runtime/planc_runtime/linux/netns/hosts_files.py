@@ -1,8 +1,8 @@
-"""Names inside the lab: every node reads a hosts file of its own, and asks nobody else.
+"""Per-node hosts files, which are the only name resolution inside the test network.
 
-Without it, servers that look up the name of whoever connects wait for a name server that cannot be
-reached. The files lie in the scenario's folder and are laid over /etc/hosts by a mount that only
-the node's processes see; they are rewritten in place, because a mount holds on to the file.
+Without them, servers that look up their clients would wait for an unreachable name server. The
+files are in the scenario directory and are mounted over /etc/hosts in each node's mount namespace.
+They are rewritten in place, because a bind mount refers to the inode.
 """
 
 from __future__ import annotations
@@ -22,7 +22,9 @@ precedence ::ffff:0:0/96 35
 precedence ::/0 40
 precedence fc00::/7 3
 """
-"""RFC 6724's order, which glibc does not follow by itself: IPv4 before unique local addresses."""
+"""The order of RFC 6724, which glibc does not use by default: IPv4 before unique local
+addresses.
+"""
 _OWN = ("127.0.0.1 localhost", "::1 ip6-localhost ip6-loopback")
 
 
@@ -31,16 +33,16 @@ class Names:
         self._folder = folder
         self._addresses: dict[str, tuple[str, ...]] = {}
         self._hides: Counter[str] = Counter()
-        """How many troubles hide the others' names from a node."""
+        """The number of active faults that hide the other names from each node."""
         os.makedirs(folder, exist_ok=True)
         self._write(os.path.basename(_SWITCH), _switch())
         self._write(os.path.basename(_PREFERENCES), _PREFERRED)
 
     def add(self, name: str, *addresses: str) -> None:
-        """Make a new host known, and give it a file of its own.
+        """Register a host and create its hosts file.
 
-        To the files of the others it is appended: to cut a file and write it again costs a disk a
-        hundred times as much, and with n hosts there are n files for each of them.
+        The new entry is appended to the other files. Truncating and rewriting a file costs a
+        hundred times as much, and each of n hosts touches n files.
         """
         new = name not in self._addresses
         self._addresses[name] = addresses
@@ -54,13 +56,15 @@ class Names:
                 self._write(f"{node}.hosts", lines, "a")
 
     def hide(self, node: str, hidden: bool) -> int:
-        """Let a node know no name but its own, or all again; return how many its file has now."""
+        """Hide or restore the other names for a node, and return the number of names in its
+        file.
+        """
         self._hides[node] += 1 if hidden else -1
         self._write(f"{node}.hosts", self._text(node))
         return len(self._known(node))
 
     def show(self, node: str) -> None:
-        """Lay a node's file over the machine's, in this process' mount namespace."""
+        """Mount a node's files over those in /etc, in the mount namespace of this process."""
         covers = {_HOSTS: f"{node}.hosts"}
         covers |= {path: os.path.basename(path) for path in (_SWITCH, _PREFERENCES)}
         for target, name in covers.items():
@@ -89,7 +93,7 @@ class Names:
 
 
 def _switch() -> str:
-    """Return the machine's switch file, with names of hosts looked up in files only."""
+    """Return this host's nsswitch.conf, changed to resolve host names only from files."""
     try:
         with open(_SWITCH, encoding="utf-8", errors="replace") as file:
             lines = [line for line in file if not line.startswith("hosts:")]

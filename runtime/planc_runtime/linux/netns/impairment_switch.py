@@ -1,7 +1,7 @@
-"""The switch: a process through which the frames of troubled links pass, and no others.
+"""The user-space switch: a process that delays, drops and corrupts the frames of impaired links.
 
-Frames come in on one interface, to which the kernel sends what is steered, and go out to the port
-of whoever they are for. It is told of links over a socket, and ends with that socket.
+The kernel steers frames to one interface, and the switch sends them to the port of their
+destination. It receives link rules over a socket and exits when that socket closes.
 """
 
 from __future__ import annotations
@@ -25,13 +25,13 @@ _STATISTICS, _VNET_HEADER, _QDISC_BYPASS, _IGNORE_OUTGOING = 6, 15, 20, 23
 _SO_RCVBUFFORCE = 33
 _EVERYTHING = 3
 _BUFFER = 64 << 20
-"""Bytes that may wait while this process does not get the processor."""
+"""The size of the receive buffer in bytes, which fills while this process is descheduled."""
 _BATCH = 64
-"""Frames after which it is looked whether anything is due."""
+"""The number of frames to read before checking for due departures."""
 _ADDRESSES = slice(ethernet_frames.VNET_HEADER, ethernet_frames.VNET_HEADER + 12)
 _SENDER = slice(ethernet_frames.VNET_HEADER + 6, ethernet_frames.VNET_HEADER + 12)
 _RECEIVER, _GROUP = ethernet_frames.VNET_HEADER, 1
-"""The first byte of the receiver's address, and its bit that says that there are many."""
+"""The offset of the destination address, and the multicast bit of its first byte."""
 _TYPE = slice(ethernet_frames.VNET_HEADER + 12, ethernet_frames.VNET_HEADER + 14)
 _PROBE = struct.pack("!H", ETHERTYPE)
 
@@ -39,13 +39,15 @@ Waiting = tuple[float, int, "Route", int, bytes]
 
 
 class Route:
-    """A link and the port that its frames leave by."""
+    """A link and the port through which its frames leave."""
 
     def __init__(self, link: Link, port: socket.socket) -> None:
         self.link = link
         self.port = port
         self.troubled = False
-        """Whether it is led through here: only then do frames to many receivers concern it."""
+        """True if the link is steered through the switch, which then delivers its multicast
+        frames.
+        """
 
 
 class Switch:
@@ -54,19 +56,19 @@ class Switch:
         self._frames = _port(interface, _EVERYTHING)
         self._ports: dict[str, socket.socket] = {}
         self._routes: dict[bytes, Route] = {}
-        """By receiver and sender."""
+        """The routes by destination and source address."""
         self._from: dict[bytes, list[Route]] = {}
-        """By sender."""
+        """The routes by source address."""
         self._waiting: list[Waiting] = []
         self._order = 0
         self._alarm = Alarm()
         self._failed = 0
-        """Frames that the kernel did not take from us."""
+        """The number of frames that the kernel did not accept."""
         self._overrun = 0
-        """Frames that came in faster than they were taken."""
+        """The number of frames that were lost because the receive buffer was full."""
 
     def run(self) -> None:
-        """Carry frames until nobody is at the other end of the channel."""
+        """Forward frames until the control channel closes."""
         poll = select.epoll()
         for source in (self._frames, self._channel, self._alarm):
             poll.register(source, select.EPOLLIN)
@@ -97,7 +99,7 @@ class Switch:
                 self._spread(frame, now)
 
     def _spread(self, frame: bytes, now: float) -> None:
-        """Carry a frame to many receivers over each troubled link of its sender."""
+        """Send a multicast frame over each impaired link of its sender."""
         for route in self._from.get(frame[_SENDER], ()):
             if route.troubled:
                 self._dispatch(route, route.link.carry(frame, now), now)
@@ -127,10 +129,10 @@ class Switch:
         except OSError:
             self._failed += 1
 
-    # --- what it is told ----------------------------------------------------------------------
+    # --- control channel ---
 
     def _obey(self) -> bool:
-        """Take one order and answer it; False at the end of the channel."""
+        """Handle one request. Return False if the channel has closed."""
         try:
             words = self._channel.recv(1 << 17)
         except OSError:
@@ -152,7 +154,7 @@ class Switch:
     def _shape(
         self, source: str, target: str, key: str, port: str, seed: str, rule: dict[str, Any] | None
     ) -> None:
-        """Follow a rule on a link; None cuts it off, and what waits with it."""
+        """Apply a rule to a link. None partitions the link and discards its queued frames."""
         addresses = bytes.fromhex(key)
         if addresses not in self._routes:
             if port not in self._ports:
@@ -168,14 +170,14 @@ class Switch:
             link.shape(rule)
 
     def _lost(self) -> int:
-        """Return how many frames were lost here that should not have been."""
+        """Return the number of frames that the switch lost unintentionally."""
         _, drops = struct.unpack("=II", self._frames.getsockopt(_SOL_PACKET, _STATISTICS, 8))
         self._overrun += int(drops)
         return self._overrun + self._failed
 
 
 class Alarm:
-    """A timer that can be waited for like a socket, to the microsecond."""
+    """A timerfd, which can be polled like a socket and has microsecond precision."""
 
     _libc = ctypes.CDLL(None, use_errno=True)
     _MONOTONIC, _NONBLOCK, _CLOEXEC, _ABSOLUTE = 1, 0o4000, 0o2000000, 1
@@ -188,7 +190,7 @@ class Alarm:
         return int(self._timer)
 
     def set(self, when: float) -> None:
-        """Ring at an instant of the monotonic clock."""
+        """Arm the timer for a time of the monotonic clock."""
         if when == self._when:
             return
         self._when = when
@@ -205,7 +207,7 @@ class Alarm:
 
 
 def _port(interface: str, kind: int) -> socket.socket:
-    """Open a socket for whole frames on an interface, receiving those of a kind (0: none)."""
+    """Open a packet socket on an interface that receives the EtherType `kind` (0 for none)."""
     port = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, 0)
     port.setsockopt(_SOL_PACKET, _VNET_HEADER, 1)
     port.setsockopt(_SOL_PACKET, _IGNORE_OUTGOING, 1)

@@ -1,8 +1,8 @@
-"""A trouble of links as a lease: in force when it is made, proved while it holds.
+"""The handle of a link fault, which is active on creation and verified in the background.
 
-A proof may take as long as the trouble delays it, or other troubles do. Nobody waits for it: the
-trouble lasts from the moment it was laid to the moment it is lifted, and what has not been proved
-by then stands on the word of whoever laid it.
+Verification can be as slow as the active faults make the link, so nothing waits for it. The fault
+lasts exactly from injection to removal. If it is not verified by then, the evidence is the
+confirmation from the kernel or the proxy.
 """
 
 from __future__ import annotations
@@ -17,9 +17,9 @@ from planc_runtime.linux.netns.rpc_client import NetnsError
 
 
 class LinkLease:
-    """Undone by `heal`; a second heal changes nothing and repeats the evidence of the first.
+    """A handle whose `heal` is idempotent and always returns the same evidence.
 
-    `lift` ends the trouble at once, and `see` finds out whether it is gone, from what `lift` knows.
+    `lift` removes the fault immediately. `see` receives its result and verifies the removal.
     """
 
     def __init__(
@@ -40,14 +40,14 @@ class LinkLease:
 
     @property
     def evidence(self) -> Evidence:
-        """What is known by now."""
+        """The best evidence so far."""
         proof = self._proof
         if proof is None or not proof.done() or proof.cancelled():
             return self._laid
         return proof.result()
 
     async def proven(self) -> Evidence:
-        """Wait until it is known whether the trouble took hold, or until it is healed."""
+        """Wait until the fault is verified or healed."""
         if self._proof is not None:
             await asyncio.wait([self._proof])
         return self.evidence
@@ -66,18 +66,18 @@ class LinkLease:
                 await asyncio.wait([self._proof])
             return await self._see(lifted)
         except (CannotRun, NetnsError) as trouble:
-            return indeterminate(f"not seen to heal: {trouble}")
+            return indeterminate(f"could not verify that it was healed: {trouble}")
 
 
 async def _looked(proof: Coroutine[Any, Any, Evidence]) -> Evidence:
     try:
         return await proof
     except (CannotRun, NetnsError) as trouble:
-        return indeterminate(f"not seen to take hold: {trouble}")
+        return indeterminate(f"could not verify that it was applied: {trouble}")
 
 
 def on_nothing(evidence: Evidence) -> LinkLease:
-    """Return the lease of a trouble that was not laid: its heal repeats why."""
+    """Return a handle for a fault that was not injected. Healing it repeats the reason."""
 
     async def say(_: None) -> Evidence:
         return skipped(evidence.proof)

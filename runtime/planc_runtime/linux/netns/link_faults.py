@@ -1,7 +1,7 @@
-"""Troubles of links, laid and lifted by the station at once; `proofs` sees whether that is so.
+"""Injection and healing of link faults on the test network; `fault_verification` checks them.
 
-What of the system meets a trouble is told by the kernel and the switch, which count packets by
-link. Probes are no part of the system, and are taken off.
+The effect of a fault comes from the per-link packet counters of the kernel and the switch. Probes
+are not traffic of the system and are subtracted.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ Changes = dict[Pair, tuple[LinkRule, LinkRule]]
 
 
 async def impair(network: LabNetwork, pairs: Pairs, rule: LinkRule) -> LinkLease:
-    """Install a rule on links; it holds when this returns, and is proved meanwhile."""
+    """Apply a rule to links. It is active on return and is verified in the background."""
     if not pairs:
         return on_nothing(skipped("there is no link between these hosts"))
     changes = network.rules.add(pairs, rule)
@@ -73,7 +73,7 @@ async def impair(network: LabNetwork, pairs: Pairs, rule: LinkRule) -> LinkLease
 
 
 async def hide_names(network: LabNetwork, node: str) -> LinkLease:
-    """Take all names but its own out of what a node looks names up in."""
+    """Remove all names except its own from a node's hosts file."""
     left = network.line.ask("hide_names", name=node, hidden=True)
 
     def lift() -> int:
@@ -86,7 +86,7 @@ async def hide_names(network: LabNetwork, node: str) -> LinkLease:
 
 
 def _apply(network: LabNetwork, changes: Changes) -> None:
-    """Tell the station what is different now, and nothing else."""
+    """Send only the changed rules to the netns server."""
     for op in ("cut", "refuse"):
         add = [pair for pair, (old, new) in changes.items() if getattr(new, op) > getattr(old, op)]
         gone = [pair for pair, (old, new) in changes.items() if getattr(new, op) < getattr(old, op)]
@@ -102,23 +102,25 @@ def _apply(network: LabNetwork, changes: Changes) -> None:
 
 
 def _once(network: LabNetwork, pairs: Pairs, rule: LinkRule) -> tuple[Evidence, int]:
-    """Do what is done once, when a rule is laid; return what is known then, and the ends reset."""
+    """Apply the one-time parts of a rule. Return the evidence and the number of reset endpoints."""
     laid, ends = [], 0
     if rule.reset:
         ends = network.line.ask("sever", pairs=sorted({_unordered(pair) for pair in pairs}))
-        laid.append(installed(f"{ends} ends of connections on {names(pairs)} reset", ends=ends))
+        laid.append(installed(f"{ends} connection endpoints on {names(pairs)} reset", ends=ends))
     if rule.retransmit is not None:
         laid.append(_limit_backoff(network, pairs, rule.retransmit))
     if not laid:
-        laid.append(installed(f"laid on {names(pairs)} by the kernel's word", links=len(pairs)))
+        laid.append(
+            installed(f"applied to {names(pairs)}, as confirmed by the kernel", links=len(pairs))
+        )
     return combine_evidence(laid), ends
 
 
 def _limit_backoff(network: LabNetwork, pairs: Pairs, seconds: float) -> Evidence:
-    """Limit TCP's back-off at every sender; it is a host's setting, and that of new sockets."""
+    """Limit TCP's retransmission timeout on every source host. It affects only new sockets."""
     hosts = sorted({source for source, _ in pairs})
     reached = network.line.ask("backoff", names=hosts, seconds=seconds)
-    asked = "" if max(reached) == seconds else f", the least there is; {seconds:g} s were asked for"
+    asked = "" if max(reached) == seconds else f", the minimum; {seconds:g} s was requested"
     proof = f"{len(hosts)} hosts: TCP retransmits every {max(reached):g} s at the latest{asked}"
     return installed(proof, retransmit=max(reached))
 
@@ -131,14 +133,14 @@ async def _see_healed(
     lost = [pair for pair, seconds in zip(whole, arrivals, strict=True) if seconds is None]
     told = ", ".join(f"{count} {name}" for name, count in sorted(met.items()) if count)
     arrived = arrivals_told(len(whole), len(lost))
-    proof = f"{arrived}; packets meanwhile: {told or 'none'}"
+    proof = f"{arrived}; packets during the fault: {told or 'none'}"
     if met.get("overrun"):
         return indeterminate(f"{met['overrun']} packets were lost by the switch itself", **met)
-    return judged("free of it", proof, pairs, lost, **met)
+    return judged("healed", proof, pairs, lost, **met)
 
 
 def _met(network: LabNetwork, pairs: Pairs, rule: LinkRule) -> Counter[str]:
-    """Return what has happened to packets on these links, by the kernel's and the switch's word."""
+    """Return the packet counters of the kernel and the switch for these links."""
     met: Counter[str] = Counter()
     own = {"cut": network.prober.sent, "refuse": network.prober.knocks}
     for op, word in (("cut", "cut off"), ("refuse", "refused")):
@@ -151,7 +153,7 @@ def _met(network: LabNetwork, pairs: Pairs, rule: LinkRule) -> Counter[str]:
             overrun = max(overrun, state.pop("overrun"))
             if pair in pairs:
                 met.update(state)
-        # The switch's own losses are not known by link.
+        # The switch does not count its own losses per link.
         met["overrun"] = overrun
     return met
 

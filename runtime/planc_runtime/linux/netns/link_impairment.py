@@ -1,7 +1,7 @@
-"""What a troubled link does to a frame: drop it, damage it, double it, hold it back.
+"""Per-link impairment of frames: loss, corruption, duplication, reordering, delay and rate limits.
 
-Every pair draws from a generator of its own, seeded by the scenario's seed and the two names, so
-that the n-th frame of a link meets the same fate in every run.
+Each link has its own random generator, seeded with the scenario's seed and the two host names. The
+n-th frame of a link is therefore treated identically in every run.
 """
 
 from __future__ import annotations
@@ -14,9 +14,9 @@ from planc_runtime.backend_support.delay_threshold import FELT
 from planc_runtime.linux.netns import ethernet_frames
 
 QUEUE = 1000
-"""Frames that wait for a slow link, as on a Linux interface; what comes after is lost."""
+"""The queue length of a rate-limited link, as on a Linux interface. Further frames are dropped."""
 _HELD_BACK = (0.002, 0.008)
-"""Seconds that a frame waits for others to overtake it."""
+"""The range of seconds for which a reordered frame is held back."""
 
 Departures = list[tuple[float, bytes]]
 
@@ -27,16 +27,17 @@ class Link:
     def __init__(self, source: str, target: str, seed: str) -> None:
         self._random = Random(f"{seed}/link/{source}/{target}")
         self.counts: Counter[str] = Counter()
-        """Of frames: sent, probes, delayed, held up, dropped, overflowed, duplicated, reordered,
-        corrupted."""
+        """Frame counters: sent, probes, delayed, held up, dropped, overflowed, duplicated,
+        reordered and corrupted.
+        """
         self.queued = 0
         self.epoch = 0
-        """Raised by a cut: what left the sender before it does not arrive after it."""
+        """Incremented by a partition, so that frames queued before it are never delivered."""
         self._free_at = 0.0
         self.shape({})
 
     def shape(self, rule: dict[str, Any]) -> None:
-        """Follow another rule from now on; what waits keeps its time, and may be overtaken."""
+        """Apply a new rule. Queued frames keep their departure time and can be overtaken."""
         self._last = 0.0
         self._delay = float(rule.get("delay", 0.0))
         self._jitter = float(rule.get("jitter", 0.0))
@@ -47,7 +48,7 @@ class Link:
         self._rate = rule.get("rate")
 
     def carry(self, frame: bytes, now: float) -> Departures:
-        """Return when the frame is to go on, and as what; nothing when it is lost."""
+        """Return the departure time and content of each copy of a frame. A lost frame has none."""
         self.counts["sent"] += 1
         if self._delay or self._jitter:
             self.counts["delayed"] += 1
@@ -67,7 +68,7 @@ class Link:
         return [departure for _ in range(copies) if (departure := self._schedule(frame, now))]
 
     def probe(self, frame: bytes, now: float) -> Departures:
-        """Carry a probe: it takes the link's time, and nothing else befalls it."""
+        """Schedule a probe, which is subject only to the link's latency."""
         self.counts["probes"] += 1
         return [(now + self._latency(), frame)]
 
@@ -86,7 +87,7 @@ class Link:
         if self._reorder and self._hit(self._reorder):
             self.counts["reordered"] += 1
             return due + self._random.uniform(*_HELD_BACK), frame
-        # Jitter alone does not change the order: frames wait for those before them.
+        # Jitter alone does not reorder: a frame waits for its predecessors.
         self._last = max(due, self._last)
         return self._last, frame
 

@@ -1,7 +1,6 @@
-"""Probes: frames of a kind that no program sends, to see for oneself whether a link lets them pass.
+"""Link probes: frames with a private EtherType that show whether a link delivers traffic.
 
-They take the way that everything from one host to another takes, whatever runs there, and they are
-seen before any socket of the target is.
+They take the same path as all traffic between two hosts, and need no program on the target.
 """
 
 from __future__ import annotations
@@ -16,13 +15,13 @@ from collections import Counter
 from dataclasses import dataclass
 
 ETHERTYPE = 0x88B5
-"""IEEE 802's first number for local experiments."""
+"""The first IEEE 802 EtherType for local experiments."""
 _FRAME = struct.Struct("!6s6sHQ")
 _SOL_PACKET, _IGNORE_OUTGOING = 263, 23
 
 
 def open_probe_socket(interface: str) -> socket.socket:
-    """Open a socket for probes on an interface of the network namespace this thread is in."""
+    """Open a probe socket on an interface of this thread's network namespace."""
     probes = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, 0)
     probes.setsockopt(_SOL_PACKET, _IGNORE_OUTGOING, 1)
     probes.bind((interface, ETHERTYPE))
@@ -31,23 +30,25 @@ def open_probe_socket(interface: str) -> socket.socket:
 
 @dataclass(slots=True)
 class Post:
-    """Where a host's probes leave and arrive."""
+    """The MAC address and socket with which a host sends and receives probes."""
 
     mac: bytes
     socket: socket.socket
 
 
 class Prober:
-    """Sends probes between hosts and tells which arrived, and after how long."""
+    """A sender of probes between hosts, which measures whether and when they arrive."""
 
     def __init__(self) -> None:
         self._posts: dict[str, Post] = {}
         self._numbers = itertools.count(1)
         self._expected: dict[int, asyncio.Future[float]] = {}
         self.sent: Counter[tuple[str, str]] = Counter()
-        """How many probes have been sent between which hosts."""
+        """The number of probes sent, by pair of hosts."""
         self.knocks: Counter[tuple[str, str]] = Counter()
-        """How often we have tried to connect from one to another, to see that refused."""
+        """The number of connection attempts that were made to verify a refusal, by pair of
+        hosts.
+        """
         self._loop = asyncio.get_running_loop()
 
     def add(self, name: str, mac: bytes, probes: socket.socket) -> None:
@@ -56,22 +57,22 @@ class Prober:
         self._loop.add_reader(probes, self._receive, probes)
 
     async def probe(self, source: str, target: str, within: float) -> float | None:
-        """Return the seconds that a probe took; None when it did not arrive in time."""
+        """Return the latency of a probe in seconds, or None if it did not arrive in time."""
         number = next(self._numbers)
         arrived: asyncio.Future[float] = self._loop.create_future()
         self._expected[number] = arrived
         began = time.monotonic()
         try:
             self._send(source, target, number)
-            # Not `timeout`: when this process was not let run for a while, the probe lies here when
-            # the time is up, and it has arrived.
+            # Do not use `asyncio.timeout`. If this process was descheduled, the probe can already
+            # be in the socket when the time is up, and then it counts as arrived.
             await asyncio.wait([arrived], timeout=within)
         finally:
             del self._expected[number]
         return arrived.result() - began if arrived.done() else None
 
     def send(self, source: str, target: str) -> None:
-        """Send a probe that nobody waits for."""
+        """Send a probe without waiting for it."""
         self._send(source, target, 0)
 
     def close(self) -> None:
@@ -85,7 +86,9 @@ class Prober:
         here.socket.send(_FRAME.pack(there, here.mac, ETHERTYPE, number).ljust(60, b"\0"))
 
     def _receive(self, probes: socket.socket) -> None:
-        """Take in all that has come: who waits for the last of them must not wait for turns."""
+        """Read all pending probes, so that the last one does not wait for further loop
+        iterations.
+        """
         while True:
             try:
                 frame = probes.recv(2048)
@@ -93,7 +96,7 @@ class Prober:
                 return
             except OSError as error:
                 if error.errno == errno.ENETDOWN:
-                    return  # said once, when the host's interface goes with its world
+                    return  # Reported once, when the world removes the interface.
                 raise
             expected = self._expected.get(_FRAME.unpack_from(frame)[3])
             if expected is not None and not expected.done():

@@ -1,7 +1,7 @@
-"""What the open leases on a pair of hosts come to: rules add up.
+"""Combination of the active link rules for each pair of hosts.
 
-Delays and jitters are summed, chances combined as those of independent troubles, the lowest rate
-holds, one cut is a cut. It is the same sum as in the simulator.
+Delays and jitters are summed, probabilities are combined as independent events, the lowest rate
+wins, and any partition cuts the link. The simulator combines rules in the same way.
 """
 
 from __future__ import annotations
@@ -18,17 +18,17 @@ _CHANCES = ("loss", "duplicate", "reorder", "corrupt")
 
 
 class Rules:
-    """All rules in force, by pair."""
+    """The active rules by pair of hosts."""
 
     def __init__(self) -> None:
         self._rules: dict[Pair, list[LinkRule]] = {}
 
     def add(self, pairs: Pairs, rule: LinkRule) -> dict[Pair, tuple[LinkRule, LinkRule]]:
-        """Take a rule in; return what held and what holds now for each of the pairs."""
+        """Add a rule, and return the old and new combined rule of each pair."""
         return self._change(pairs, lambda rules: [*rules, rule])
 
     def remove(self, pairs: Pairs, rule: LinkRule) -> dict[Pair, tuple[LinkRule, LinkRule]]:
-        """Take a rule out again, once, and return the same."""
+        """Remove one instance of a rule, and return the old and new combined rule of each pair."""
         return self._change(pairs, lambda rules: _without(rules, rule))
 
     def of(self, pair: Pair) -> LinkRule:
@@ -44,7 +44,7 @@ class Rules:
 
 
 def total(rules: Iterable[LinkRule]) -> LinkRule:
-    """Return the one rule that several come to. A reset does not last and is not in it."""
+    """Combine several rules into one. A reset is a one-time event and is not included."""
     held = list(rules)
     return LinkRule(
         cut=any(rule.cut for rule in held),
@@ -60,7 +60,7 @@ def total(rules: Iterable[LinkRule]) -> LinkRule:
 
 
 def shape_of(rule: LinkRule) -> dict[str, Any] | None:
-    """Return what the switch has to know of a rule; None when it has nothing to do."""
+    """Return the fields of a rule that the switch applies, or None if there are none."""
     fields = asdict(rule)
     shape = {name: fields[name] for name in ("delay", "jitter", *_CHANCES, "rate") if fields[name]}
     return shape or None

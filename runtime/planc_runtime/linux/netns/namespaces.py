@@ -1,7 +1,7 @@
-"""System calls for namespaces, which Python 3.11's standard library does not offer.
+"""Namespace system calls that the standard library of Python 3.11 lacks.
 
-A namespace is held by a descriptor and by nothing else: no /run/netns, no helper process, hence
-nothing to tidy up. It is gone when the last process in it, socket of it and descriptor on it are.
+Only descriptors keep a namespace alive. There is no entry in /run/netns and no helper process to
+clean up. A namespace disappears with its last process, socket and descriptor.
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ def own_network() -> int:
 
 @contextlib.contextmanager
 def inside(descriptor: int) -> Iterator[None]:
-    """Run a block in another network namespace. Nothing may be awaited meanwhile."""
+    """Run a block in another network namespace. The block must not await anything."""
     back = own_network()
     try:
         enter(descriptor, NEWNET)
@@ -53,7 +53,7 @@ def inside(descriptor: int) -> Iterator[None]:
 
 
 def new_network() -> int:
-    """Make an empty network namespace and return the descriptor that holds it."""
+    """Create an empty network namespace and return its descriptor."""
     back = own_network()
     try:
         unshare(NEWNET)
@@ -66,10 +66,10 @@ def new_network() -> int:
 
 
 def become_owner() -> None:
-    """Move this process into a user namespace where it may do as root does; it keeps its uid.
+    """Move this process into a new user namespace, with full capabilities and an unchanged uid.
 
-    Works for ordinary users, and only while the process has a single thread. A program that is
-    executed from here has no privilege at all: the uid is not 0, and nothing is inherited.
+    This works for unprivileged users, but only in a single-threaded process. Programs that are
+    executed afterwards have no privileges, because the uid is not 0 and no capability is inherited.
     """
     uid, gid = os.geteuid(), os.getegid()
     unshare(NEWUSER)
@@ -79,30 +79,30 @@ def become_owner() -> None:
 
 
 def private_mounts() -> None:
-    """Move this process into a mount namespace whose mounts nobody else sees."""
+    """Move this process into a mount namespace whose mounts do not propagate."""
     unshare(NEWNS)
     _check(_libc.mount(None, b"/", None, ctypes.c_ulong(_MS_REC | _MS_PRIVATE), None), "mount /")
 
 
 def name_host(name: str) -> None:
-    """Give this process, and all that it starts, a host name of their own."""
+    """Give this process and its descendants their own host name."""
     unshare(NEWUTS)
     socket.sethostname(name)
 
 
 def bind(source: str, target: str) -> None:
-    """Let `source` be seen at `target`, by this mount namespace."""
+    """Bind-mount `source` on `target` in this mount namespace."""
     arguments = (os.fsencode(source), os.fsencode(target), None, ctypes.c_ulong(_MS_BIND), None)
     _check(_libc.mount(*arguments), f"mount {target}")
 
 
 def address_of(buffer: bytearray) -> int:
-    """Return where a buffer lies, for requests that hold a pointer; keep it alive meanwhile."""
+    """Return the address of a buffer for use in an ioctl. The caller must keep the buffer alive."""
     return ctypes.addressof((ctypes.c_char * len(buffer)).from_buffer(buffer))
 
 
 def may_administer() -> bool:
-    """Tell whether this process may make namespaces without a user namespace around them."""
+    """Return whether this process can create namespaces without a user namespace."""
     with open("/proc/self/status") as file:
         effective = next(line.split()[1] for line in file if line.startswith("CapEff"))
     return bool(int(effective, 16) >> _CAP_SYS_ADMIN & 1)

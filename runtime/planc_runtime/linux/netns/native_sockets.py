@@ -1,9 +1,9 @@
-"""Threads of the test process whose sockets are made on a host of the lab, whoever makes them.
+"""Redirection of the sockets that native code creates to a host of the test network.
 
-Code in C (libpq, librdkafka, ...) makes its sockets without Python's `socket`. So a thread that is
-to act from a host has the kernel ask the station before each `socket` call of its own, and of the
-threads that it starts: the station makes the socket on the host and hands it over. Neither side
-needs a privilege for that, no thread enters a namespace, and all other threads are left alone.
+C libraries such as libpq and librdkafka bypass Python's `socket`. A thread that acts as a host
+therefore installs a seccomp filter on the `socket` call, which its child threads inherit. The netns
+server creates each socket on the host and passes it back. This needs no privilege, no thread enters
+a namespace, and other threads are not affected.
 """
 
 from __future__ import annotations
@@ -22,10 +22,10 @@ _FAMILIES = (socket.AF_INET, socket.AF_INET6)
 
 
 def become_guest(line: NetnsClient, name: str) -> bool:
-    """Let the sockets of this thread be made on a host from now on, for its whole life.
+    """Create all future sockets of this thread on a host.
 
-    False where the kernel allows no such thing; then code in C stays outside of the lab. A thread
-    cannot gain privileges any more (`sudo`) unless it has the right to give up nothing.
+    Return False if the kernel does not allow it, in which case native code stays outside the test
+    network. Without CAP_SYS_ADMIN, the thread can no longer gain privileges (`sudo`) afterwards.
     """
     try:
         listener = seccomp.listen(syscall_sets.SOCKETS)
@@ -39,7 +39,7 @@ def become_guest(line: NetnsClient, name: str) -> bool:
 
 
 class Guest:
-    """The station's end: answers the calls of one thread, and of those it has started."""
+    """The server-side handler for the `socket` calls of one thread and its child threads."""
 
     def __init__(self, listener: int, network: int) -> None:
         self._listener = listener
@@ -48,7 +48,7 @@ class Guest:
         self._poll.register(listener, select.POLLIN)
 
     def serve(self) -> bool:
-        """Answer a call that waits; False when nobody is left who could call."""
+        """Handle a pending call. Return False if all filtered threads have exited."""
         for _, event in self._poll.poll(0):
             if not event & select.POLLIN:
                 return False
@@ -75,5 +75,6 @@ class Guest:
                 inherited = not kind & socket.SOCK_CLOEXEC
                 seccomp.hand_over(self._listener, call, made.fileno(), inherited=inherited)
             except OSError:
-                # Linux before 5.14 cannot: the thread has its socket where it is itself.
+                # Linux before 5.14 cannot pass the descriptor, so the thread creates the socket
+                # itself.
                 seccomp.answer(self._listener, call)

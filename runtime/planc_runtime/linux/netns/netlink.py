@@ -1,7 +1,6 @@
-"""Netlink in a few lines: what the kernel's network is configured with, messages and attributes.
+"""A minimal netlink client, with the encoding of messages and attributes.
 
-The warden speaks it itself, because it starts without site-packages, in milliseconds, and because
-what it needs of it is little.
+The supervisor needs little of netlink and starts without site-packages, so it uses no library.
 """
 
 from __future__ import annotations
@@ -19,7 +18,7 @@ _ERROR, _DONE = 2, 3
 _HEADER = struct.Struct("=IHHII")
 _PROTOCOLS = {0: "rtnetlink", 4: "inet_diag", 12: "nf_tables"}
 _TOGETHER = 256
-"""Requests that are sent at once, well below what a socket's buffer holds."""
+"""The number of requests per batch, which is well within a socket's buffer."""
 
 
 class Answer(NamedTuple):
@@ -37,7 +36,7 @@ def text(kind: int, value: str) -> bytes:
 
 
 def number(kind: int, value: int) -> bytes:
-    """Return a number as rtnetlink wants it, in the machine's order."""
+    """Encode a number attribute in host byte order, as rtnetlink expects."""
     return attribute(kind, struct.pack("=I", value))
 
 
@@ -50,7 +49,7 @@ def message(kind: int, flags: int, body: bytes, sequence: int) -> bytes:
 
 
 def messages(data: bytes) -> Iterator[tuple[int, int, bytes]]:
-    """Cut what was received into (kind, sequence, body)."""
+    """Split received data into (kind, sequence, body)."""
     while data:
         length, kind, _, sequence, _ = _HEADER.unpack_from(data)
         yield kind, sequence, data[_HEADER.size : length]
@@ -58,7 +57,7 @@ def messages(data: bytes) -> Iterator[tuple[int, int, bytes]]:
 
 
 def attributes(data: bytes) -> dict[int, bytes]:
-    """Read attributes, the last of each kind."""
+    """Parse attributes and keep the last one of each kind."""
     return dict(attribute_list(data))
 
 
@@ -70,12 +69,12 @@ def attribute_list(data: bytes) -> Iterator[tuple[int, bytes]]:
 
 
 def failure(body: bytes) -> int:
-    """Return the error number of an error message; 0 is an acknowledgement."""
+    """Return the errno of an error message. An acknowledgement has 0."""
     return -int(struct.unpack_from("=i", body)[0])
 
 
 class Netlink:
-    """A conversation with the kernel, about the network namespace it was opened in."""
+    """A netlink socket for the network namespace in which it was opened."""
 
     def __init__(self, protocol: int) -> None:
         try:
@@ -87,9 +86,9 @@ class Netlink:
         self._sequence = 0
 
     def ask(self, kind: int, flags: int, body: bytes, what: str) -> list[Answer]:
-        """Send one request; return what came before its acknowledgement.
+        """Send one request and return the messages that precede its acknowledgement.
 
-        Raises OSError naming `what` when the kernel refuses.
+        Raises OSError with `what` as the file name if the kernel rejects it.
         """
         self._sequence += 1
         dump = flags & DUMP == DUMP
@@ -106,7 +105,7 @@ class Netlink:
                 answers.append(Answer(answer, content))
 
     def ask_all(self, kind: int, flags: int, bodies: list[bytes], what: str) -> None:
-        """Send requests of one kind together, as far as they fit; only refusals are answered."""
+        """Send requests of one kind in batches. Only errors and the last request get a response."""
         for first in range(0, len(bodies), _TOGETHER):
             *rest, last = bodies[first : first + _TOGETHER]
             quiet = b"".join(message(kind, flags, body, 0) for body in rest)

@@ -1,4 +1,4 @@
-"""The lab as a local world sees it: hosts with addresses, contexts to be them, troubled links."""
+"""The test process' view of the test network: hosts, their contexts, and link faults."""
 
 from __future__ import annotations
 
@@ -22,12 +22,12 @@ from planc_runtime.linux.netns.link_rules import Rules
 from planc_runtime.linux.netns.rpc_client import NetnsClient, NetnsError
 
 TESTER = "planc"
-"""The host that the scenario itself acts from, unless it says otherwise."""
+"""The host from which the scenario acts by default."""
 _ENTER = Path(__file__).with_name("exec_on_host.py")
 
 
 class LabNetwork:
-    """The test process' side of the lab; use it from the event loop it was made in."""
+    """The client side of the test network. Use it only in the event loop that created it."""
 
     def __init__(self, line: NetnsClient, rung: NetworkMode, seed: str) -> None:
         self.capabilities = rung.capabilities
@@ -50,15 +50,15 @@ class LabNetwork:
         self.take(TESTER)
 
     def place(self, name: str, pid: int | None = None) -> str:
-        """Bring up a host, unless it is there already; return its address.
+        """Create a host unless it exists, and return its address.
 
-        It gets a network namespace of its own, or the one that a process is in.
+        The host gets a new network namespace, or that of the process `pid`.
         """
         if name not in self._addresses:
             try:
                 host, (network, probes) = self.line.fetch("add", name=name, pid=pid)
             except NetnsError as trouble:
-                raise CannotRun(f"{name!r} gets no host: {trouble.strerror}") from None
+                raise CannotRun(f"cannot create a host for {name!r}: {trouble.strerror}") from None
             self._led.callback(os.close, network)
             self.prober.add(name, bytes.fromhex(host["mac"]), socket.socket(fileno=probes))
             self._addresses[name] = host["address"]
@@ -68,11 +68,13 @@ class LabNetwork:
 
     @property
     def broken(self) -> str | None:
-        """The lab is the warden's, and goes with it."""
+        """Always None, because the supervisor owns the network and its failure is reported
+        instead.
+        """
         return None
 
     def leads(self, name: str) -> dict[str, str] | None:
-        """Nothing is led: every host has a network of its own."""
+        """Return None, because no connection is proxied."""
         return None
 
     def choose_port(self, name: str) -> int:
@@ -83,17 +85,17 @@ class LabNetwork:
         return port
 
     def require_free(self, placement: Placement, owner: object) -> None:
-        """Every host has all ports to itself, and nothing of an earlier life is left."""
+        """Do nothing, because each host has its own ports and no earlier process survives."""
 
     def host(self, name: str) -> contextvars.Context:
-        """Return a context whose sockets, and programs, are on that host."""
+        """Return a context whose sockets and programs are on a host."""
         self.place(name)
         context = contextvars.copy_context()
         context.run(self.take, name)
         return context
 
     def take(self, name: str) -> None:
-        """Let the current context act from a host."""
+        """Make the current context act as a host."""
         HOST.set(name)
         socket_factory.use_factory(socket_factory.NetnsSocketFactory(self.line, name))
         own = f"/proc/{os.getpid()}/fd"
@@ -107,19 +109,19 @@ class LabNetwork:
         return socket.socket(fileno=seat.descriptor(family, kind, 0))
 
     def seats(self) -> int:
-        """Return the end of a new line to the station, for a process with clients of many hosts."""
+        """Return a new channel to the server, for a process that runs the clients of many hosts."""
         return self.line.another().detach()
 
     def address(self, name: str) -> str:
         return self._addresses[name]
 
     def address6(self, name: str) -> str | None:
-        """Return a host's IPv6 address; None where the machine has none to give."""
+        """Return a host's IPv6 address, or None if IPv6 is not available."""
         return self._addresses6[name]
 
     @property
     def protocols(self) -> int:
-        """How many versions of the Internet Protocol all hosts have."""
+        """The number of IP versions that all hosts have."""
         return 1 if None in self._addresses6.values() else 2
 
     async def impair(self, pairs: Pairs, rule: LinkRule) -> LinkLease:
@@ -128,7 +130,7 @@ class LabNetwork:
         return await impair(self, pairs, rule)
 
     async def fail_names(self, node: str) -> LinkLease:
-        """Let a node know no name but its own, until it is healed."""
+        """Hide all names except its own from a node until the fault is healed."""
         return await hide_names(self, node)
 
     def close(self) -> None:

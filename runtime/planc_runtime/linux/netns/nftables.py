@@ -1,7 +1,7 @@
-"""nf_tables without the program `nft`: sets that rules look packets up in, changed in one batch.
+"""An nf_tables client that does not need the `nft` program: tables, sets, rules and batches.
 
-A fault is an element of a set, so that installing and healing it is one atomic message whatever the
-shape of the partition, and the counter of the element tells how many packets have met it.
+A fault is a set of elements that a rule looks up. Injecting or healing any partition is therefore
+one atomic message, and each element's counter shows how many packets it affected.
 """
 
 from __future__ import annotations
@@ -30,10 +30,10 @@ from planc_runtime.linux.netns.netlink import (
 INET, NETDEV, BRIDGE = 1, 5, 7
 """The families of tables that are used here."""
 INGRESS, LOCAL_IN, FORWARD = 0, 1, 2
-"""Hooks; their numbers depend on the family, these are what they are in NETDEV, INET and BRIDGE."""
+"""Hook numbers in the families NETDEV, INET and BRIDGE, respectively."""
 LINK_HEADER, NETWORK_HEADER, TRANSPORT_HEADER = 0, 1, 2
 IN_INTERFACE, OUT_INTERFACE, PROTOCOL = 4, 5, 16
-"""What `meta` can load."""
+"""The keys that `meta` can load."""
 
 _NETFILTER = 12
 _SUBSYSTEM = 10
@@ -41,21 +41,21 @@ _BEGIN, _END = 16, 17
 _NEW_TABLE, _NEW_CHAIN, _NEW_RULE, _NEW_SET = 0, 3, 6, 9
 _NEW_ELEMENT, _GET_ELEMENT, _DEL_ELEMENT = 12, 13, 14
 _CONCATENATED = (9 << 6) | 9
-"""A type of keys that means something to the program `nft` only, when it lists them."""
+"""A key type that only the `nft` program uses, when it lists the set."""
 _DROP = 0
 _RESET = 1
 _LAST = 0xFFF_FFFF
 _ELEMENT_HEAD = 12
-"""Bytes before the key of an element of a set: the heads of three attributes, one in the other."""
+"""The offset of the key in a set element, after three nested attribute headers."""
 
 
 def big(kind: int, value: int) -> bytes:
-    """Return a number as nf_tables wants it, in network order."""
+    """Encode a number attribute in network byte order, as nf_tables expects."""
     return attribute(kind, struct.pack(">I", value & 0xFFFF_FFFF))
 
 
 def register(index: int) -> int:
-    """Name the index-th 4-byte register; longer values go on in those that follow."""
+    """Return the id of a 4-byte register. Longer values continue in the following registers."""
     return 8 + index
 
 
@@ -100,7 +100,7 @@ def drop() -> bytes:
 
 
 def to_a_group(into: int) -> tuple[bytes, ...]:
-    """Go on with frames to many receivers only: multicast and broadcast."""
+    """Match multicast and broadcast frames."""
     return (
         payload(LINK_HEADER, 0, 1, into),
         masked(into, b"\x01"),
@@ -109,7 +109,7 @@ def to_a_group(into: int) -> tuple[bytes, ...]:
 
 
 def carries(protocol: bytes, header: tuple[int, int], into: int) -> tuple[bytes, ...]:
-    """Go on with frames of a protocol whose header has this number at this place."""
+    """Match frames of an EtherType whose network header has a given byte at a given offset."""
     offset, number = header
     return (
         payload(LINK_HEADER, 12, 2, into),
@@ -137,7 +137,7 @@ _COUNTER = nested(7, text(1, "counter"))
 
 
 class Table(Netlink):
-    """One table of one family, in the network namespace it is opened in."""
+    """One nf_tables table in the network namespace in which it was opened."""
 
     def __init__(self, family: int, name: str = "planc") -> None:
         super().__init__(_NETFILTER)
@@ -152,7 +152,7 @@ class Table(Netlink):
         self.commit([self._message(_NEW_SET, CREATE, self._named + body + big(10, self._ids))])
 
     def add_chain(self, name: str, hook: int, *rule: bytes, device: str | None = None) -> None:
-        """Make a chain at a hook, with a first rule."""
+        """Create a chain on a hook, with its first rule."""
         place = [big(1, hook), big(2, 0)]
         if device is not None:
             place.append(text(3, device))
@@ -160,16 +160,18 @@ class Table(Netlink):
         self.commit([self._message(_NEW_CHAIN, CREATE, chain), self._rule(name, rule)])
 
     def add_rule(self, chain: str, *rule: bytes) -> None:
-        """Let a chain go on with another rule."""
+        """Append a rule to a chain."""
         self.commit([self._rule(chain, rule)])
 
     def change(self, name: str, add: Iterable[bytes], remove: Iterable[bytes]) -> None:
-        """Add keys to a set and take others out, all at once; new keys count from 0."""
+        """Add and remove the keys of a set atomically. The counters of new keys start at 0."""
         if batch := self.changes(name, add, remove):
             self.commit(batch)
 
     def changes(self, name: str, add: Iterable[bytes], remove: Iterable[bytes]) -> list[bytes]:
-        """Return what changes a set, to be committed, perhaps with changes of other tables."""
+        """Return the messages that change a set, which can be committed with those of other
+        tables.
+        """
         batch = []
         if out := _around(remove, b""):
             batch.append(self._elements(_DEL_ELEMENT, 0, name, out))
@@ -178,7 +180,7 @@ class Table(Netlink):
         return batch
 
     def counts(self, name: str) -> dict[bytes, int]:
-        """Return how many packets have met each key of a set."""
+        """Return the number of packets that matched each key of a set."""
         head = struct.pack(">BBH", self._family, 0, 0) + self._named + text(2, name)
         found: dict[bytes, int] = {}
         for answer in self.ask(_SUBSYSTEM << 8 | _GET_ELEMENT, DUMP, head, f"set {name}"):
@@ -189,7 +191,7 @@ class Table(Netlink):
         return found
 
     def commit(self, batch: list[bytes]) -> None:
-        """Send a batch, of which the kernel does everything or nothing."""
+        """Send a batch, which the kernel applies atomically."""
         edge = struct.pack(">BBH", 0, 0, _SUBSYSTEM)
         begin = message(_BEGIN, 0, edge, 0)
         end = message(_END, ACK, edge, _LAST)
@@ -216,7 +218,7 @@ class Table(Netlink):
 
 
 def _around(keys: Iterable[bytes], more: bytes) -> list[bytes]:
-    """Return set elements with these keys, all of one length: a partition may have hundreds."""
+    """Encode set elements for keys of equal length. A partition can have hundreds."""
     found = list(keys)
     if not found:
         return []

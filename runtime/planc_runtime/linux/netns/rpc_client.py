@@ -1,7 +1,7 @@
-"""The test process' line to the station: one request, one answer, descriptors passed along.
+"""RPC client for the netns server, with file descriptor passing.
 
-It blocks: an answer takes as long as a few system calls, and a socket must be there before the
-statement that wanted it goes on. Several threads may ask.
+Calls block, because a response takes only a few system calls and the caller needs a requested
+socket immediately. The client is thread-safe.
 """
 
 from __future__ import annotations
@@ -14,14 +14,14 @@ from typing import Any
 from planc_runtime.errors import CannotRun
 
 _PATIENCE = 30.0
-"""Seconds; the station answers in microseconds unless the machine is hopelessly overloaded."""
+"""Timeout in seconds. The server responds in microseconds unless the host is overloaded."""
 _LARGEST = 1 << 17
 _MOST = 4
-"""Descriptors that come with one answer."""
+"""The maximum number of descriptors in one response."""
 
 
 class NetnsError(OSError):
-    """The station was asked for something that the kernel refused."""
+    """The kernel rejected a request to the netns server."""
 
 
 class NetnsClient:
@@ -29,23 +29,25 @@ class NetnsClient:
         self.move(channel)
 
     def move(self, channel: socket.socket) -> None:
-        """Speak over this channel: a fork must not take the answers of its parent."""
+        """Switch to another channel. A forked process must not read its parent's responses."""
         self._channel = channel
         self._channel.settimeout(_PATIENCE)
         self._lock = threading.Lock()
 
     def ask(self, op: str, **arguments: Any) -> Any:
-        """Return the answer to a request; raises LabError, or CannotRun when nobody answers."""
+        """Send a request and return its result. Raises NetnsError, or CannotRun without a
+        response.
+        """
         return self.fetch(op, **arguments)[0]
 
     def hand(self, op: str, descriptor: int, **arguments: Any) -> Any:
-        """Like `ask`, with a descriptor that goes along."""
+        """Send a request with a descriptor, and return its result."""
         return self.fetch(op, (descriptor,), **arguments)[0]
 
     def fetch(
         self, op: str, given: tuple[int, ...] = (), **arguments: Any
     ) -> tuple[Any, list[int]]:
-        """Like `ask`, with the descriptors that go and come along."""
+        """Send a request with descriptors, and return its result and the descriptors received."""
         request = json.dumps({"op": op, **arguments}, separators=(",", ":")).encode()
         try:
             with self._lock:
@@ -53,17 +55,17 @@ class NetnsClient:
                 answer, passed, _, _ = socket.recv_fds(self._channel, _LARGEST, _MOST)
         except OSError as trouble:
             raise CannotRun(
-                f"the lab of the nodes does not answer: {trouble.strerror or trouble}"
+                f"the test network does not respond: {trouble.strerror or trouble}"
             ) from None
         if not answer:
-            raise CannotRun("the lab of the nodes is gone: its warden was ended from outside")
+            raise CannotRun("the test network is gone: its supervisor was terminated externally")
         message = json.loads(answer)
         if "reason" in message:
             raise NetnsError(message["errno"], message["reason"])
         return message["reply"], passed
 
     def another(self) -> socket.socket:
-        """Return a new channel to the station, for another process."""
+        """Return a new channel to the server, for use by another process."""
         ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         with theirs:
             self.hand("listen", theirs.fileno())

@@ -1,8 +1,8 @@
-"""The warden's side of the lab: it owns the network, and does to it what the test process asks.
+"""RPC server that owns the test network and runs inside the supervisor.
 
-Requests are answered one after the other, each at once: nothing here ever waits for a packet. The
-test process asks for sockets too: a socket belongs to the namespace it was made in, whoever uses
-it, so that a client needs no privilege, and no thread of it has to move, to be a host of its own.
+It handles requests one at a time and never waits for a packet. It also creates sockets for the test
+process. A socket stays in the namespace in which it was created, so a client can act as a separate
+host without privileges and without entering a namespace.
 """
 
 from __future__ import annotations
@@ -20,16 +20,16 @@ from planc_runtime.linux.netns.native_sockets import Guest
 from planc_runtime.linux.netns.traffic_steering import Steering
 
 USERNS, ROOT, REDIRECT, LOOPBACK = "userns", "root", "redirect", "loopback"
-"""The rungs: how the network is come by, or that there is none."""
+"""The names of the network modes."""
 
 LARGEST = 1 << 17
-"""Bytes of the largest request or answer."""
+"""The maximum size of a request or response in bytes."""
 
 Reply = tuple[Any, list[int]]
 
 
 def enter_lab(rung: str) -> None:
-    """Move this process, which must have one thread, to where the hub is to be."""
+    """Move this process, which must be single-threaded, into the namespaces of the bridge."""
     if rung == USERNS:
         namespaces.become_owner()
     namespaces.unshare(namespaces.NEWNET)
@@ -37,23 +37,25 @@ def enter_lab(rung: str) -> None:
 
 
 class Station:
-    """Make it once the process is in the lab; `answer()` whenever `channel` can be read."""
+    """The server. Create it inside the namespaces, and call `handle_requests` if `channel` is
+    ready.
+    """
 
     def __init__(self, line: socket.socket, names: str) -> None:
         self._lines = {line.fileno(): line}
-        """To whoever may ask for something: the test process first."""
+        """The client connections. The first is that of the test process."""
         self._first = line
         self._guests: dict[int, Guest] = {}
-        """Threads of the test process that act from a host, by what they are heard on."""
+        """The handlers for the native sockets of test process threads, by listener descriptor."""
         self.channel = select.epoll()
-        """Can be read when the line or a guest has something to ask."""
+        """Readable when a client or a filtered thread has a request."""
         self.channel.register(line, select.EPOLLIN)
         self._hub = Hub()
         self._steering = Steering(self._hub)
         self._names = hosts_files.Names(names)
 
     def answer(self) -> bool:
-        """Answer who has asked; False when nobody will ask any more."""
+        """Handle pending requests. Return False if the test process has disconnected."""
         for descriptor, _ in self.channel.poll(0):
             if (line := self._lines.get(descriptor)) is not None:
                 if not self._answer_line(line):
@@ -93,7 +95,9 @@ class Station:
         return True
 
     def settle_in(self, name: str) -> None:
-        """Move this process, a keeper that is about to start a node, to the node's host."""
+        """Move this process, a node supervisor that is about to start its node, to the node's
+        host.
+        """
         host = self._hub.hosts[name]
         namespaces.enter(host.network, namespaces.NEWNET)
         namespaces.name_host(name)
@@ -101,20 +105,20 @@ class Station:
         self._names.show(name)
 
     def close(self) -> None:
-        """End what the lab runs itself; the network goes with the last who is in it."""
+        """Stop the switch. The namespaces disappear with their last process."""
         self._steering.close()
 
     @property
     def processes(self) -> set[int]:
-        """The processes that belong to the lab itself."""
+        """The pids of the server's own helper processes."""
         return {self._steering.process} if self._steering.process else set()
 
     def _do_identity(self) -> Reply:
-        """Pass the user namespace, which a program must enter before it can enter a host."""
+        """Return the user namespace, which a program must enter before it can enter a host."""
         return os.getpid(), [os.open("/proc/self/ns/user", os.O_RDONLY | os.O_CLOEXEC)]
 
     def _do_add(self, name: str, pid: int | None = None) -> Reply:
-        """Bring up a host; in the network namespace of a process where one is named."""
+        """Create a host, in the network namespace of the process `pid` if that is given."""
         network = (
             None if pid is None else os.open(f"/proc/{pid}/ns/net", os.O_RDONLY | os.O_CLOEXEC)
         )
@@ -134,13 +138,15 @@ class Station:
             return None, [socket.socket(family, type, proto).detach()]
 
     def _do_listen(self, descriptor: int) -> Reply:
-        """Answer at one more line: that of a process in which clients have hosts of their own."""
+        """Accept another client connection, from a process that runs the clients of many hosts."""
         self._lines[descriptor] = socket.socket(fileno=descriptor)
         self.channel.register(descriptor, select.EPOLLIN)
         return None, []
 
     def _do_lead(self, name: str, descriptor: int) -> Reply:
-        """Make a thread's sockets on a host; the descriptor is where its calls are heard."""
+        """Create the sockets of a thread on a host. `descriptor` is the thread's seccomp
+        listener.
+        """
         self._guests[descriptor] = Guest(descriptor, self._hub.hosts[name].network)
         self.channel.register(descriptor, select.EPOLLIN)
         return None, []

@@ -1,4 +1,4 @@
-"""Interfaces, addresses and neighbours of a network namespace."""
+"""An rtnetlink client for the interfaces, addresses and neighbours of a network namespace."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from planc_runtime.linux.netns.netlink import (
 )
 
 LOOPBACK = 1
-"""Every network namespace has its loopback interface, and it is always the first."""
+"""The index of the loopback interface, which is the same in every network namespace."""
 
 _NEWLINK, _GETLINK, _NEWADDR, _NEWROUTE, _NEWNEIGH = 16, 18, 20, 24, 28
 _IFF_UP = 1
@@ -41,7 +41,7 @@ class Interfaces(Netlink):
         super().__init__(socket.NETLINK_ROUTE)
 
     def add_bridge(self, name: str) -> int:
-        """Make a bridge that neither learns its topology nor waits; return its index."""
+        """Create a bridge without spanning tree or forward delay, and return its index."""
         data = nested(
             _INFO_DATA,
             number(_STP_STATE, 0),
@@ -53,7 +53,7 @@ class Interfaces(Netlink):
         return self.index(name)
 
     def add_veth(self, name: str, peer: str, mac: bytes, namespace: int) -> int:
-        """Make a cable from here to an interface of another namespace; return the index here."""
+        """Create a veth pair whose peer is in another namespace, and return the local index."""
         there = _head(0) + text(_NAME, peer) + attribute(_ADDRESS, mac) + number(_NS_FD, namespace)
         data = nested(_INFO_DATA, nested(_PEER, there))
         info = nested(_LINKINFO, text(_INFO_KIND, "veth"), data)
@@ -61,18 +61,18 @@ class Interfaces(Netlink):
         return self.index(name)
 
     def up(self, index: int, *, bridge: int | None = None) -> None:
-        """Switch an interface on, as a port of a bridge if one is given."""
+        """Bring an interface up, and attach it to `bridge` if that is given."""
         port = b"" if bridge is None else number(_MASTER, bridge)
         self._link(_NEWLINK, index, port, f"interface {index}", up=True)
 
     def forward(self, port: int) -> None:
-        """Let a bridge's port forward from now on, without waiting for the link's settling."""
+        """Put a bridge port into the forwarding state immediately."""
         body = _head(port, family=socket.AF_BRIDGE)
         body += nested(_PROTINFO, attribute(_PORT_STATE, bytes([_FORWARDING])))
         self.ask(_NEWLINK, 0, body, f"port {port}")
 
     def give_no_address(self, index: int) -> None:
-        """Let the kernel make up no IPv6 address, nor look for routers with one."""
+        """Disable IPv6 address generation, and with it router discovery, on an interface."""
         mode = nested(socket.AF_INET6, attribute(_ADDRESS_GENERATION, bytes([_NONE])))
         self._link(_NEWLINK, index, nested(_FAMILIES, mode), f"interface {index}")
 
@@ -81,7 +81,7 @@ class Interfaces(Netlink):
         return int(struct.unpack_from("=BxHi", answer[0].body)[2])
 
     def is_up(self, index: int) -> bool:
-        """Tell whether the kernel takes the link for working (operational state up)."""
+        """Return whether the operational state of an interface is up."""
         answer = self.ask(_GETLINK, 0, _head(index), f"interface {index}")
         return attributes(answer[0].body[16:])[_OPERSTATE] == b"\x06"
 
@@ -95,14 +95,14 @@ class Interfaces(Netlink):
         self.ask(_NEWADDR, CREATE | EXCLUSIVE, body, f"address {address}")
 
     def add_route(self, index: int, network: str, prefix: int) -> None:
-        """Let an interface be the way to IPv4 addresses that are nobody's own."""
+        """Add an on-link IPv4 route through an interface."""
         family, packed = packed_address(network)
         body = struct.pack("=8BI", family, prefix, 0, 0, _MAIN, _STATIC, _ON_LINK, _UNICAST, 0)
         body += attribute(1, packed) + number(_OUT_INTERFACE, index)
         self.ask(_NEWROUTE, CREATE | EXCLUSIVE, body, f"route {network}")
 
     def add_neighbours(self, index: int, known: Iterable[tuple[str, bytes]]) -> None:
-        """Let neighbours be known for ever: no question, no answer, nothing to lose."""
+        """Add permanent neighbour entries, so that no ARP or NDP packet can be lost."""
         requests = []
         for address, mac in known:
             family, packed = packed_address(address)
@@ -123,7 +123,7 @@ def packed_address(address: str) -> tuple[int, bytes]:
 
 
 def _last_of(packed: bytes, prefix: int) -> bytes:
-    """Return the broadcast address of the network that an IPv4 address is in."""
+    """Return the broadcast address of the network of an IPv4 address."""
     return struct.pack(">I", struct.unpack(">I", packed)[0] | (1 << 32 - prefix) - 1)
 
 

@@ -1,10 +1,9 @@
-"""Let this process' sockets be made on hosts of the lab, by the context that the code runs in.
+"""Creation of this process' sockets on the host of the current context.
 
-A network namespace is a property of the socket, not of who uses it. So nothing of this process is
-moved: no thread enters a namespace, no privilege is needed, threads may exist. Whatever makes its
-sockets through Python's `socket` (asyncio, httpx, redis, ...) is led in any thread; code in C that
-makes its own (libpq, uvloop, ...) is led in the event loop's threads only (see `guests`), and stays
-outside of the lab elsewhere.
+A network namespace is a property of a socket, not of the code that uses it. No thread enters a
+namespace, and no privilege is needed. Code that uses Python's `socket` (asyncio, httpx, redis) is
+redirected in any thread. Native code (libpq, uvloop) is redirected only in the event loop's
+executor threads (see `native_sockets`), and otherwise stays outside the test network.
 """
 
 from __future__ import annotations
@@ -23,7 +22,7 @@ _make = socket.socket.__init__
 
 
 class NetnsSocketFactory:
-    """A host as the place that code runs on."""
+    """A factory for the sockets of one host."""
 
     def __init__(self, line: NetnsClient, name: str) -> None:
         self._line = line
@@ -34,7 +33,7 @@ class NetnsSocketFactory:
         return self._name
 
     def lead_thread(self) -> None:
-        """Let all sockets of this thread be made here, those of code in C as well."""
+        """Create all sockets of this thread on the host, including those of native code."""
         become_guest(self._line, self._name)
 
     def descriptor(self, family: int, kind: int, protocol: int) -> int:
@@ -53,12 +52,14 @@ _seat: contextvars.ContextVar[NetnsSocketFactory | None] = contextvars.ContextVa
 
 
 def use_factory(seat: NetnsSocketFactory) -> None:
-    """Let sockets that this context makes from now on belong to a host."""
+    """Use a host's factory for the sockets that this context creates from now on."""
     _seat.set(seat)
 
 
 def client_of(host: contextvars.Context) -> NetnsClient | None:
-    """Return the line by which a context gets its sockets; None outside of a lab."""
+    """Return the client through which a context gets its sockets, or None without a test
+    network.
+    """
     seat = host.get(_seat)
     return None if seat is None else seat._line
 
@@ -77,7 +78,7 @@ def _init(
 
 
 class SocketPatch:
-    """While it is open, sockets are made where the context says. Worlds may nest and overlap."""
+    """A context manager that patches `socket.socket` to use the factories. Uses can overlap."""
 
     _open = 0
     _lock = threading.Lock()
@@ -96,9 +97,9 @@ class SocketPatch:
 
 
 class ContextExecutor(ThreadPoolExecutor):
-    """An event loop's threads, each call in the context that it was asked for in.
+    """An executor that runs each call in the context that submitted it.
 
-    A host has threads of its own, which act from there whatever they run.
+    Each host has its own threads, whose sockets are always created on that host.
     """
 
     def __init__(self) -> None:

@@ -1,7 +1,6 @@
-"""Reset the open connections between two hosts, both ends of each, by asking their kernels to.
+"""Forced reset of the TCP connections between two hosts, through inet_diag (SOCK_DESTROY).
 
-Both ends are ended, because the reset that one sends to the other would not pass a link that is cut
-as well.
+Both ends are destroyed, because the RST from one end would not cross a link that is partitioned.
 """
 
 from __future__ import annotations
@@ -19,14 +18,14 @@ from planc_runtime.linux.netns.rtnetlink import packed_address
 _INET_DIAG = 4
 _LIST, _DESTROY = 20, 21
 _ESTABLISHED_AND_CLOSING = 0b0001_1011_1110
-"""Bits of the TCP states from SYN_SENT to LAST_ACK, without SYN_RECV and the waiting ones."""
+"""A mask of the TCP states from SYN_SENT to LAST_ACK, without SYN_RECV and the waiting states."""
 _IDENTITY = slice(4, 52)
 _GONE = errno.ENOENT
 _IPV4_IN_IPV6 = bytes(10) + b"\xff\xff"
 
 
 def sever(hub: Hub, a: str, b: str) -> int:
-    """Reset all connections between two hosts; return how many ends were open."""
+    """Reset all connections between two hosts, and return the number of endpoints."""
     return _end(hub, a, b) + _end(hub, b, a)
 
 
@@ -41,7 +40,7 @@ def _end(hub: Hub, here: str, there: str) -> int:
 
 
 def _mapped(address: str) -> bytes:
-    """Return an address as sockets that speak both protocols see it."""
+    """Return an address in the form in which dual-stack sockets report it."""
     family, packed = packed_address(address)
     return packed if family == socket.AF_INET6 else _IPV4_IN_IPV6 + packed
 

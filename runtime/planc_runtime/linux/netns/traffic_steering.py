@@ -1,9 +1,9 @@
-"""Lead the packets of troubled pairs, and no others, out of the bridge and through the switch.
+"""Steering of the frames of impaired links, and only those, through the user-space switch.
 
-At the port where a frame enters, a rule looks up (port, receiver) and forwards what it finds to the
-switch's interface. Clean pairs never leave the kernel. A pair that is cut is not led away: its
-packets have to meet the partition. Of a frame to many receivers the switch gets a copy, and takes
-it to those whose links are troubled; the bridge takes it to the others, and to them alone.
+An ingress rule on each bridge port looks up (port, destination) and forwards matches to the switch.
+Healthy links never leave the kernel. Partitioned links are not steered, because their packets must
+hit the drop rule. The switch gets a copy of each multicast frame and delivers it over impaired
+links, while the bridge delivers it over the others.
 """
 
 from __future__ import annotations
@@ -24,11 +24,11 @@ from planc_runtime.linux.netns.impairment_switch import Switch
 from planc_runtime.linux.process import libc
 
 ENTRANCE, SWITCH = "steer", "switch"
-"""The two ends of the cable to the switch."""
+"""The two ends of the veth pair that leads to the switch."""
 
 _SIOCETHTOOL = 0x8946
 _SET_SEGMENTATION = (0x1F, 0x24)
-"""What the sender's interface may leave to others: TCP segmentation, and any other."""
+"""The ethtool commands that set TCP segmentation offload and generic segmentation offload."""
 
 _PRIORITY = -15
 
@@ -43,14 +43,14 @@ class Steering:
         self._led: set[Pair] = set()
         self._chains: set[str] = set()
         self._whole: set[str] = set()
-        """Hosts that send several packets as one frame no longer."""
+        """The hosts on which segmentation offload is disabled."""
         self._table: nftables.Table | None = None
         self._channel: socket.socket | None = None
         self._seed = ""
         self.process: int | None = None
 
     def shape(self, rules: Iterable[tuple[Pair, Shape | None]], seed: str) -> None:
-        """Let links follow rules; None is a link without trouble."""
+        """Set the rules of links. None means that a link is healthy."""
         if self._channel is None:
             self._open()
         rules = list(rules)
@@ -64,7 +64,7 @@ class Steering:
         self._lead()
 
     def cut(self, add: Iterable[Pair], remove: Iterable[Pair]) -> None:
-        """Know which links are cut; what waits in the switch for one of them is lost."""
+        """Record which links are partitioned. The switch discards their queued frames."""
         new = set(add)
         again = set(remove)
         self._cut |= new
@@ -75,7 +75,7 @@ class Steering:
             self._tell([(pair, None) for pair in new & set(self._shapes)])
 
     def counts(self) -> list[tuple[str, str, dict[str, int]]]:
-        """Return what has happened to the frames of each link that was ever led away."""
+        """Return the frame counters of every link that was ever steered."""
         if self._channel is None:
             return []
         names = {host.mac: name for name, host in self._hub.hosts.items()}
@@ -86,12 +86,12 @@ class Steering:
         return found
 
     def close(self) -> None:
-        """End the switch and collect it."""
+        """Stop the switch and reap it."""
         if self._channel is not None and self.process:
             self._channel.close()
             os.waitpid(self.process, 0)
 
-    # --- the kernel's part --------------------------------------------------------------------
+    # --- kernel rules ---
 
     def _lead(self) -> None:
         wanted = set(self._shapes) - self._cut
@@ -101,7 +101,7 @@ class Steering:
         self._led = wanted
 
     def _change(self, new: set[Pair], gone: set[Pair]) -> None:
-        """Lead pairs and lead others no longer, frames to one and to many alike, all at once."""
+        """Start and stop steering pairs atomically, for both unicast and multicast frames."""
         assert self._table is not None
         hub, left = self._hub, self._led - gone
         before, after = ({source for source, _ in pairs} for pairs in (self._led, left | new))
@@ -114,7 +114,7 @@ class Steering:
             self._table.commit(batch)
 
     def _watch(self, host: Host) -> None:
-        """Look at what enters by a host's port, from the first trouble on."""
+        """Create the ingress chain of a host's port when its first link is impaired."""
         if host.name in self._chains:
             return
         assert self._table is not None
@@ -146,7 +146,9 @@ class Steering:
         return struct.pack("=I", self._hub.hosts[name].port)
 
     def _segment(self) -> None:
-        """Have packets of links that lose or damage some come one by one, or they went in bulk."""
+        """Disable segmentation offload where a rule acts on packets, or it would hit whole
+        batches.
+        """
         wanted = {a for (a, _), rule in self._shapes.items() if set(rule) - {"delay", "jitter"}}
         for name in wanted ^ self._whole:
             _let_segment(self._hub.hosts[name], name not in wanted)
@@ -187,12 +189,12 @@ class Steering:
         except ConnectionError:
             answer = b""
         if not answer:
-            raise OSError(32, "the process has ended", "the switch")
+            raise OSError(32, "the process has exited", "the switch")
         return json.loads(answer)
 
 
 def _let_segment(host: Host, allowed: bool) -> None:
-    """Let a host's interface send several packets as one frame, or not."""
+    """Enable or disable segmentation offload on a host's interface."""
     with namespaces.inside(host.network):
         control = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
     with control:
@@ -212,7 +214,7 @@ def _be_the_switch(channel: socket.socket, warden: int) -> None:
         libc.close_all_but(channel.fileno())
         libc.name_process("planc switch")
         with contextlib.suppress(OSError):
-            # Root's to give: a link must not become slower because a node keeps the processor busy.
+            # This needs root. It keeps a node that saturates the CPU from slowing the links down.
             os.setpriority(os.PRIO_PROCESS, 0, _PRIORITY)
         Switch(SWITCH, channel).run()
         status = 0

@@ -1,4 +1,4 @@
-"""Measure how long the processes of nodes waited for a CPU that other processes held.
+"""Measurement of how long the processes of nodes waited for a CPU that other processes held.
 
 The kernel counts, for every thread, the time that it ran and the time that it was runnable but not
 running. Nodes that only compete with themselves wait too, and that is their own doing. So the wait

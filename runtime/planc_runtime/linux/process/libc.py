@@ -1,4 +1,4 @@
-"""System calls that Python's standard library does not offer, and waiting for children."""
+"""Process-related system calls that the standard library lacks, and reaping of children."""
 
 from __future__ import annotations
 
@@ -15,22 +15,22 @@ _PR_SET_CHILD_SUBREAPER = 36
 _PTRACE_TRACEME, _PTRACE_DETACH = 0, 17
 
 _SYS_PIDFD_OPEN = 434
-"""The number on every architecture."""
+"""The number is the same on every architecture."""
 _MFD_CLOEXEC = 1
 
 _libc = ctypes.CDLL(None, use_errno=True)
 
 
 def watch_process(pid: int) -> int:
-    """Return a descriptor that can be read when a process has ended; raises OSError.
+    """Return a descriptor that becomes readable when a process exits. Raises OSError.
 
-    What `os.pidfd_open` does, which Pythons lack that were built for old C libraries: conda's.
+    This replaces `os.pidfd_open`, which Python builds for old C libraries, such as conda's, lack.
     """
     return _descriptor(_libc.syscall(_SYS_PIDFD_OPEN, pid, 0))
 
 
 def memory_file(name: str) -> int:
-    """Return a descriptor of a file in memory; raises OSError. They lack this as well."""
+    """Return a memfd. Raises OSError. The same Python builds also lack `os.memfd_create`."""
     return _descriptor(_libc.memfd_create(name.encode(), _MFD_CLOEXEC))
 
 
@@ -42,22 +42,22 @@ def _descriptor(result: int) -> int:
 
 
 def become_subreaper() -> None:
-    """Have orphaned descendants handed to this process instead of to init."""
+    """Make this process adopt its orphaned descendants instead of init."""
     _prctl(_PR_SET_CHILD_SUBREAPER, 1)
 
 
 def die_with_parent() -> None:
-    """Get SIGKILL when the parent's thread ends; lost in further forks, kept by exec."""
+    """Request SIGKILL when the parent thread exits. The setting survives exec but not fork."""
     _prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
 
 
 def trace_me() -> None:
-    """Have this process stop, with its parent told, when its exec is done."""
+    """Make this process stop and notify its parent after its next exec."""
     _ptrace(_PTRACE_TRACEME, 0)
 
 
 def end_trace(pid: int) -> None:
-    """Let a traced process that has stopped run on, untraced."""
+    """Detach from a stopped process and let it continue."""
     _ptrace(_PTRACE_DETACH, pid)
 
 
@@ -67,7 +67,7 @@ def name_process(name: str) -> None:
 
 
 def peer_of(line: socket.socket) -> tuple[int, int, int]:
-    """Return pid, uid and gid of whoever has connected to a Unix socket of ours."""
+    """Return the pid, uid and gid of the peer of a Unix socket."""
     size = struct.calcsize("iII")
     return struct.unpack("iII", line.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, size))
 
@@ -85,7 +85,7 @@ def _prctl(option: int, argument: int) -> None:
 
 
 def close_all_but(*kept: int) -> None:
-    """Close every descriptor but the standard ones and those named."""
+    """Close every descriptor except the standard ones and the given ones."""
     low = 3
     for number in sorted(kept):
         os.closerange(low, number)
@@ -94,7 +94,7 @@ def close_all_but(*kept: int) -> None:
 
 
 class ChildSignals:
-    """Turn SIGCHLD into a readable socket, so that one selector waits for everything."""
+    """A socket that becomes readable on SIGCHLD, so that one selector can wait for everything."""
 
     def __init__(self) -> None:
         self._receiver, self._sender = socket.socketpair()
@@ -120,9 +120,9 @@ class ChildSignals:
 
 
 def reap(seen: Callable[[int, int], None], *, block: bool = False) -> bool:
-    """Collect ended children and call `seen(pid, status)` for each; False when none is left.
+    """Reap exited children and call `seen(pid, status)` for each. Return False if none is left.
 
-    The status is 0..255, or minus the signal's number. With `block`, wait for one first.
+    The status is 0..255, or the negated signal number. With `block`, wait for one child first.
     """
     options = 0 if block else os.WNOHANG
     while True:

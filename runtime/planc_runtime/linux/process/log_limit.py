@@ -1,8 +1,7 @@
-"""A bound on what a node may write into its log, so that it cannot fill its user's disk.
+"""A size limit for a node's log, which keeps a node from filling the user's disk.
 
-The log is a plain file that the node itself writes to, at full speed; its keeper looks at the size
-now and then. Of a log that has become too long the first half and the end are kept: how it began,
-and what it said last. The file says how much is missing.
+The node writes directly to a plain file, and its supervisor polls the size. An oversized log keeps
+its beginning and its end, and a notice says how much was dropped.
 """
 
 from __future__ import annotations
@@ -11,10 +10,10 @@ import os
 import stat
 
 VARIABLE = "PLANC_LOG_LIMIT"
-"""Environment variable: bytes that the log of a node may hold."""
+"""The environment variable that sets the maximum size of a log in bytes."""
 _LIMIT = 64 << 20
 _CALM, _BUSY = 0.25, 0.005
-"""Seconds between two looks, and while it grows quickly."""
+"""The polling intervals in seconds, normally and while the log grows quickly."""
 
 
 class BoundedLog:
@@ -26,7 +25,7 @@ class BoundedLog:
         self._dropped = 0
 
     def patience(self) -> float:
-        """Return in how many seconds to look again."""
+        """Return the seconds until the next check."""
         return _BUSY if self._busy else _CALM
 
     def look(self) -> None:
@@ -36,13 +35,15 @@ class BoundedLog:
             if stat.S_ISREG(now.st_mode) and now.st_size > self._limit:
                 self._shorten()
         except OSError:
-            # It has been removed, or the disk is in trouble: the node's affair.
+            # The log was removed or the disk is failing, which is the node's concern.
             return
         self._busy = now.st_size - self._size > self._limit // 64
         self._size = now.st_size
 
     def end(self) -> None:
-        """Say at the end of the log, where it is looked at first, what is missing."""
+        """Append the notice about dropped output to the end of the log, where readers look
+        first.
+        """
         self.look()
         if self._dropped:
             with open(self._path, "ab", buffering=0) as log:
@@ -62,8 +63,8 @@ class BoundedLog:
 
     def _notice(self) -> bytes:
         return (
-            f"[planc: a log may hold {_told(self._limit)}; {_told(self._dropped)} of this one were"
-            f" dropped from its middle ({VARIABLE} sets the limit in bytes)]\n"
+            f"[planc: a log may hold {_told(self._limit)}; {_told(self._dropped)} of this one "
+            f"were dropped from its middle ({VARIABLE} sets the limit in bytes)]\n"
         ).encode()
 
 

@@ -1,9 +1,9 @@
-"""Do one thing to all processes below this one, and be sure that it was done.
+"""Reliable signalling of all descendants of this process.
 
-A tree may grow while it is walked, faster than it is walked. A signal to a process group is safe
-from that: the kernel delivers it to all members at once and has a fork that is under way begin
-anew. So groups are signalled, and the walk is repeated until it finds no group that is new. A
-node's session is its own, hence its groups have no other members.
+A process tree can grow faster than it is traversed. A signal to a process group avoids that race,
+because the kernel delivers it to all members at once and restarts a concurrent fork. The functions
+therefore signal groups and repeat until they find no new group. A node has its own session, so its
+groups have no other members.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from collections.abc import Callable
 from planc_runtime.linux.process import libc, procfs
 
 _TICK = 0.001
-"""Nothing tells when a grandchild has stopped; its state is looked at this often, in seconds."""
+"""The polling interval in seconds. There is no notification when a grandchild stops."""
 
 
 def send(pid: int, number: int) -> None:
@@ -31,10 +31,10 @@ def send_group(group: int, number: int) -> None:
 
 
 def kill_everything(seen: Callable[[int, int], None], group: int | None = None) -> list[int]:
-    """SIGKILL all descendants and collect them; returns those met when none is left.
+    """Kill and reap all descendants, and return the pids that were found.
 
-    Orphans come to this process, so "no children" means that the whole tree is gone. `group` is
-    killed ahead of the walk: it is most often all there is.
+    This process adopts orphans, so the whole tree is gone when it has no children. `group` is
+    killed before the traversal, because it is usually the entire tree.
     """
     killed: set[int] = set()
     if group:
@@ -50,10 +50,7 @@ def kill_everything(seen: Callable[[int, int], None], group: int | None = None) 
 
 
 def kill_orphans(kept: set[int]) -> list[int]:
-    """SIGKILL what has come to this process from elsewhere, all children but `kept`.
-
-    Return the pids of all that were killed, descendants included.
-    """
+    """Kill all children that are not in `known`, and their descendants. Return the killed pids."""
     killed: list[int] = []
     while orphans := _children(os.getpid()) - kept:
         for process in procfs.descendants(os.getpid()):
@@ -68,12 +65,12 @@ def kill_orphans(kept: set[int]) -> list[int]:
 
 
 def pause(within: float) -> tuple[list[int], bool]:
-    """SIGSTOP all descendants; return them and whether all were seen stopped in time."""
+    """Send SIGSTOP to all descendants. Return their pids and whether all stopped in time."""
     return _until(signal.SIGSTOP, procfs.is_stopped, within)
 
 
 def resume(within: float) -> tuple[list[int], bool]:
-    """SIGCONT all descendants; return them and whether none was seen stopped any more."""
+    """Send SIGCONT to all descendants. Return their pids and whether all resumed in time."""
     return _until(signal.SIGCONT, lambda pid: not _is_stopped_now(pid), within)
 
 

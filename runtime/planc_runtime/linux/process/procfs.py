@@ -1,7 +1,7 @@
-"""What /proc tells about processes: who descends from whom, in which state, with what in hand.
+"""Readers for /proc: process trees, process states, resource usage and listening sockets.
 
-The parents are read from every process' stat file: the shorter way through .../children is a
-kernel option that many kernels are built without.
+Parents come from the stat file of every process, because many kernels are built without the faster
+`children` file.
 """
 
 from __future__ import annotations
@@ -26,12 +26,12 @@ class Process(NamedTuple):
 
 
 def read(pid: int | str) -> Process | None:
-    """Return the process' entry, or None when there is no such process (any more)."""
+    """Return the entry of a process, or None if it does not exist."""
     return _stat(f"/proc/{pid}/stat")
 
 
 def descendants(root: int) -> list[Process]:
-    """List the living processes below `root`, parents before children; `root` is not in it."""
+    """List the live descendants of `root`, parents before children, without `root` itself."""
     children: dict[int, list[Process]] = {}
     for process in _all():
         children.setdefault(process.parent, []).append(process)
@@ -45,7 +45,7 @@ def descendants(root: int) -> list[Process]:
 
 
 def is_stopped(pid: int) -> bool:
-    """Tell whether every thread of the process is stopped; a process that is gone counts."""
+    """Return whether every thread of a process is stopped. A process that has exited counts."""
     try:
         threads = os.listdir(f"/proc/{pid}/task")
     except OSError:
@@ -78,7 +78,7 @@ def thread_count(pid: int) -> int:
 
 
 def listening(pid: int) -> list[str]:
-    """List where a process listens for TCP connections, as `address:port`, in order."""
+    """List the sorted TCP endpoints on which a process listens, as `address:port`."""
     own = _sockets(pid)
     found = set()
     for table, size in (("tcp", 4), ("tcp6", 16)):
@@ -103,13 +103,13 @@ def _sockets(pid: int) -> set[str]:
 
 
 def _endpoint(text: str, size: int) -> str:
-    """Turn the kernel's words, hexadecimal in groups of four bytes, into those of people."""
+    """Convert an endpoint from the kernel's hexadecimal format to `address:port`."""
     address, _, port = text.partition(":")
     raw = bytes.fromhex(address)
     step = -1 if sys.byteorder == "little" else 1
     ordered = b"".join(raw[place : place + 4][::step] for place in range(0, size, 4))
     found = ipaddress.ip_address(ordered)
-    # A socket for both families that is bound to an IPv4 address listens there, and nowhere else.
+    # A dual-stack socket that is bound to an IPv4 address listens only on that address.
     name = getattr(found, "ipv4_mapped", None) or found
     return f"[{name}]:{int(port, 16)}" if name.version == 6 else f"{name}:{int(port, 16)}"
 
@@ -134,6 +134,6 @@ def _stat(path: str) -> Process | None:
             content = file.read()
     except OSError:
         return None
-    # The program's name stands in parentheses and may hold spaces and parentheses itself.
+    # The program name is in parentheses and can itself contain spaces and parentheses.
     state, parent, group = content[content.rindex(b")") + 2 :].split(None, 3)[:3]
     return Process(int(content.split(None, 1)[0]), int(parent), int(group), state.decode())

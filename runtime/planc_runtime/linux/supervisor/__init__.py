@@ -1,12 +1,11 @@
-"""The processes that stand between a test and its nodes, so that no node outlives the test.
+"""Supervisor processes, which ensure that no node outlives its test.
 
-    test process ── warden (one per world) ── keeper (one per incarnation) ── the node's processes
+    test process ── reaper ── supervisor (per world) ── node supervisor (per incarnation) ── node
 
-The *warden* holds what belongs to all nodes together; the later network lab puts its namespaces,
-switch and faults here. A *keeper* is a child subreaper: whatever a node forks, daemonizes or leaves
-behind stays below it, so that "everything the node started" is a question with an exact answer.
-Each of them ends its part of the tree when the one above it goes away, by whatever signal.
+The supervisor owns the test network and other shared resources. A node supervisor is a child
+subreaper, so every process that a node forks or daemonizes remains its descendant. Each level kills
+its subtree when the level above it exits for any reason.
 
-Nothing here may import more than a few quick modules of the standard library: a world pays for
-the start of the warden, and every keeper is a fork of it.
+Except for `client`, modules here import only a few fast standard library modules. Every world waits
+for its supervisor to start, and every node supervisor is a fork of it.
 """

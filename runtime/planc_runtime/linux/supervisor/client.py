@@ -1,6 +1,7 @@
-"""The test process' end of the line to its warden: requests out, what happened in.
+"""RPC client for the supervisor process, which starts and stops the nodes of a world.
 
-The line is also the life line: when it closes, for whatever reason, the warden ends all nodes.
+The connection is also a liveness signal. When it closes for any reason, the supervisor kills all
+nodes.
 """
 
 from __future__ import annotations
@@ -25,9 +26,9 @@ from planc_runtime.linux.supervisor.json_lines import LineBuffer, Message, encod
 T = TypeVar("T")
 
 _ROOT = Path(__file__).resolve().parents[3]
-"""The folder that holds the package planc_runtime."""
+"""The directory that contains the package planc_runtime."""
 
-_WARDEN_GONE = "the process that watches over it was ended from outside"
+_WARDEN_GONE = "its supervisor process was terminated externally"
 
 _START = (
     "import sys; sys.path.insert(0, sys.argv.pop(1));"
@@ -43,68 +44,70 @@ class Started:
 
 @dataclass(frozen=True, slots=True)
 class Exit:
-    """The end of an incarnation: nothing that it started is alive any more."""
+    """The exit of an incarnation, after which none of its processes is alive."""
 
     status: int
     pids: tuple[int, ...]
     milliseconds: float | None
-    """From our asking to the end of the last process; None when it ended before we asked."""
+    """The time from the request to the exit of the last process. None if it exited on its own."""
     forced: bool
-    """SIGKILL had to follow the polite signal."""
+    """True if SIGKILL had to follow the stop signal."""
     syncs: Message = field(default_factory=dict)
-    """How many calls that sync the keeper saw, delayed and failed."""
+    """The final effect counters, such as the number of syncs that were seen, delayed and failed."""
     lost: bool = False
-    """The warden died; it is known that the processes are ended, not how."""
+    """True if the supervisor died. The processes are gone, but their status is unknown."""
 
 
 @dataclass(eq=False)
 class Incarnation:
-    """One life of a node, from exec to the end of the last of its processes."""
+    """One run of a node, from exec to the exit of its last process."""
 
     key: str
     started: asyncio.Future[Started]
     ended: asyncio.Future[Exit]
     done: asyncio.Future[int]
-    """The status of its first process, which others may outlive."""
+    """The status of the main process, which other processes may outlive."""
     replies: dict[int, asyncio.Future[Message | None]] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True)
 class Equipment:
-    """What a warden is started with, beside its line to us."""
+    """The start-up arguments of the supervisor, apart from its control connection."""
 
     kept: socket.socket
-    """Held open by warden and keepers: the lease of the addresses, or the lab's channel."""
+    """A socket that the supervisors keep open: the lock of the address range, or the netns
+    channel.
+    """
     rung: str
-    """How it comes by a network; see clusters.lab.rungs."""
+    """The name of the network mode; see `linux.detection.network_mode`."""
     names: Path
-    """Where the nodes' own files for the resolution of names are to lie."""
+    """The directory for the nodes' hosts files."""
 
 
 class Control:
-    """Use `open()`; `close()` ends the warden and with it everything it has started."""
+    """A client that is created with `open()`. `close()` stops the supervisor and all its nodes."""
 
     def __init__(self, warden: subprocess.Popen[bytes], line: socket.socket) -> None:
         self._warden = warden
-        """The process that was started: the guard of the warden."""
+        """The process that was started, which became the reaper above the supervisor."""
         self._warden_pid = 0
         self._let_go = False
         self.lost = False
-        """Whether the warden ended although nobody here wanted it to."""
+        """True if the supervisor exited unexpectedly."""
         self._line = line
         self._ids = itertools.count(1)
         self._incarnations: dict[str, Incarnation] = {}
         self.capabilities: frozenset[str] = frozenset()
-        """What the warden found that it can do to processes on this machine."""
+        """The host fault capabilities that the supervisor detected."""
         self.missing: dict[str, str] = {}
-        """Why it cannot do the rest."""
+        """The reason for each missing host fault capability."""
         self._loop = asyncio.get_running_loop()
         self._ready: asyncio.Future[None] = self._loop.create_future()
         self._reader = self._loop.create_task(self._read())
 
     @classmethod
     async def open(cls, equipment: Equipment, log: Path) -> Control:
-        """Start the warden; raises CannotRun when it does not come up."""
+        """Start the supervisor. Raises CannotRun if it does not come up."""
         ours, theirs = socket.socketpair()
         ours.setblocking(False)
         with theirs, log.open("ab") as errors:
@@ -115,9 +118,8 @@ class Control:
         except ConnectionError:
             await control.close()
             raise CannotRun(
-                f"the process that watches over the nodes ended at its start (status "
-                f"{warden.returncode})",
-                help=f"its own words are in {log}",
+                f"the supervisor of the nodes exited during its start (status {warden.returncode})",
+                help=f"see its log, {log}",
             ) from None
         except BaseException:
             control.drop()
@@ -146,13 +148,14 @@ class Control:
         errors: Path | None = None,
         beside: bool = False,
     ) -> Incarnation:
-        """Start a program under a keeper of its own, with the troubles of its machine in force.
+        """Start a program under its own node supervisor, with the given host faults active.
 
-        `files` are those whose every change its keeper is to see; see `Machine.watch`;
-        `led` says how its connections are led, if they are; see `Machine.lead`. What it writes to
-        standard error goes to `errors`, or to the log as well. A program `beside` a node is none:
-        its calls that sync are its own affair.
-        Raises CannotRun with the step that failed when its exec does not succeed.
+        `files` selects the calls to intercept (see `HostFaultInjector.watch`), and `proxy`
+        configures the proxy, if any (see `HostFaultInjector.use_proxy`). Standard error goes to
+        `errors`, or else to the log. An `auxiliary` program is not a node, and its syncs are not
+        intercepted.
+
+        Raises CannotRun with the failed step if the exec does not succeed.
         """
         if self._reader.done():
             raise CannotRun(_WARDEN_GONE)
@@ -180,18 +183,18 @@ class Control:
         try:
             await asyncio.shield(incarnation.started)
         except asyncio.CancelledError:
-            # Nobody will know of it: it must not run on.
+            # The caller will never get a handle, so the program must not keep running.
             await self._send(op="kill", key=key, save=0)
             raise
         return incarnation
 
     async def tell(self, incarnation: Incarnation, op: str, **arguments: Any) -> None:
-        """Ask for something whose answer is the end of the incarnation."""
+        """Send a request whose only response is the exit of the incarnation."""
         if not incarnation.ended.done():
             await self._send(op=op, key=incarnation.key, **arguments)
 
     async def ask(self, incarnation: Incarnation, op: str, **arguments: Any) -> Message | None:
-        """Ask for something and wait for its answer; None when the incarnation ended instead."""
+        """Send a request and wait for the response. Return None if the incarnation exits first."""
         if incarnation.ended.done():
             return None
         number = next(self._ids)
@@ -201,17 +204,19 @@ class Control:
         return await reply
 
     def drop(self) -> None:
-        """Let go of the warden, which ends everything; for when there is no time to wait.
+        """Disconnect without waiting, which makes the supervisor kill everything.
 
-        Shut down rather than closed: that is an end for whoever else holds the socket as well,
-        and leaves the descriptor's number alone while the reader waits on it.
+        The socket is shut down instead of closed. That also takes effect if a fork holds a copy,
+        and it keeps the descriptor valid while the reader waits on it.
         """
         self._let_go = True
         with contextlib.suppress(OSError):
             self._line.shutdown(socket.SHUT_RDWR)
 
     async def close(self, patience: float = 4.0) -> None:
-        """End the warden, politely for `patience` seconds and then not, and collect it."""
+        """Stop the supervisor and reap it. It is killed if it has not exited after `timeout`
+        seconds.
+        """
         self.drop()
         await self._reader
         self._line.close()
@@ -220,14 +225,15 @@ class Control:
             await self._gone(1.0)
 
     async def _gone(self, patience: float) -> bool:
-        """Wait for the end of the warden's process; collect it."""
+        """Wait for the supervisor's process to exit, and reap it."""
         if self._warden.poll() is not None:
             return True
         try:
             watched = watch_process(self._warden.pid)
         except OSError:
-            # Old kernels and old container filters lack it; then a thread looks now and then.
-            # One of our own: those of the loop act from hosts of a lab that is gone.
+            # Old kernels and container filters lack pidfd, so poll in a thread. It must be a new
+            # thread, because the loop's threads belong to hosts of a test network that no longer
+            # exists.
             with ThreadPoolExecutor(1) as own:
                 return await self._loop.run_in_executor(own, _wait, self._warden, patience)
         ended: asyncio.Future[None] = self._loop.create_future()
@@ -298,10 +304,10 @@ class Control:
         incarnation.replies.clear()
 
     def _lose(self) -> None:
-        """The line is closed: whatever was running is being ended by the keepers."""
+        """Handle the closed connection. The node supervisors kill whatever was running."""
         self.lost = not self._let_go
         if not self._ready.done():
-            self._ready.set_exception(ConnectionError("the warden ended"))
+            self._ready.set_exception(ConnectionError("the supervisor exited"))
         for incarnation in list(self._incarnations.values()):
             self._end(incarnation, Exit(-9, (), None, False, lost=True))
 
@@ -309,10 +315,9 @@ class Control:
 def _start_warden(
     line: socket.socket, equipment: Equipment, errors: BinaryIO
 ) -> subprocess.Popen[bytes]:
-    """Start it isolated and without `site`: in milliseconds, whatever the environment holds.
+    """Start the supervisor in isolated mode and without `site`, which takes milliseconds.
 
-    Whoever measures planc itself has asked coverage to begin in every process, which it does
-    through `site`.
+    `site` stays enabled when planc's own coverage is measured, because coverage starts through it.
     """
     measured = any(name.startswith("COVERAGE_PROCESS_") for name in os.environ)
     flags = ["-I", "-X", "utf8", *([] if measured else ["-S"])]
@@ -335,6 +340,6 @@ def _wait(process: subprocess.Popen[bytes], patience: float) -> bool:
 
 
 def _settle(future: asyncio.Future[T], result: T) -> None:
-    """Set a result unless whoever waited for it has given up."""
+    """Set the result of a future unless its waiter has given up."""
     if not future.done():
         future.set_result(result)

@@ -1,8 +1,8 @@
-"""Ask a node's Python processes to write their coverage data before they are killed.
+"""Requests to a node's Python processes to save their coverage data before they are killed.
 
-A process that measures itself says "hello" to its keeper's datagram socket; only such processes
-are ever sent the signal, because for any other program its default is to end. After writing it
-says "saved". The other side of this conversation is startup/sitecustomize.py.
+A measured process sends "hello" to its node supervisor's datagram socket. Only those processes get
+the save signal, because it would terminate any other program. A process responds with "saved". The
+other side of the protocol is coverage_startup/sitecustomize.py.
 """
 
 from __future__ import annotations
@@ -15,16 +15,16 @@ from planc_runtime.linux.process import process_tree, procfs
 
 ADDRESS_VARIABLE = "PLANC_SAVER"
 PATIENCE = 2.0
-"""Seconds that a kill may be put off for the sake of coverage data."""
+"""The maximum number of seconds that a kill waits for coverage data."""
 
 SIGNAL = signal.SIGRTMIN + 13
-"""A real-time signal that hardly any program uses; sitecustomize.py names the same one."""
+"""A real-time signal that few programs use. It must match sitecustomize.py."""
 
 
 class Saver:
     def __init__(self) -> None:
         self._socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
-        # The kernel picks a free abstract name; it needs no file and no tidying up.
+        # The kernel picks a free abstract name, which needs no file and no cleanup.
         self._socket.bind("")
         self.address: str = self._socket.getsockname().decode().lstrip("\0")
         self._measured: set[int] = set()
@@ -34,11 +34,13 @@ class Saver:
         return self._socket.fileno()
 
     def drain(self) -> None:
-        """Take in what was said: the kernel keeps no more than a few words for us."""
+        """Read pending messages, because the kernel queues only a few."""
         self._hear(0.0)
 
     def save(self, alive: list[int], within: float) -> None:
-        """Let those of `alive` that measure themselves save; wait for them at most `within` s."""
+        """Make the measured processes in `alive` save their data, and wait at most `within`
+        seconds.
+        """
         self.drain()
         waiting = {pid for pid in alive if pid in self._measured and not procfs.is_stopped(pid)}
         self._saved.clear()
@@ -49,7 +51,7 @@ class Saver:
             pass
 
     def _hear(self, patience: float) -> bool:
-        """Take in all that was said; wait for a first word. False when none came in time."""
+        """Wait for a message and read all pending ones. Return False if none arrived in time."""
         heard = False
         while patience >= 0:
             self._socket.settimeout(patience)

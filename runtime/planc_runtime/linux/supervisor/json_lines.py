@@ -1,7 +1,6 @@
-"""What the test process and its warden say to each other: JSON objects, one a line.
+"""The JSON Lines framing of the messages between the test process and the supervisors.
 
-Lines over a stream socket keep the two sides apart: the warden can be replaced by one that lives in
-namespaces of its own, and whoever debugs it can read the conversation with strace.
+A text protocol on a stream socket works across namespaces and is readable in strace.
 """
 
 from __future__ import annotations
@@ -17,7 +16,7 @@ def encode(message: Message) -> bytes:
 
 
 class LineBuffer:
-    """Cut a byte stream into messages, however the kernel has chunked it."""
+    """A buffer that splits a byte stream into messages, regardless of how it was chunked."""
 
     def __init__(self) -> None:
         self._rest = b""

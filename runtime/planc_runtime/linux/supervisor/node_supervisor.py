@@ -1,11 +1,11 @@
-"""The parent of one incarnation of one node: starts it, ends it, and knows all that it forked.
+"""The node supervisor: the parent process of one incarnation, which tracks all its descendants.
 
-A keeper lives exactly as long as its incarnation. It answers on the channel to the warden; when
-that channel ends, the warden is gone and so is every process here a moment later.
+It lives exactly as long as the incarnation and handles requests from the supervisor. If that
+channel closes, it kills all its processes.
 
-What ends an incarnation: its main process ending other than with status 0 takes the rest of the
-tree along, as a service manager does; a main process that ends with 0 while others live has
-daemonized, and the last of those ends the incarnation.
+If the main process exits with a nonzero status, the rest of the tree is killed, as under a service
+manager. If it exits with 0 while other processes live, it has daemonized, and the incarnation lasts
+until the last of them exits.
 """
 
 from __future__ import annotations
@@ -36,11 +36,13 @@ class Keeper:
         self._logs: list[BoundedLog] = []
         self._main = 0
         self._beside = False
-        """Whether it is no node's program; then its first process is what is waited for."""
+        """True for a command that is not a node. The exit of its main process is reported
+        separately.
+        """
         self._main_status: int | None = None
         self._last_status = -int(signal.SIGKILL)
         self._ended: set[int] = set()
-        """The pids that went away since the end was asked for, as far as they were seen."""
+        """The pids that were seen to exit since termination was requested."""
         self._stop_signal: int | None = None
         self._signalled: set[int] = set()
         self._deadline: float | None = None
@@ -105,11 +107,11 @@ class Keeper:
         return True
 
     def _receive(self) -> bool:
-        """Obey what has arrived; False when the warden is gone, and everything here with it."""
+        """Handle pending requests. If the supervisor is gone, kill everything and return False."""
         try:
             chunk = self._channel.recv(65536)
         except ConnectionError:
-            # The warden died before it had read what we said last.
+            # The supervisor died before it read the last message.
             chunk = b""
         if not chunk:
             process_tree.kill_everything(self._collect)
@@ -139,7 +141,7 @@ class Keeper:
                 self._say(reply=message["id"], pids=pids, done=running)
 
     def _look(self) -> bool:
-        """Collect who has ended and go on with what was asked; False when nobody is left."""
+        """Reap children and advance a pending stop. Return False if no process is left."""
         alive = libc.reap(self._collect)
         if alive and self._main_status not in (None, 0) and self._stop_signal is None:
             process_tree.kill_everything(self._collect)
@@ -153,7 +155,9 @@ class Keeper:
         return alive
 
     def _send(self, number: int) -> list[int]:
-        """Send a signal to the main process, or to what it left behind as it became a daemon."""
+        """Send a signal to the main process, or to the processes that it left when it
+        daemonized.
+        """
         top = [p.pid for p in procfs.descendants(os.getpid()) if p.parent == os.getpid()]
         reached = [self._main] if self._main in top else top
         for pid in reached:
@@ -161,9 +165,9 @@ class Keeper:
         return reached
 
     def _pass_on(self, number: int) -> None:
-        """Send the stop signal to the top of the tree, once each.
+        """Send the stop signal once to each direct child.
 
-        The main process tells its children itself; those that it leaves behind come to the top.
+        The main process stops its own children. Those that it orphans become direct children.
         """
         for process in procfs.descendants(os.getpid()):
             if process.parent == os.getpid() and process.pid not in self._signalled:
@@ -174,12 +178,12 @@ class Keeper:
         if self._saver is not None and save > 0:
             self._saver.save([p.pid for p in procfs.descendants(os.getpid())], save)
         self._asked()
-        # Once the main process is collected its number may be somebody else's.
+        # After the main process is reaped, its pid may be reused.
         group = self._main if self._main_status is None else None
         self._ended.update(process_tree.kill_everything(self._collect, group))
 
     def _asked(self) -> float:
-        """Return when the end was first asked for: now, unless it was before."""
+        """Record a termination request, and return the time of the first one."""
         if self._asked_at is None:
             self._asked_at = time.monotonic()
             self._ended.clear()
@@ -194,7 +198,7 @@ class Keeper:
                 self._say(event="done", status=status)
 
     def _patience(self) -> float | None:
-        """Return in how many seconds there is something to do, whether or not somebody says so."""
+        """Return the seconds until the next scheduled work, or None if there is none."""
         waits = [self._machine.patience(), *(log.patience() for log in self._logs)]
         if self._deadline is not None:
             waits.append(max(0.0, self._deadline - time.monotonic()))
@@ -215,12 +219,12 @@ class Keeper:
         try:
             self._channel.sendall(encode({"key": self._key, **message}))
         except OSError:
-            # The warden is gone: the end of the channel, which is read next, says the same.
+            # The supervisor is gone, which the next read also detects.
             return
 
 
 def _watched(start: Message) -> tuple[Watched, ...]:
-    """Return the calls of a node that are to wait for our answer."""
+    """Return the system calls of a node that must be intercepted."""
     if not start.get("listen", False):
         return ()
     files = syscall_sets.seen(start.get("files"))

@@ -1,9 +1,8 @@
-"""The process above the warden, for the day on which the warden and a keeper are killed together.
+"""The reaper process, which cleans up if the supervisor and a node supervisor die together.
 
-What a node has forked away belongs to its keeper, and to the warden when that is gone. A daemon
-whose keeper and warden die at once would belong to nobody who cares; so there is one more subreaper
-above them, which does nothing but wait. Any two of guard, warden and keeper may be killed together:
-the third ends all that is left.
+The orphans of a node go to its node supervisor, or else to the supervisor. If both die at once, a
+daemon would be left running, so one more subreaper waits above them. If any two of the three are
+killed, the third kills all remaining processes.
 """
 
 from __future__ import annotations
@@ -15,9 +14,9 @@ from planc_runtime.linux.process import libc, process_tree
 
 
 def stand_guard(*passed_on: int) -> int | None:
-    """Go on as a child of this process, which stays behind as the guard, without `passed_on`.
+    """Fork and continue in the child. The parent closes `passed_on` and becomes the reaper.
 
-    Return a descriptor that can be read when the guard has ended; None where there are none.
+    Return a descriptor that becomes readable when the reaper exits, or None without pidfd support.
     """
     guard = os.getpid()
     if (warden := os.fork()) != 0:
@@ -26,9 +25,10 @@ def stand_guard(*passed_on: int) -> int | None:
 
 
 def watch(parent: int) -> int | None:
-    """Return a descriptor that can be read when our parent has ended; None where there are none.
+    """Return a descriptor that becomes readable when the parent exits, or None without pidfd
+    support.
 
-    Ends this process when that has happened already.
+    Exit immediately if the parent is already gone.
     """
     try:
         watched = libc.watch_process(parent)
@@ -40,13 +40,13 @@ def watch(parent: int) -> int | None:
 
 
 def _wait_for(warden: int, passed_on: tuple[int, ...]) -> NoReturn:
-    """Be the guard: the warden's ends of its sockets must close when it ends, hence not be here."""
+    """Run the reaper. It closes the supervisor's sockets, so that peers see the supervisor exit."""
     status = 1
     try:
         libc.become_subreaper()
         for descriptor in passed_on:
             os.close(descriptor)
-        libc.name_process("planc guard")
+        libc.name_process("planc reaper")
         _, ended = os.waitpid(warden, 0)
         status = os.waitstatus_to_exitcode(ended)
     finally:

@@ -1,7 +1,7 @@
-"""Start a program as a node: its own session, its own folder, its log, and no way to outlive us.
+"""Fork and exec of a node's program, with its own session, directory, log and parent-death signal.
 
-`subprocess` is not used because what happens between fork and exec is the point here, and because
-importing it costs more than everything else in this process.
+`subprocess` is not used, because the steps between fork and exec matter here, and because importing
+it costs more than everything else in this process.
 """
 
 from __future__ import annotations
@@ -29,39 +29,39 @@ _TOUCHED = (
 
 class Program(NamedTuple):
     argv: list[str]
-    """The first is the path of the executable itself."""
+    """The first argument is the path of the executable."""
     env: dict[str, str]
     cwd: str
     log: str
     listen: tuple[Watched, ...] = ()
-    """The calls that are to be answered by the keeper."""
+    """The system calls that the node supervisor intercepts."""
     held: Callable[[int], None] | None = None
-    """Called with the pid when the program is in place and has not run yet."""
+    """Called with the pid after the exec and before the program's first instruction."""
     errors: str | None = None
-    """Where standard error goes, if not to the log."""
+    """The file for standard error. The default is the log."""
 
 
 class Spawned(NamedTuple):
     pid: int
     listener: int | None
-    """Where its calls that wait arrive."""
+    """The seccomp listener on which intercepted calls arrive."""
 
 
 class Refused(Exception):
-    """The program could not be started; says what was tried and why it failed."""
+    """The program could not be started. The message names the failed step and the reason."""
 
 
 def spawn(program: Program) -> Spawned:
-    """Return once the program runs (its exec has succeeded).
+    """Start a program and return after its exec has succeeded.
 
-    Raises Refused with the step that failed, here or in the child.
+    Raises SpawnError with the step that failed in the parent or the child.
     """
     keeper = os.getpid()
     try:
         receiver, sender = socket.socketpair()
         pid = os.fork()
     except OSError as trouble:
-        raise Refused(f"cannot make a process for it: {trouble.strerror}") from None
+        raise Refused(f"cannot fork its process: {trouble.strerror}") from None
     if pid == 0:
         _become(program, keeper, sender)
     sender.close()
@@ -76,7 +76,7 @@ def spawn(program: Program) -> Spawned:
 
 
 def _report(receiver: socket.socket) -> tuple[bytes, int | None]:
-    """Return what went wrong before the exec, nothing if all went well, and the listener."""
+    """Return the child's error message, which is empty on success, and its seccomp listener."""
     words, listener = b"", None
     while True:
         chunk, passed, _, _ = socket.recv_fds(receiver, 4096, 1)
@@ -89,16 +89,16 @@ def _report(receiver: socket.socket) -> tuple[bytes, int | None]:
 
 
 def _let_go_after(held: Callable[[int], None], pid: int) -> None:
-    """Wait for the stop at the exec, do what has to be done, and end the tracing."""
+    """Wait for the stop at the exec, call `held`, and detach from the process."""
     _, status = os.waitpid(pid, 0)
     if not os.WIFSTOPPED(status):
-        raise Refused("it was ended from outside before its first instruction")
+        raise Refused("it was terminated externally before its first instruction")
     try:
         held(pid)
     except Exception as trouble:
         os.kill(pid, signal.SIGKILL)
         os.waitpid(pid, 0)
-        raise Refused(f"cannot begin in trouble: {trouble}") from None
+        raise Refused(f"cannot apply the active faults: {trouble}") from None
     libc.end_trace(pid)
 
 
@@ -117,14 +117,14 @@ def _become(program: Program, keeper: int, report: socket.socket) -> NoReturn:
         null = os.open(os.devnull, os.O_RDONLY)
         for target, source in ((0, null), (1, log), (2, errors)):
             os.dup2(source, target, inheritable=True)
-        step = f"enter the folder {program.cwd}"
+        step = f"enter the directory {program.cwd}"
         os.chdir(program.cwd)
         if program.listen:
-            step = "have its system calls watched"
-            # The descriptor closes at the exec; the keeper has its own by then.
+            step = "intercept its system calls"
+            # The descriptor closes at the exec, when the node supervisor already has a copy.
             hand_over(report, seccomp.listen(program.listen))
         if program.held is not None:
-            step = "be held at its first instruction"
+            step = "stop at its first instruction"
             libc.trace_me()
         step = f"execute {program.argv[0]}"
         os.execve(program.argv[0], program.argv, program.env)
@@ -136,9 +136,10 @@ def _become(program: Program, keeper: int, report: socket.socket) -> NoReturn:
 
 
 def _restore_signals() -> None:
-    """Undo what Python, the keeper and whoever started us did: to be ignored survives exec.
+    """Reset all signal dispositions and the signal mask, because ignored signals survive an exec.
 
-    A run in the background of a shell, or under nohup, ignores signals that servers reload on.
+    A run in the background of a shell or under nohup ignores signals that servers use for
+    reloading.
     """
     signal.set_wakeup_fd(-1)
     for number in signal.valid_signals():

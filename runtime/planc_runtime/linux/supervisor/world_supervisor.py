@@ -1,10 +1,10 @@
-"""The warden's loop: pass messages between the test process and the keepers of the nodes.
+"""The supervisor of a world, which relays messages between the test process and node supervisors.
 
-Started as `python -I -S -c ... main(control, kept, rung, names)`. `control` is the socket to the
-test process, whose end means that the test is over, however it ended. Without a lab, `kept` is the
-bound socket that reserves the world's addresses: warden and keepers hold it open, so that the
-addresses are not given to the next world before the last process of this one is gone. With a lab,
-it is the channel on which the test process asks for hosts and troubles; see clusters.lab.station.
+It is started as `python -I -S -c ... main(control, inherited, mode, names)`. `control` is the
+socket to the test process, and its closing ends the world. Without a test network, `inherited` is
+the socket that reserves the address range. All supervisors keep it open, so that the range is not
+reused before the last process exits. With a test network, `inherited` is the channel of
+`linux.netns.rpc_server`.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from planc_runtime.linux.supervisor.reaper import stand_guard, watch
 
 
 class _Line:
-    """One keeper as the warden sees it: its process, its channel, what it said last."""
+    """The supervisor's connection to one node supervisor."""
 
     def __init__(self, key: str, pid: int, channel: socket.socket) -> None:
         self.key = key
@@ -49,7 +49,7 @@ class Warden:
         self._findings = findings
         self._kept = kept
         self._watched = {descriptor for descriptor in watched if descriptor is not None}
-        """Can be read when a process has ended without which there is nothing to do here."""
+        """Descriptors that become readable when the test process or the reaper exits."""
         self._station = station
         self._lines = LineBuffer()
         self._keepers: dict[str, _Line] = {}
@@ -73,7 +73,7 @@ class Warden:
                     return
 
     def end(self) -> None:
-        """Let go of every keeper, which ends its node, and collect what is left of them."""
+        """Disconnect every node supervisor, which kills its node, and reap all processes."""
         for line in self._keepers.values():
             line.channel.close()
         for line in self._keepers.values():
@@ -83,7 +83,7 @@ class Warden:
         process_tree.kill_everything(lambda pid, status: None)
 
     def _receive(self) -> bool:
-        """Obey what has arrived from the test process; False when there is none any more."""
+        """Handle pending requests from the test process. Return False if it has disconnected."""
         try:
             chunk = self._control.recv(1 << 20)
         except ConnectionError:
@@ -92,7 +92,7 @@ class Warden:
             if message["op"] == "start":
                 self._start(message)
             elif (line := self._keepers.get(message["key"])) is not None:
-                # A keeper that has just ended has said so; that answers this message as well.
+                # If the node supervisor has just exited, its exit event also resolves this request.
                 _send(line.channel, message)
         return bool(chunk)
 
@@ -105,7 +105,7 @@ class Warden:
             ours, theirs = socket.socketpair()
             pid = os.fork()
         except OSError as trouble:
-            reason = f"cannot make a process to watch over it: {trouble.strerror}"
+            reason = f"cannot fork its supervisor: {trouble.strerror}"
             self._say({"key": message["key"], "event": "refused", "reason": reason})
             return
         if pid == 0:
@@ -139,7 +139,7 @@ class Warden:
                        "ms": None, "forced": False})  # fmt: skip
 
     def _kill_orphans(self) -> list[int]:
-        """A keeper was killed from outside: what it left has come here, and must not live on."""
+        """Kill the orphans of a node supervisor that was killed externally."""
         own = {line.pid for line in self._keepers.values()}
         if self._station is not None:
             own |= self._station.processes
@@ -153,12 +153,12 @@ def _send(channel: socket.socket, message: Message) -> None:
     try:
         channel.sendall(encode(message))
     except OSError:
-        # The other side has ended; its end of file, which is read next, is what counts.
+        # The peer has exited, which the next read detects.
         return
 
 
 def _settle_in(station: Station, message: Message, channel: socket.socket) -> bool:
-    """Move this keeper to its node's host; say so when that is refused."""
+    """Move this node supervisor to its node's host. Report a failure and return False."""
     try:
         station.settle_in(message["key"].rpartition("#")[0])
     except OSError as trouble:
@@ -171,12 +171,12 @@ def _settle_in(station: Station, message: Message, channel: socket.socket) -> bo
 def _keep(
     message: Message, channel: socket.socket, kept: int, station: Station | None = None
 ) -> NoReturn:
-    """Be the keeper: hold nothing but its own channel and the lease of the addresses."""
+    """Run a node supervisor, which keeps only its own channel and the lock of the address range."""
     status = 1
     try:
         if station is None or _settle_in(station, message, channel):
             libc.close_all_but(channel.fileno(), *([kept] if station is None else []))
-            libc.name_process(f"keep {message['key']}")
+            libc.name_process(f"sup {message['key']}")
             Keeper(message["key"], channel).run(message)
             status = 0
     except BaseException:
@@ -190,15 +190,15 @@ def main() -> None:
     control, kept = (int(argument) for argument in sys.argv[1:3])
     rung, names = sys.argv[3:5]
     for handle in (control, kept):
-        # They came through an exec; they must not go through the nodes' as well.
+        # These were inherited through an exec and must not leak into the nodes.
         os.set_inheritable(handle, False)
-    # Ctrl-C and a closing terminal are the test process' affair: it ends the world in its own time.
+    # The test process handles Ctrl-C and hangups, and closes the world when it is ready.
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.SIG_IGN)
-    # A child that the test process forked may hold the control socket open: watch the process.
+    # A fork of the test process may keep the control socket open, so watch the process itself.
     test = watch(os.getppid())
     guard = stand_guard(control, kept)
-    libc.name_process("planc warden")
+    libc.name_process("planc supervise")
     station = None
     if rung not in (REDIRECT, LOOPBACK):
         enter_lab(rung)

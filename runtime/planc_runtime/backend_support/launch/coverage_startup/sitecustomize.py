@@ -1,11 +1,11 @@
-"""Measure the Python process that has just started; first thing in every node under coverage.
+"""Start-up hook that measures the coverage of each Python process of a node.
 
-Python imports the first `sitecustomize` on its path before anything else. This one stands in front
-of the environment's own, which it therefore runs as well. It must work in any interpreter that a
-node uses: it imports nothing of planc.
+Python imports the first `sitecustomize` on its path. This one shadows the environment's own and
+therefore also runs it. It must work in any interpreter that a node uses, so it does not import
+planc.
 
-What was measured is kept in memory and published as a whole, by renaming, so that a process which
-dies at the worst moment still leaves the data of a second ago, never half a file.
+The data is kept in memory and published by an atomic rename. A process that dies at any moment
+leaves the data of the previous second and never a partial file.
 """
 
 import atexit
@@ -24,13 +24,13 @@ from pathlib import Path
 from typing import Any
 
 _SAVE_SIGNAL = signal.SIGRTMIN + 13
-"""The same as in warden/saving.py."""
+"""Must match linux/supervisor/coverage_flush.py."""
 
 _PERIOD = float(os.environ.get("PLANC_COVERAGE_EVERY", "1"))
-"""Seconds between savings, for the sake of processes that somebody else ends."""
+"""Seconds between periodic saves, for processes that are killed by another process."""
 
 _SHARE = 0.02
-"""The part of a node's time that may go into periodic saving."""
+"""The maximum fraction of a node's time that periodic saves may take."""
 
 
 class _Measurement:
@@ -52,7 +52,7 @@ class _Measurement:
         threading.Thread(target=self._ask_now_and_then, name="planc coverage", daemon=True).start()
 
     def save(self) -> None:
-        """Publish all that was measured so far; a signal may ask for it while it is going on."""
+        """Publish all data so far. A signal can request another save while one is in progress."""
         self._again = True
         if self._saving:
             return
@@ -62,7 +62,7 @@ class _Measurement:
                 self._again = False
                 self._publish()
         except Exception as trouble:
-            # A full disk is no reason for the node to fail: it knows nothing of being measured.
+            # A full disk must not crash the node, which does not know that it is measured.
             print(f"planc: coverage was not saved: {trouble!r}", file=sys.stderr)
         finally:
             self._saving = False
@@ -79,7 +79,7 @@ class _Measurement:
         self._took = time.monotonic() - began
 
     def _ask_now_and_then(self) -> None:
-        """Have the main thread save: it is the only one that may be interrupted safely."""
+        """Periodically make the main thread save, because only it can be interrupted safely."""
         pause = threading.Event()
         while not pause.wait(max(_PERIOD, self._took / _SHARE)):
             signal.pthread_kill(threading.main_thread().ident or 0, _SAVE_SIGNAL)
@@ -89,14 +89,14 @@ class _Measurement:
         _tell("saved")
 
     def _on_end(self, number: int, frame: types.FrameType | None) -> None:
-        """End as the program would have ended without us, which had not asked for the signal."""
+        """Save, and then take the signal's default action as the program would have."""
         self.save()
         signal.signal(number, signal.SIG_DFL)
         os.kill(os.getpid(), number)
 
 
 def _tell(word: str) -> None:
-    """Say a word to the keeper, unless nobody listens: the node must never wait for it."""
+    """Send a message to the node supervisor, without ever blocking the node."""
     keeper = os.environ.get("PLANC_SAVER")
     if keeper:
         with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as line:
