@@ -1,7 +1,6 @@
-"""Pauses as leases: a node is frozen as long as at least one of them is open.
+"""The handle of a pause fault. A node stays frozen while at least one pause is active.
 
-How processes are frozen and let go on is the backend's; what an open pause means is the same for
-all backends of real processes.
+Each backend freezes and resumes processes in its own way, but counts pauses with this class.
 """
 
 from __future__ import annotations
@@ -14,23 +13,23 @@ from planc_runtime.interfaces.node import Placement
 
 
 class Paused(Protocol):
-    """What a pause knows of a node."""
+    """The part of a node that a pause needs."""
 
     pauses: int
-    """How many pauses are in force."""
+    """The number of active pauses."""
 
     @property
     def placement(self) -> Placement: ...
 
     @property
     def life(self) -> object | None:
-        """The incarnation that runs now."""
+        """The running incarnation, if any."""
 
 
 class PauseLease:
-    """One pause of the incarnation that runs when it is made; of nothing, when none runs.
+    """One pause of the incarnation that is running when the handle is created, if there is one.
 
-    `resume` lets the node go on when the last pause is healed; None says that it had ended.
+    `resume` is called when the last pause is healed. It returns None if the node has exited.
     """
 
     def __init__(
@@ -47,9 +46,9 @@ class PauseLease:
         return self._evidence
 
     async def heal(self) -> Evidence:
-        """Let the node go on, unless another pause holds it or the incarnation has ended."""
+        """Resume the node, unless another pause is active or the incarnation has exited."""
         name = self._node.placement.name
-        ended = skipped(f"{name} ended while it was paused")
+        ended = skipped(f"{name} exited while it was paused")
         if not self._open:
             return skipped(f"{name} is not held by this pause")
         self._open = False

@@ -1,4 +1,4 @@
-"""A few nodes of the test service in a world, and a client to ask them: the stage of a test."""
+"""A test fixture that runs nodes of the echo service in a world and sends requests to them."""
 
 from __future__ import annotations
 
@@ -18,16 +18,18 @@ T = TypeVar("T")
 PORTS = {"tcp": 7101, "udp": 7102}
 ENTRY = "planc_runtime.testing.echo_service:main"
 READY_WITHIN = 20.0
-"""Seconds; generous, because a loaded machine is no reason to accuse a backend."""
+"""Timeout in seconds. It is generous, so that a busy host does not fail a correct backend."""
 _TRIES = 20
 
 
 class NoResponse(Exception):
-    """The node was asked and said nothing in time, or the connection broke."""
+    """The node did not respond in time, or the connection broke."""
 
 
 class ClusterFixture:
-    """Use `await scene.start("n1", "n2")`, then `await scene.ask("n1", "echo hello")`."""
+    """A test cluster: `await cluster.start("n1")`, then `await cluster.request("n1", "echo
+    hi")`.
+    """
 
     def __init__(self, world: World, directory: Path = Path()) -> None:
         self.directory = directory
@@ -38,7 +40,7 @@ class ClusterFixture:
         self._nodes: dict[str, Node] = {}
 
     async def start(self, *names: str, **launch: Any) -> dict[str, Evidence]:
-        """Place and start nodes that know each other; return once all of them answer.
+        """Create and start nodes that know each other, and wait until all of them respond.
 
         `launch` replaces fields of their Launch.
         """
@@ -73,7 +75,7 @@ class ClusterFixture:
             self._launches[name] = replace(Launch(info, entry=ENTRY), **launch)
 
     async def again(self, name: str, **launch: Any) -> Evidence:
-        """Start a new incarnation of a node that is down; return once it answers."""
+        """Start a new incarnation of a node that is down, and wait until it responds."""
         evidence = await self.node(name).start(replace(self._launches[name], **launch))
         await self.ready(name)
         return evidence
@@ -88,7 +90,7 @@ class ClusterFixture:
         return self._nodes[name].placement.data
 
     async def ready(self, name: str) -> None:
-        """Wait until the node answers; ends early, with the log, when the node has ended."""
+        """Wait until a node responds. Fail early, with its log, if it exits."""
         deadline = self.world.now() + READY_WITHIN
         while self.world.now() < deadline:
             try:
@@ -102,9 +104,9 @@ class ClusterFixture:
         raise AssertionError(f"{name} did not come up; it is {self.node(name).state}:\n{words}")
 
     async def ask(self, name: str, request: str, *, within: float = READY_WITHIN) -> str:
-        """Return what stands after `ok`, or the whole answer of an `error`.
+        """Send a request, and return the text after `ok` or the whole `error` response.
 
-        Raises NoAnswer when none came within so many seconds of the world's clock.
+        Raises NoResponse after `within` seconds of the world's clock.
         """
         place = self._nodes[name].placement
         try:
@@ -114,7 +116,7 @@ class ClusterFixture:
             raise NoResponse(f"{name}: {trouble!r}") from None
 
     async def silent(self, name: str, request: str = "echo ping", *, within: float = 0.5) -> bool:
-        """Tell whether the node leaves a request unanswered."""
+        """Return whether a node fails to respond to a request."""
         try:
             await self.ask(name, request, within=within)
         except NoResponse:
@@ -122,11 +124,11 @@ class ClusterFixture:
         return False
 
     async def as_client(self, coroutine: Coroutine[Any, Any, T]) -> T:
-        """Run a coroutine on the client's host, so that its links can be told from others."""
+        """Run a coroutine on the client's host, which has its own links."""
         return await asyncio.create_task(coroutine, context=self._client)
 
     async def settle(self) -> None:
-        """Let everything that is under way arrive; half a second is ages between two nodes."""
+        """Wait for packets in flight. Half a second is far more than any link needs."""
         await asyncio.sleep(0.5)
 
     async def timed(self, name: str, request: str) -> float:
@@ -136,10 +138,9 @@ class ClusterFixture:
         return self.world.now() - began
 
     async def fastest(self, name: str, request: str, below: float) -> float:
-        """Return the seconds that the request took at best: what takes less was not held up.
+        """Return the lowest latency of several attempts, stopping at the first one under `below`.
 
-        A busy machine may dawdle once, but a link that is late is late every time. Ends with the
-        first that took less than `below`.
+        A busy host can delay one request, but a slow link delays all of them.
         """
         best = await self.timed(name, request)
         for _ in range(_TRIES):

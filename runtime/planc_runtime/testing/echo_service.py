@@ -1,4 +1,4 @@
-"""A small service that tells what happens to it: the node that backends are tried with.
+"""The echo service, which the conformance tests run as a node to observe the effect of faults.
 
 One request a line over TCP, one answer a line; an answer is `ok ...` or `error ...`. It runs
 unmodified in every backend, and has no opinion about any of them.
@@ -65,7 +65,7 @@ class Service:
         self._ended: asyncio.Future[int] = asyncio.get_running_loop().create_future()
 
     async def run(self) -> int:
-        """Serve until asked to end; return the status to end with."""
+        """Serve until an exit is requested, and return the exit status."""
         loop = asyncio.get_running_loop()
         self._datagrams, _ = await loop.create_datagram_endpoint(
             lambda: self._inbox, local_addr=(self._node.address, self._node.ports["udp"])
@@ -219,7 +219,7 @@ class Service:
         return status
 
     async def do_raise(self) -> str:
-        self._ended.set_exception(RuntimeError("as it was asked to"))
+        self._ended.set_exception(RuntimeError("raised on request"))
         return ""
 
     def _send(
@@ -227,7 +227,7 @@ class Service:
     ) -> str:
         assert sender is not None
         for number in range(int(count)):
-            # Said twice, so that one damaged bit cannot make a sound datagram of another.
+            # Repeat the text, so that one flipped bit cannot turn it into another valid datagram.
             text = "=".join([f"{self._node.name}:{number}"] * 2)
             sender.sendto(text.encode(), (address, self._node.ports["udp"]))
         return count
@@ -247,14 +247,14 @@ class Service:
 
 
 def _ear(group: str, port: int, address: str) -> socket.socket:
-    """Open a socket that hears what is sent to many, and to nobody else."""
+    """Open a socket that receives only the datagrams of a multicast or broadcast address."""
     parsed = ipaddress.ip_address(group)
     family = socket.AF_INET6 if parsed.version == 6 else socket.AF_INET
     ear = socket.socket(family, socket.SOCK_DGRAM)
     ear.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
     ear.bind((group, port))
     if parsed.version == 6:
-        # Of which interface is left to the system: a node has one.
+        # The system picks the interface, because a node has only one.
         joined = parsed.packed + bytes(4)
         ear.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_JOIN_GROUP, joined)
     elif parsed.is_multicast:

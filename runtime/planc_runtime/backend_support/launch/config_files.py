@@ -1,4 +1,4 @@
-"""The files that a node finds in its folder when it starts."""
+"""Creation of the files of a `Launch` in a node's data directory."""
 
 from __future__ import annotations
 
@@ -11,11 +11,13 @@ from planc_runtime.interfaces.node import Launch, Placement
 
 
 def write_files(launch: Launch, placement: Placement) -> None:
-    """Write the launch's files below the data directory; raises CannotRun when that fails."""
+    """Write the files of a launch to the data directory. Raises CannotRun if that fails."""
     data = placement.data.resolve()
     for name, text in launch.files.items():
         if not (data / name).resolve().is_relative_to(data):
-            raise CannotRun(f"file {name!r} of node {placement.name!r} lies outside its folder")
+            raise CannotRun(
+                f"file {name!r} of node {placement.name!r} is outside its data directory"
+            )
         try:
             write_file(data, name, text, launch.modes.get(name))
         except OSError as trouble:
@@ -35,7 +37,7 @@ def write_file(data: Path, name: str, text: str, mode: int | None) -> None:
 
 
 def _hand_over(file: Path, data: Path) -> None:
-    """Give a file, and the folders to it, to the user whom root has given the data directory."""
+    """Under root, give a file and its parent directories to the owner of the data directory."""
     if os.geteuid() != 0 or (owner := data.stat()).st_uid == 0:
         return
     while file != data:
@@ -44,10 +46,10 @@ def _hand_over(file: Path, data: Path) -> None:
 
 
 def _write(path: str, text: str, mode: int | None) -> None:
-    """Write a file; one with a mode of its own has it before anything is in it."""
+    """Write a file. An explicit mode is set before any content is written."""
     first = 0o666 if mode is None else mode
     descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, first)
-    # What is no text comes as halves of pairs (PEP 383), and goes back as it was.
+    # Binary content arrives as surrogates (PEP 383) and is written back unchanged.
     with open(descriptor, "w", encoding="utf-8", errors="surrogateescape") as file:
         if mode is not None:
             os.fchmod(descriptor, mode)

@@ -1,4 +1,4 @@
-"""Troubles of local machines as leases: laid by the keeper, judged by what can be read back."""
+"""Clock, disk and resource faults for local nodes, verified by reading values back."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ Asked: TypeAlias = "tuple[Incarnation | None, State | None]"
 
 
 class Machines:
-    """Lays troubles on the machines of a world's nodes."""
+    """The injector of host faults for one local world."""
 
     def __init__(self, control: Control, seed: int) -> None:
         self._control = control
@@ -83,7 +83,7 @@ class Machines:
             return replace(readback_evidence.together(proofs), effect=effect)
 
         def states() -> list[State]:
-            """Return what the rule is about, as it now is."""
+            """Return the current states that the rule affects."""
             machine = node.machine
             kinds = (
                 (rule.files, machine.files),
@@ -95,10 +95,12 @@ class Machines:
         return await lay(node.machine.resources, rule, begin, end)
 
     async def cut_power(self, node: LocalNode, store: Path) -> Evidence:
-        """Take back what a node that is down has not synced."""
+        """Discard the unsynced writes of a node that is down."""
         name = node.placement.name
         if node.life is not None:
-            return skipped(f"{name} runs; only a node that is down can lose its unsynced writes")
+            return skipped(
+                f"{name} is running; only a node that is down can lose its unsynced writes"
+            )
         loss = await asyncio.to_thread(cut, node.placement.data, store)
         return readback_evidence.of_cut(name, loss)
 
@@ -106,9 +108,9 @@ class Machines:
         return self._flips.flip(node.placement, pattern, count)
 
     async def _tell(self, node: LocalNode, state: State) -> Asked:
-        """Tell the keeper; return the life that was told, and its answer.
+        """Send a state to the node supervisor, and return the incarnation and its response.
 
-        There is none when no process runs (any more) that could be told.
+        The response is None if the node has no running process.
         """
         life = node.life
         if life is None:
@@ -117,7 +119,7 @@ class Machines:
 
 
 class _NodeMeter:
-    """What a node has met since a trouble began, told by its keepers."""
+    """The effect counters of a node since a fault started, as its supervisors report them."""
 
     def __init__(self, node: LocalNode) -> None:
         self._node = node

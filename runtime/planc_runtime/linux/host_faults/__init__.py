@@ -1,9 +1,9 @@
-"""Troubles of one node's machine: its clock, its disk, its processor, memory and descriptors.
+"""Faults of a node's host: clock, disk, CPU, memory and file descriptors.
 
-They befall real, unmodified processes of the user who runs the test, with no privilege: what a
-parent may do to its children is enough. The keeper of an incarnation does it (`machine.Machine`),
-the test process keeps the books (`leases`), and the warden tries at its start what this kernel
-allows (`trial`), so that what cannot be done is known before anything is started.
+They apply to unmodified processes and need only the permissions that a parent has over its
+children. The node supervisor applies them (`injector`), and the test process tracks the active
+rules (`active_rules`). The supervisor probes the kernel at its start (`feature_probe`), so missing
+capabilities are known before any node starts.
 
-What runs in the keeper imports nothing but a few quick modules of the standard library.
+Code that runs in a node supervisor imports only a few fast standard library modules.
 """

@@ -1,7 +1,7 @@
-"""What the troubles of one node's machine come to, taken together, as its keeper is told it.
+"""The active clock, disk and resource rules of a host, combined into states for the injector.
 
-Rules of the same kind add up: offsets, drifts and delays are sums, of limits the harshest counts.
-They belong to the machine, hence to every incarnation that begins while they are in force.
+Offsets, drifts and delays are summed, and the lowest limit wins. Rules belong to the host, so they
+apply to every incarnation that starts while they are active.
 """
 
 from __future__ import annotations
@@ -25,13 +25,13 @@ class Conditions:
         self._drift = 0.0
         self._base = 0
         self._gained = 0
-        """Nanoseconds that earlier drifts have gained since there was none at all."""
+        """The nanoseconds that earlier drift rules have added since the drift was last zero."""
 
     def states(self) -> list[State]:
-        """Return the states that differ from a sound machine's, for the start of a program.
+        """Return the states that a new program must start with, omitting the healthy ones.
 
-        Exhausted descriptors are not among them: no program could begin without any. They are the
-        trouble of the processes that ran when it was laid.
+        Descriptor exhaustion is not included, because no program could start with it. It affects
+        only the processes that were running when it was injected.
         """
         states = []
         if self.clocks:
@@ -66,7 +66,9 @@ class Conditions:
         return {"what": "cpu", "share": min(shares, default=None)}
 
     def _settle_drift(self, drift: float) -> None:
-        """Begin a new stretch when the drift changes; without any the clock is right again."""
+        """Start a new linear segment when the drift changes. Without any drift, the clock is
+        reset.
+        """
         drift = 0.0 if abs(drift) < 1e-12 else drift
         if drift == self._drift:
             return

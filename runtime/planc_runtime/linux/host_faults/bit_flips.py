@@ -1,4 +1,4 @@
-"""Bits that flip on a disk: changed in the files themselves, whoever has them open."""
+"""The bit flip fault, which corrupts a node's files in place, even while they are open."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from planc_runtime.interfaces.node import Placement
 
 _SHOWN = 4
 _ROUNDS = 5
-"""How often bits are drawn: anew for those whose files the node has removed meanwhile."""
+"""The number of attempts. Positions are drawn again if the node removed their files meanwhile."""
 
 
 class Flip(NamedTuple):
@@ -25,20 +25,24 @@ class Flip(NamedTuple):
 
 
 class Flips:
-    """Flips bits of nodes' files; the seed of the run decides which."""
+    """An injector of bit flips, whose positions are derived from the seed of the run."""
 
     def __init__(self, seed: int) -> None:
         self._seed = seed
         self._asked = 0
 
     def flip(self, placement: Placement, pattern: str, count: int) -> Evidence:
-        """Flip bits of the files below a node's data; the proof is where, as read back."""
+        """Flip bits in a node's files, and return the positions as evidence after reading them
+        back.
+        """
         name = placement.name
         self._asked += 1
         draw = random.Random(f"{self._seed}/{name}/bits/{self._asked}")
         flipped = flip(placement.data, pattern, count, draw)
         if not flipped:
-            return skipped(f"no file with content matches {pattern!r} below the data of {name}")
+            return skipped(
+                f"no file with content matches {pattern!r} in the data directory of {name}"
+            )
         places = ", ".join(f"{f.file} byte {f.offset} bit {f.bit}" for f in flipped[:_SHOWN])
         more = f" and {len(flipped) - _SHOWN} more" if len(flipped) > _SHOWN else ""
         return installed(
@@ -48,9 +52,9 @@ class Flips:
 
 
 def flip(data: Path, pattern: str, count: int, draw: random.Random) -> list[Flip]:
-    """Flip `count` bits in files below `data` whose relative path matches; none twice.
+    """Flip `count` distinct bits in the files of `data` whose relative path matches.
 
-    Return what was flipped, as read back; nothing when no such file has content.
+    Return the flips that were read back. The list is empty if no matching file has content.
     """
     flipped: dict[Flip, None] = {}
     for _ in range(_ROUNDS):
@@ -64,7 +68,7 @@ def flip(data: Path, pattern: str, count: int, draw: random.Random) -> list[Flip
 
 
 def _place(sizes: dict[str, int], bit: int) -> Flip:
-    """Return where the bit of that number lies when all files are laid end to end."""
+    """Map a bit index in the concatenation of all files to a position in one file."""
     for name, size in sizes.items():
         if bit < size * 8:
             return Flip(name, bit // 8, bit % 8)
@@ -73,7 +77,7 @@ def _place(sizes: dict[str, int], bit: int) -> Flip:
 
 
 def _flip(data: Path, place: Flip) -> bool:
-    """Say whether it was flipped: the file may have gone, or shrunk, since it was measured."""
+    """Flip one bit and return whether that worked. The file may have been removed or truncated."""
     with suppress(FileNotFoundError), opened(data / place.file) as handle:
         if byte := os.pread(handle, 1, place.offset):
             changed = bytes([byte[0] ^ 1 << place.bit])

@@ -1,8 +1,8 @@
-"""Less processor for a node: its processes are stopped whenever they have used up their share.
+"""CPU throttling that stops a node's processes whenever they have used up their share.
 
-Not a fixed rhythm but an account: what they use is read from their processor clocks, to the
-nanosecond, and what a share of the time grants is set against it. A node that wants less than its
-share is never stopped; one with many threads is stopped the sooner.
+The throttle keeps a budget instead of a fixed duty cycle. It reads the CPU clocks of the processes
+and subtracts their usage from what the share grants. A node that needs less than its share is never
+stopped, and a node with many busy threads is stopped sooner.
 """
 
 from __future__ import annotations
@@ -15,13 +15,13 @@ import time
 from planc_runtime.linux.process import process_tree, procfs
 
 _TICK = 0.002
-"""Seconds that processes may run on before their use is looked at again."""
+"""The minimum number of seconds between two checks of the CPU usage."""
 _SAVED_UP = 0.1
-"""Seconds whose grant an idle node can save up, as the kernel's own throttling has it."""
+"""The seconds for which an idle node can accumulate its share, as in the kernel's throttling."""
 _SLICE = 0.002
-"""Seconds of processor time that a stopped node is let go on with."""
+"""The seconds of CPU time that must accumulate before a stopped node is resumed."""
 _LOOKING = 0.25
-"""Seconds after which processes that were forked meanwhile are known."""
+"""The interval in seconds at which newly forked processes are found."""
 
 
 class Governor:
@@ -35,16 +35,18 @@ class Governor:
         self._paused = False
         self.stops = 0
         self.all_stops = 0
-        """Of every share that was granted."""
+        """The number of stops across all rules so far."""
 
     def pause(self, paused: bool) -> None:
-        """Take note that somebody else has stopped the node, or has let all of it go on."""
+        """Record that the pause fault has stopped or resumed the node."""
         self._paused = paused
         if not paused:
             self._stopped = False
 
     def set(self, share: float | None) -> dict[str, float]:
-        """Grant a share of one core, or as much as there is; return what came of the last one."""
+        """Set the share of one core, or None for no limit. Return the usage under the previous
+        share.
+        """
         account = self.account()
         if self._stopped:
             self._let_go()
@@ -58,14 +60,14 @@ class Governor:
         return account
 
     def account(self) -> dict[str, float]:
-        """Return seconds that passed and that were used, and how often the node was stopped."""
+        """Return the elapsed seconds, the CPU time used, and the number of stops."""
         if self._share is not None:
             self._count()
         passed = time.monotonic() - self._began
         return {"seconds": passed, "used": self._used, "stops": self.stops}
 
     def patience(self) -> float | None:
-        """Return in how many seconds there is something to do."""
+        """Return the seconds until the next check is due."""
         if self._share is None or self._paused:
             return None
         if self._stopped:
@@ -73,7 +75,7 @@ class Governor:
         return max(_TICK, self._granted / (os.cpu_count() or 1))
 
     def tick(self) -> None:
-        """Stop the node or let it go on, as its account stands."""
+        """Stop or resume the node according to its budget."""
         if self._share is None or self._paused:
             return
         self._count()
@@ -112,7 +114,9 @@ class Governor:
         self._counted = now
 
     def _look(self) -> None:
-        """Find the processes; those that are new since the first look are counted from birth."""
+        """Scan for processes. Those that started after the first scan are charged from their
+        start.
+        """
         first = not self._clocks
         processes = procfs.descendants(os.getpid())
         self._groups = {process.group for process in processes} - {os.getpgrp()}
@@ -126,8 +130,8 @@ class Governor:
 
 
 def processor_time(pid: int) -> float | None:
-    """Return the seconds that all threads of a process have run; None when it is gone."""
+    """Return the CPU time of all threads of a process in seconds, or None if it has exited."""
     with contextlib.suppress(OSError):
-        # The number of another process' clock, as clock_getcpuclockid(3) makes it.
+        # The id of another process' CPU clock, as clock_getcpuclockid(3) computes it.
         return time.clock_gettime((~pid << 3) | 2)
     return None

@@ -1,8 +1,8 @@
-"""What the calls of a node have met since a trouble began, in however many lives of the node.
+"""The effect counters of a node since a fault started, summed across incarnations.
 
-A keeper counts for one incarnation, in every answer and once more when that has ended. A node may
-end of the very trouble: then an answer of that life and its last word arrive together, and say the
-same things. So counts go by life, and the last word counts for more than an answer.
+A node supervisor reports the counters of its incarnation in every response, and once more at the
+exit. If the fault kills the node, a response and the final report can arrive together with the same
+counts. Counters are therefore kept per incarnation, so that none is counted twice.
 """
 
 from __future__ import annotations
@@ -20,19 +20,21 @@ class Meter:
     def begin(
         self, ended: Mapping[Hashable, Counts], asked: Hashable, reply: Counts | None
     ) -> None:
-        """Count from now on: `ended` are the last words of lives, `reply` is that of one life."""
+        """Start counting. `ended` has the final counters of incarnations, and `reply` those of
+        `asked`.
+        """
         self._before = _total(ended, asked, reply)
 
     def end(
         self, ended: Mapping[Hashable, Counts], asked: Hashable, reply: Counts | None
     ) -> Counter[str]:
-        """Return what has been met since `begin`, by all names that were counted."""
+        """Return the increase of every counter since `begin`."""
         total = _total(ended, asked, reply)
         return Counter({name: total[name] - self._before[name] for name in total})
 
 
 def _total(ended: Mapping[Hashable, Counts], asked: Hashable, reply: Counts | None) -> Counter[str]:
-    """Return all there had been when a life gave its answer; when it gave none, all there is."""
+    """Return the totals at the time of a response, or the final totals if there was no response."""
     total: Counter[str] = Counter()
     for life, counts in ended.items():
         if reply is None or life != asked:

@@ -1,4 +1,4 @@
-"""The names that a small ELF image exports: just enough to find functions in the vDSO."""
+"""A minimal ELF symbol reader, sufficient to locate the functions of the vDSO."""
 
 from __future__ import annotations
 
@@ -11,12 +11,11 @@ _SYMBOL = struct.Struct("<IBBHQQ")
 
 
 def functions(image: bytes) -> dict[str, int]:
-    """Return where each named symbol of a 64-bit image lies, in bytes from its beginning.
-
-    Raises ValueError when it is no such image.
+    """Return the offset of each named symbol of a 64-bit image. Raises ValueError for other
+    data.
     """
     if image[:6] != b"\x7fELF\x02\x01":
-        raise ValueError("no 64-bit little-endian ELF image")
+        raise ValueError("not a 64-bit little-endian ELF image")
     try:
         return _functions(image)
     except (KeyError, struct.error):
@@ -26,7 +25,7 @@ def functions(image: bytes) -> dict[str, int]:
 def _functions(image: bytes) -> dict[str, int]:
     table = _dynamic(image)
     strings, offset = table[_STRINGS], table[_SYMBOLS]
-    # The table does not tell its length. In the vDSO the names follow the symbols.
+    # The symbol table has no length field. In the vDSO, the string table follows it.
     found = {}
     while offset + _SYMBOL.size <= strings:
         name, _, _, _, value, _ = _SYMBOL.unpack_from(image, offset)

@@ -1,4 +1,4 @@
-"""One trouble of a machine as a lease, whoever lays it: a keeper, a lab or an engine."""
+"""The handle of a host fault, shared by the `local` and `docker` backends."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ Undo = Callable[[], Awaitable[Evidence]]
 
 
 class MachineLease:
-    """Undone by `heal`; a second heal changes nothing and repeats the evidence of the first."""
+    """A handle whose `heal` is idempotent and always returns the same evidence."""
 
     def __init__(self, evidence: Evidence, undo: Undo) -> None:
         self._evidence = evidence
@@ -29,7 +29,7 @@ class MachineLease:
 
 
 def on_nothing(evidence: Evidence) -> MachineLease:
-    """Return the lease of a trouble that could not be laid: its heal repeats why."""
+    """Return a handle for a fault that was not injected. Healing it repeats the reason."""
 
     async def undo() -> Evidence:
         return evidence
@@ -43,10 +43,10 @@ async def lay(
     begin: Callable[[], Awaitable[Evidence]],
     end: Undo | None = None,
 ) -> MachineLease:
-    """Add a rule to those in force, tell them, and make the lease that takes it away again.
+    """Add a rule to the active ones, apply them, and return a handle that removes the rule.
 
-    `begin` and `end` tell whoever lays troubles what is in force by then; `end` is `begin` where
-    that is all there is to it.
+    `begin` and `end` each send the rules that are active at that time to the injector. `end`
+    defaults to `begin`.
     """
     rules.append(rule)
 

@@ -1,8 +1,8 @@
-"""What this kernel lets us do to a process of ours: tried on one, before a node is started.
+"""A probe that tests each host fault on a child process before any node starts.
 
-Rules differ from machine to machine (ptrace scopes, hardened kernels, container filters, other
-processors), and asking for versions would be guessing. A child of the warden's stands exactly where
-a node will stand; what works on it works on nodes.
+Permissions vary with ptrace scopes, hardened kernels, container filters and architectures, so
+version numbers prove nothing. A child of the supervisor has the same permissions as a node, so what
+works on it works on nodes.
 """
 
 from __future__ import annotations
@@ -29,28 +29,28 @@ from planc_runtime.linux.syscalls.caller_state import Caller
 from planc_runtime.linux.syscalls.seccomp import Call
 
 _WITHIN = 30.0
-"""Seconds after which nothing is awaited any more; what a kernel refuses, it refuses at once."""
+"""Timeout in seconds. A kernel that refuses something does so immediately."""
 _SKEW = 3600
 _ROOM = 64 << 20
 _SLACK = 16 << 20
-"""Bytes that the child may still ask for when memory is short: it has words to say."""
+"""The bytes that the child may still allocate under the memory limit, so that it can respond."""
 
 
 class Findings(NamedTuple):
     capabilities: list[str]
     missing: dict[str, str]
-    """Why what is not among the abilities is not."""
+    """The reason for each missing capability."""
 
 
 NOTHING = Findings([], {})
 
 
 class Useless(Exception):
-    """A means was accepted by the kernel and had no effect."""
+    """The kernel accepted a mechanism, but it had no effect."""
 
 
 def find() -> Findings:
-    """Try everything on a child of this process, which must have a single thread."""
+    """Test every fault on a child of this process, which must be single-threaded."""
     guinea_pig = _Child()
     try:
         trials: list[tuple[tuple[str, ...], Callable[[_Child], None]]] = [
@@ -75,11 +75,11 @@ def find() -> Findings:
 
 
 def _reason(trouble: Exception) -> str:
-    return f"this machine does not allow it: {getattr(trouble, 'strerror', None) or trouble}"
+    return f"this host does not allow it: {getattr(trouble, 'strerror', None) or trouble}"
 
 
 class _Child:
-    """A process that does on request what nodes do, and tells how it went."""
+    """A child process that performs typical node actions on request and reports the result."""
 
     def __init__(self) -> None:
         self._line, theirs = socket.socketpair()
@@ -111,7 +111,7 @@ class _Child:
         return float(self._line.recv(64))
 
     def calls(self) -> None:
-        """Wait for a call that asks for an answer, or for the end of one that did not ask."""
+        """Wait for an intercepted call, or for the result of a call that was not intercepted."""
         assert self.listener is not None
         select.select([self.listener, self._line.fileno()], [], [], _WITHIN)
 
@@ -119,7 +119,7 @@ class _Child:
 def _be_tried(line: socket.socket) -> NoReturn:
     try:
         libc.die_with_parent()
-        # Before the first word: whoever hears it may lower the limit of descriptors at once.
+        # Create it before the first message, after which the parent may lower the descriptor limit.
         file = libc.memory_file("trial")
         try:
             socket.send_fds(
@@ -158,11 +158,11 @@ def _try_syncs(child: _Child) -> None:
     child.calls()
     desk.take()
     if syncs.failed != 1 or child.answer() != 5:
-        raise Useless("a sync that was to fail did not")
+        raise Useless("a sync that should have failed succeeded")
 
 
 def _try_writes(child: _Child) -> None:
-    """See what is about to be written, and where, and have it fail."""
+    """Check that a write can be inspected and made to fail."""
     if child.listener is None:
         raise Useless(child.refusal)
     seen = []
@@ -179,9 +179,9 @@ def _try_writes(child: _Child) -> None:
     child.calls()
     desk.take()
     if child.answer() != errno.ENOSPC or not seen[0][0].startswith("/memfd:trial"):
-        raise Useless("a write that was to fail did not")
+        raise Useless("a write that should have failed succeeded")
     if seen[0][1] != len(b"somewords"):
-        raise Useless("what a process is about to write cannot be read")
+        raise Useless("the arguments of a write cannot be read")
 
 
 def _try_clock(child: _Child) -> None:
@@ -194,22 +194,22 @@ def _try_files(child: _Child) -> None:
     files = Limits(rlimits.FILES)
     files.lower(child.pid, rlimits.lowest_free_descriptor(child.pid))
     if child.ask(b"open") == 0:
-        raise Useless("a limit of descriptors is not enforced")
+        raise Useless("the descriptor limit is not enforced")
     files.restore(child.pid, 0)
     if child.ask(b"open") != 0:
-        raise Useless("a limit of descriptors cannot be raised again")
+        raise Useless("the descriptor limit cannot be raised again")
 
 
 def _try_memory(child: _Child) -> None:
     memory = Limits(rlimits.MEMORY)
     memory.lower(child.pid, rlimits.private_memory(child.pid) + _SLACK)
     if child.ask(b"memory") == 0:
-        raise Useless("a limit of memory is not enforced")
+        raise Useless("the memory limit is not enforced")
     memory.restore(child.pid, 0)
     if child.ask(b"memory") != 0:
-        raise Useless("a limit of memory cannot be raised again")
+        raise Useless("the memory limit cannot be raised again")
 
 
 def _try_processor(child: _Child) -> None:
     if cpu_throttle.processor_time(child.pid) is None:
-        raise Useless("the processor time of a process cannot be read")
+        raise Useless("the CPU time of a process cannot be read")

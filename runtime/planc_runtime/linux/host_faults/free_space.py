@@ -1,7 +1,7 @@
-"""How much room there is on a node's disk, to a program that asks before it writes.
+"""Interception of `statfs`, which reports no free space while the disk-full fault is active.
 
-Whoever sizes its store by the room there is (NATS JetStream), or stops before it runs out, must not
-be told of the true room while the disk is full: the call is made for it, and its answer altered.
+Some programs size their store by the free space (NATS JetStream) or stop before it runs out. The
+handler makes the call on their behalf and alters the result.
 """
 
 from __future__ import annotations
@@ -16,15 +16,15 @@ from planc_runtime.linux.syscalls.caller_state import HERE, Caller
 from planc_runtime.linux.syscalls.seccomp import Call
 
 _SIZE = 120
-"""Bytes of the kernel's struct statfs, the same on all machines that we know."""
+"""The size of the kernel's struct statfs, which is the same on all supported architectures."""
 _FREE = struct.Struct("=QQ")
 _FREE_AT = 24
-"""Where it has the blocks that are free, and those that are free to anybody."""
+"""The offset of the fields f_bfree and f_bavail."""
 _libc = ctypes.CDLL(None, use_errno=True)
 
 
 class Room:
-    """Answers calls that ask for the room below a node's data."""
+    """The handler for free space queries in a node's data directory."""
 
     def __init__(self, desk: Desk, data: str) -> None:
         self._desk = desk
@@ -32,7 +32,7 @@ class Room:
         self._names = syscall_sets.numbers(syscall_sets.ROOM)
         self.full = False
         self.asked = 0
-        """How often somebody was told that there is none."""
+        """The number of queries that found no free space."""
         desk.handle(syscall_sets.ROOM, self._on_ask)
 
     def _on_ask(self, call: Call) -> None:
@@ -42,7 +42,9 @@ class Room:
             self._desk.answer(call)
 
     def _deny(self, call: Call) -> bool:
-        """Write down that there is no room; False where it is not ours to say."""
+        """Write a result without free space. Return False if the path is outside the data
+        directory.
+        """
         caller, (what, buffer) = Caller(call.thread), call.arguments[:2]
         try:
             if self._names[call.number] == "fstatfs":
@@ -53,18 +55,18 @@ class Room:
                 return False
             self._desk.write(call, buffer, without_room(_asked(way)))
         except OSError:
-            # The caller is gone, or what it asks about is not there: the kernel will tell it.
+            # The caller has exited or the path does not exist, so let the kernel handle the call.
             return False
         return True
 
 
 def without_room(words: bytes) -> bytes:
-    """Return what the kernel says of a file system, but that nothing of it is free."""
+    """Return a struct statfs with the free block counts set to zero."""
     return words[:_FREE_AT] + _FREE.pack(0, 0) + words[_FREE_AT + _FREE.size :]
 
 
 def _asked(path: str) -> bytes:
-    """Return the kernel's own words about the file system of a path."""
+    """Return the kernel's struct statfs for a path."""
     buffer = ctypes.create_string_buffer(_SIZE)
     number = syscall_sets.kind().numbers["statfs"]
     if _libc.syscall(ctypes.c_long(number), os.fsencode(path), buffer) != 0:

@@ -1,8 +1,8 @@
-"""What one incarnation of a node is made to suffer, done by its keeper.
+"""The injector that applies host faults to one incarnation, inside its node supervisor.
 
-A state is told as a whole, never as a change: {"what": "disk", "delay": 0.1, "fails": false}. The
-same words are sent when a trouble begins, when it ends, and with the start of an incarnation that
-begins in trouble: then they are obeyed before its first instruction.
+Requests carry a complete state and never a delta: {"what": "disk", "delay": 0.1, "fails": false}.
+The same message is used to inject a fault, to heal it, and to start an incarnation with an active
+fault. In the last case, it is applied before the first instruction.
 """
 
 from __future__ import annotations
@@ -34,7 +34,9 @@ class Machine:
     def __init__(self, selector: selectors.BaseSelector, root: int | None = None) -> None:
         self._selector = selector
         self._root = os.getpid() if root is None else root
-        """The process whose descendants are the node's: the keeper that we are in, or another."""
+        """The process whose descendants are the node: this node supervisor or a container's
+        init.
+        """
         self._desk: Desk | None = None
         self._syncs: Syncs | None = None
         self._writing: Writing | None = None
@@ -42,7 +44,7 @@ class Machine:
         self._journal: Journal | None = None
         self._shortage: Shortage | None = None
         self._first_disk: State | None = None
-        """The state that a program begins in, whose syncs we can't hear yet."""
+        """The initial disk state, kept until the seccomp listener is available."""
         self._short_of_memory = False
         self._clock = TreeClock(self._root)
         self._governor = Governor()
@@ -50,11 +52,11 @@ class Machine:
         self._memory = Limits(rlimits.MEMORY)
 
     def watch(self, listener: int, files: State | None = None) -> None:
-        """Answer the calls that wait from now on; without an answer their callers stand still.
+        """Start handling the calls on a seccomp listener. Callers block until they are handled.
 
-        `files` says what is to be seen beside calls that sync: changes of files, as in {"data":
-        folder, "store": folder or None}, and what is asked for in vain ("exhaust_files",
-        "limit_memory"); see `calls.seen`.
+        `files` selects what is intercepted in addition to syncs: file changes, as {"data":
+        directory, "store": directory or None}, and refused requests, as "exhaust_files" or
+        "limit_memory". See `syscall_sets.calls_for`.
         """
         self._desk = Desk(listener)
         self._syncs = Syncs(self._desk)
@@ -72,19 +74,19 @@ class Machine:
         self._selector.register(self._desk, selectors.EVENT_READ)
 
     def lead(self, prefix: str, address: str) -> None:
-        """Lead the connections of a node through the exchange of a range of addresses."""
+        """Route the node's connections through the proxy of an address range."""
         assert self._desk is not None
         Redirector(self._desk, Guide(prefix, address))
 
     def patience(self) -> float | None:
-        """Return in how many seconds `attend` has something to do by itself."""
+        """Return the seconds until `process_events` has scheduled work."""
         waits = [self._clock.patience(), self._governor.patience()]
         if self._syncs is not None:
             waits.append(self._syncs.patience())
         return min((wait for wait in waits if wait is not None), default=None)
 
     def attend(self, ready: Iterable[object]) -> None:
-        """Do what is due, after every wait of the keeper's."""
+        """Handle pending calls and due timers. Call this after every wait of the event loop."""
         if self._desk is not None and self._desk in ready and not self._desk.take():
             self._selector.unregister(self._desk)
         if self._syncs is not None:
@@ -96,7 +98,7 @@ class Machine:
         self._governor.pause(paused)
 
     def prepare(self, pid: int, states: list[State]) -> None:
-        """Lay troubles on a program that has been stopped before its first instruction."""
+        """Apply faults to a program that is stopped before its first instruction."""
         for state in states:
             if state["what"] == "clock":
                 base, rate, offset = state["words"]
@@ -105,7 +107,7 @@ class Machine:
                 self.obey(state)
 
     def obey(self, state: State) -> State:
-        """Lay or lift troubles of one kind; return what can be seen of it."""
+        """Apply the state of one kind of fault, and return the values read back."""
         obeyed: dict[str, Callable[[State], State]] = {
             "clock": self._obey_clock,
             "disk": self._obey_disk,
@@ -121,10 +123,9 @@ class Machine:
         return self._clock.set((base, rate, offset))
 
     def syncs(self) -> State:
-        """Return how many calls that sync were seen, and how often the node has met trouble.
+        """Return the number of intercepted syncs and the effect counters of all faults.
 
-        `asked` are calls that were told that the disk has no room, `stopped` is for want of
-        processor.
+        `asked` counts queries that found no free space, and `stopped` counts CPU throttling.
         """
         met = {"stopped": self._governor.all_stops}
         if self._syncs is not None:
@@ -138,14 +139,14 @@ class Machine:
         return met
 
     def end(self) -> None:
-        """Keep what is to be known when the node has ended."""
+        """Finalize the counters and save the journal after the node has exited."""
         if self._syncs is not None:
             self._syncs.end()
         if self._journal is not None:
             self._journal.save()
 
     def close(self) -> None:
-        """Answer no calls any more; for when nobody is left who could make one."""
+        """Close the listener after all filtered processes have exited."""
         if self._desk is not None:
             with contextlib.suppress(KeyError):
                 self._selector.unregister(self._desk)

@@ -1,4 +1,4 @@
-"""Cut the power of a machine whose node has ended: make its data what would have survived."""
+"""The power loss fault, which rolls the data of a stopped node back to its durable state."""
 
 from __future__ import annotations
 
@@ -18,19 +18,19 @@ from planc_runtime.linux.host_faults.write_journal import Journal, files_below, 
 class Loss(NamedTuple):
     files: int
     bytes: int
-    """Written and not synced."""
+    """The number of bytes that were written and not synced."""
     names: int
     seen: int
-    """Changes and syncs that were seen since the machine began."""
+    """The number of changes and syncs that were intercepted since the host started."""
     unseen: list[str]
-    """What makes it uncertain."""
+    """Untracked writes, which make the result uncertain."""
 
 
 def cut(data: Path, store: Path) -> Loss | None:
-    """Take back what was not synced, and forget about it; None when nothing is known of it."""
+    """Roll back unsynced changes and reset the journal. Return None if there is no journal."""
     if not saved(store).exists():
         return None
-    # A node may know its folder by another name; what was seen of its files does not.
+    # The node may use a symbolic link to its directory, but the journal has resolved paths.
     data = data.resolve()
     journal = Journal.open(str(data), str(store))
     files, lost = _count(journal)
@@ -40,7 +40,7 @@ def cut(data: Path, store: Path) -> Loss | None:
         if inode in inodes:
             _restore(inodes[inode], journal.contents.saved(inode), before)
     shutil.rmtree(store)
-    # What is left is durable: the next keeper begins with that, and so does the next cut.
+    # What remains is durable, and is the baseline for the next incarnation and the next power cut.
     fresh = Journal.open(str(data), str(store))
     fresh.seen = journal.seen
     fresh.save()
@@ -48,7 +48,7 @@ def cut(data: Path, store: Path) -> Loss | None:
 
 
 def _count(journal: Journal) -> tuple[int, int]:
-    """Return how many files hold unsynced bytes, and how many those are."""
+    """Return the number of files with unsynced bytes, and the number of those bytes."""
     changed = journal.contents.changed
     sizes = {found.st_ino: found.st_size for found in map(os.lstat, files_below(journal.data))}
     losses = [
@@ -70,7 +70,9 @@ def _restore(path: str, old: Path, before: Before) -> None:
 
 
 class _Restored:
-    """Puts names back: first what is in the way aside, then folders, then files."""
+    """A restorer of directory entries. It moves conflicts aside, then restores directories and
+    files.
+    """
 
     def __init__(self, journal: Journal) -> None:
         self._names: Names = journal.names
@@ -78,13 +80,13 @@ class _Restored:
         self._aside = journal.store / "aside"
         self._aside.mkdir()
         self._found: dict[int, str] = {}
-        """Number of a folder -> where it is."""
+        """The current path of each directory, by number."""
 
     def restore(self) -> int:
-        """Return how many names it took."""
+        """Restore the durable entries and return how many differed."""
         self._find()
         wanted = [entry for entry, one in self._names.durable.items() if self._at(entry) != one]
-        # The deepest go first, since moving a folder changes the paths below it.
+        # Move the deepest first, because moving a directory changes the paths below it.
         paths = sorted(filter(None, map(self._path, wanted)), key=len, reverse=True)
         for number, path in enumerate(paths):
             if os.path.lexists(path):
@@ -109,7 +111,7 @@ class _Restored:
         path = self._path(entry)
         assert path is not None
         if number in self._found:
-            # Renames that were synced in part can put a folder inside itself; then it is lost.
+            # Partly synced renames can put a directory inside itself, in which case it is lost.
             with contextlib.suppress(OSError):
                 os.rename(self._found[number], path)
         else:

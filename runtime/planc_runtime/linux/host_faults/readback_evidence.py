@@ -1,4 +1,4 @@
-"""The evidence of troubles of machines: what a keeper has read back, judged and put into words."""
+"""Evidence for host faults, built from the values that the injector read back."""
 
 from __future__ import annotations
 
@@ -18,18 +18,18 @@ from planc_runtime.interfaces.fault_rules import DiskRule, ResourceRule
 from planc_runtime.linux.host_faults.active_rules import State
 from planc_runtime.linux.host_faults.power_loss import Loss
 
-_FULL = "refused with ENOSPC where they need room"
-_LATER = "does not run: in force from the first instruction of its next process"
+_FULL = "refused with ENOSPC if they need space"
+_LATER = "is not running; the fault applies from the first instruction of its next process"
 
 
 def of_clock(name: str, state: State, reply: State | None) -> Evidence:
     wanted = state["words"]
     _, rate, offset = wanted
     told = f"wall clock {offset / 1e9:+.3f} s" + (
-        f", gaining {rate / 2**32:+.2%} (timers stay right)" if rate else ""
+        f", gaining {rate / 2**32:+.2%} (timers are not affected)" if rate else ""
     )
     if reply is None:
-        return installed(f"{name} does not run: its next process begins with its {told}")
+        return installed(f"{name} is not running; its next process starts with its {told}")
     pids = reply["pids"]
     if reply["refused"] or not pids or any(words != wanted for words in reply["read"]):
         why = "; ".join(reply["refused"]) or "another value was read back"
@@ -44,27 +44,27 @@ def of_disk_begun(name: str, rule: DiskRule, reply: State | None) -> Evidence:
     if reply is None:
         return installed(f"{name} {_LATER}")
     if rule.full:
-        return installed(f"every write of {name} is held by its keeper: {_FULL}")
-    return installed(f"every sync of {name} is held by its keeper: {_disk(rule)}")
+        return installed(f"all writes of {name} are intercepted and {_FULL}")
+    return installed(f"all syncs of {name} are intercepted and {_disk(rule)}")
 
 
 def of_disk_healed(name: str, rule: DiskRule, met: Counter[str]) -> Evidence:
-    """Tell of the calls that met the trouble while it held."""
+    """Describe the calls that the fault affected while it was active."""
     if rule.full:
-        words = f"{met['refused']} writes of {name} while it held {_FULL}"
+        words = f"{met['refused']} writes of {name} during the fault were refused with ENOSPC"
         if met["asked"]:
-            words += f"; it asked {met['asked']} times how much there is, and was told none"
+            words += f"; {met['asked']} queries found no free space"
     else:
         felt = met["failed"] if rule.fail_sync else met["delayed"]
-        words = f"{met['seen']} syncs of {name} while it held, {felt} of them {_disk(rule)}"
+        words = f"{met['seen']} syncs of {name} during the fault, {felt} of them {_disk(rule)}"
     data = {what: met[what] for what in ("seen", "delayed", "failed", "refused", "asked")}
     return replace(installed(words, **data), effect=fault_effects.of_disk(rule, name, met))
 
 
 def of_cut(name: str, loss: Loss | None) -> Evidence:
-    """Judge what a power cut has taken back."""
+    """Return the evidence for a power cut."""
     if loss is None:
-        return indeterminate(f"nothing is known of what {name} had written and not synced")
+        return indeterminate(f"there is no journal of the unsynced writes of {name}")
     words = (
         f"{name} lost {loss.bytes} unsynced bytes in {loss.files} files and {loss.names} names"
         f" that no sync had made durable; {loss.seen} changes and syncs were seen"
@@ -76,7 +76,7 @@ def of_cut(name: str, loss: Loss | None) -> Evidence:
 
 
 def of_limit(name: str, state: State, reply: State | None) -> Evidence:
-    """Judge a limit that has been laid."""
+    """Return the evidence for a limit that was applied."""
     if reply is None:
         return installed(f"{name} {_LATER}")
     match state["what"]:
@@ -89,9 +89,9 @@ def of_limit(name: str, state: State, reply: State | None) -> Evidence:
 
 
 def of_relief(name: str, rule: ResourceRule, what: str, reply: State | None) -> Evidence:
-    """Judge a limit that has been lifted."""
+    """Return the evidence for a limit that was removed."""
     if reply is None:
-        return skipped(f"{name} does not run any more")
+        return skipped(f"{name} is no longer running")
     if what == "cpu":
         return _of_share(name, rule.cpu or 0.0, reply)
     limits = ", ".join(f"{row[0]}: {row[1]}" for row in reply["limits"])
@@ -99,9 +99,9 @@ def of_relief(name: str, rule: ResourceRule, what: str, reply: State | None) -> 
 
 
 def together(proofs: list[Evidence]) -> Evidence:
-    """Return the evidence of several proofs as one: it is as weak as the weakest."""
+    """Combine several pieces of evidence into one, which has the weakest status among them."""
     if not proofs:
-        return skipped("nothing was asked for")
+        return skipped("nothing was requested")
     order = (InjectionStatus.SKIPPED, InjectionStatus.INDETERMINATE, InjectionStatus.INSTALLED)
     weakest = min((proof.hold for proof in proofs), key=order.index)
     data = {name: value for proof in proofs for name, value in proof.data.items()}
@@ -110,7 +110,9 @@ def together(proofs: list[Evidence]) -> Evidence:
 
 
 def _of_files(name: str, rows: list[list[int]]) -> Evidence:
-    """Judge as the kernel does: an open fails unless the lowest free number is below the limit."""
+    """Check the kernel's condition: an open fails unless the lowest free number is below the
+    limit.
+    """
     told = ", ".join(f"pid {pid} may have {limit} and has them" for pid, limit, _ in rows)
     holds = bool(rows) and all(limit <= lowest for _, limit, lowest in rows)
     return (installed if holds else indeterminate)(f"{name}: descriptors: {told}", limits=rows)
@@ -123,7 +125,7 @@ def _of_memory(name: str, rows: list[list[int]], wanted: int) -> Evidence:
 
 
 def _of_share(name: str, share: float, reply: State) -> Evidence:
-    """Tell what was reached. Never stopped means that the node did not want more than its share."""
+    """Report the CPU share that was reached. A node without stops needed less than its share."""
     reached = reply["used"] / reply["seconds"] if reply["seconds"] else 0.0
     words = (
         f"{name} used {reached:.1%} of a core in {reply['seconds']:.2f} s, {share:.0%} granted;"

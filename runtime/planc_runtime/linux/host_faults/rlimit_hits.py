@@ -1,7 +1,7 @@
-"""How often a node was refused what it has no more of: descriptors, or memory.
+"""Counters of the calls that failed because of the descriptor or memory limit.
 
-The kernel refuses by limits that we have lowered, and tells nobody but the caller. So the calls
-that ask for either are looked at before they are made, and counted where they cannot succeed.
+The kernel reports such a failure only to the caller. The calls are therefore inspected before they
+execute, and counted if they cannot succeed.
 """
 
 from __future__ import annotations
@@ -16,13 +16,13 @@ from planc_runtime.linux.syscalls.seccomp import Call
 
 
 class Shortage:
-    """Looks on, of one incarnation; whoever answers the calls does so afterwards."""
+    """An observer of one incarnation's calls, which runs before their handlers."""
 
     def __init__(self, desk: Desk, seen: Container[str]) -> None:
         self._seen = seen
         self._names = syscall_sets.numbers(syscall_sets.MEMORY)
         self.files = self.memory = False
-        """Whether there is a limit to look out for."""
+        """True while the corresponding limit is active."""
         self.starved = 0
         """Calls that got no descriptor."""
         self.short = 0
@@ -31,7 +31,7 @@ class Shortage:
         desk.overhear(syscall_sets.MEMORY, self._on_grow)
 
     def counts(self) -> dict[str, int]:
-        """Return the counts of what is seen, and of nothing else."""
+        """Return the counters of the limits whose calls are intercepted."""
         found = {}
         if "exhaust_files" in self._seen:
             found["starved"] = self.starved
@@ -51,7 +51,7 @@ class Shortage:
             self.short += more > 0 and rlimits.private_memory(call.thread) + more > allowed >= 0
 
     def _asked(self, call: Call) -> int:
-        """Return by how many bytes a call would have its process grow."""
+        """Return the number of bytes by which a call would grow its process."""
         match self._names[call.number]:
             case "brk":
                 return call.arguments[0] - (Caller(call.thread).heap_end() or call.arguments[0])

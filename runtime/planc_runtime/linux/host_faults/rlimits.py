@@ -1,4 +1,4 @@
-"""Descriptors and memory: limits of running processes, changed from outside and read back."""
+"""Changes to the descriptor and memory limits of running processes, with read-back."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ class Limit(NamedTuple):
 
 
 class Limits:
-    """One kind of limit on the processes of a node, with what it was before."""
+    """One kind of resource limit on the processes of a node, with the original values."""
 
     def __init__(self, kind: int) -> None:
         self._kind = kind
         self._before: dict[int, Limit] = {}
 
     def lower(self, pid: int, soft: int) -> Limit:
-        """Lower the limit that bites, not the one it can be raised to; return it as read back."""
+        """Lower the soft limit, keep the hard limit, and return the limit as read back."""
         now = read(pid, self._kind)
         before = self._before.setdefault(pid, now)
         soft = soft if before.soft == resource.RLIM_INFINITY else min(soft, before.soft)
@@ -31,7 +31,7 @@ class Limits:
         return read(pid, self._kind)
 
     def restore(self, pid: int, parent: int) -> Limit | None:
-        """Undo it; a child that inherited the low limit gets what its parent had before."""
+        """Restore a limit. A child that inherited the low limit gets its parent's original one."""
         before = self._before.get(pid) or self._before.get(parent)
         if before is None:
             return None
@@ -54,7 +54,7 @@ def lowest_free_descriptor(pid: int) -> int:
 
 
 def private_memory(pid: int) -> int:
-    """Return what counts against the limit of memory: private writable mappings, in bytes."""
+    """Return the bytes that count against the memory limit: private writable mappings."""
     with open(f"/proc/{pid}/status") as status:
         for line in status:
             if line.startswith("VmData:"):

@@ -1,8 +1,8 @@
-"""A slow or failing disk, as far as programs see one: what happens to their calls that sync.
+"""The slow-disk and failing-fsync faults, which act on intercepted sync calls.
 
-All of them pass here, at a cost of some microseconds, since the filter that catches them cannot be
-installed later. Data written through a descriptor that syncs by itself (O_SYNC) or by io_uring is
-not seen: if nothing was, the fault is not proved.
+Syncs are always intercepted, at a cost of a few microseconds, because the filter cannot be
+installed later. Writes with O_SYNC or io_uring bypass it. If no sync is seen, the fault had no
+effect.
 """
 
 from __future__ import annotations
@@ -19,29 +19,29 @@ from planc_runtime.linux.syscalls.seccomp import Call
 
 
 class Syncs:
-    """What becomes of the calls that sync, of one incarnation."""
+    """The handler for the sync calls of one incarnation."""
 
     def __init__(self, desk: Desk) -> None:
         self._desk = desk
         self.told: Callable[[Call], None] = lambda call: None
-        """Called with a call that is about to be carried out."""
+        """Called for a sync that is about to execute."""
         self.on_failure: Callable[[Call], None] = lambda call: None
-        """Called with a call that is about to fail."""
+        """Called for a sync that is about to fail."""
         desk.handle(syscall_sets.SYNCS, self._admit)
         self._delay = 0.0
         self._fails = False
         self._waiting: list[tuple[float, int]] = []
-        """When which thread's call is due."""
+        """A heap of (due time, thread)."""
         self._calls: dict[int, tuple[Call, float]] = {}
-        """The call that each thread waits in, and when it is due."""
+        """The pending call of each thread and its due time."""
         self.seen = 0
         self.delayed = 0
         self.failed = 0
 
     def set(self, delay: float, fails: bool) -> None:
-        """Say what befalls the calls from now on; those that wait are let go at once.
+        """Set the delay and failure of future calls, and release all pending calls.
 
-        Nothing of a fault may be left when it has been healed.
+        No part of a fault may remain after it is healed.
         """
         self._delay, self._fails = delay, fails
         for thread in list(self._calls):
@@ -49,7 +49,7 @@ class Syncs:
         self._waiting.clear()
 
     def patience(self) -> float | None:
-        """Return in how many seconds the next delayed call is due."""
+        """Return the seconds until the next delayed call is due."""
         return max(0.0, self._waiting[0][0] - time.monotonic()) if self._waiting else None
 
     def _admit(self, call: Call) -> None:
@@ -59,14 +59,14 @@ class Syncs:
             return
         due = time.monotonic() + self._delay
         if (again := self._calls.get(call.thread)) is not None and _same(again[0], call):
-            # A signal interrupted the wait and the kernel begins anew: the delay does not.
+            # A signal interrupted the call and the kernel restarted it. The delay does not restart.
             due = again[1]
             self.seen -= 1
         self._calls[call.thread] = call, due
         heapq.heappush(self._waiting, (due, call.thread))
 
     def finish_due(self) -> None:
-        """Answer what has waited for long enough."""
+        """Release the calls whose delay has passed."""
         now = time.monotonic()
         while self._waiting and self._waiting[0][0] <= now:
             due, thread = heapq.heappop(self._waiting)
@@ -74,7 +74,7 @@ class Syncs:
                 self.delayed += self._finish(thread)
 
     def end(self) -> None:
-        """Count the calls in which the node has died: the delay held them to the last."""
+        """Count the calls that were still delayed when the node died."""
         now = time.monotonic()
         self.delayed += sum(due > now for _, due in self._calls.values())
         self._calls.clear()
@@ -86,7 +86,7 @@ class Syncs:
 
     def _answer(self, call: Call) -> bool:
         with contextlib.suppress(OSError):
-            # It raises when the caller has gone.
+            # The callback raises if the caller has exited.
             (self.on_failure if self._fails else self.told)(call)
         answered = self._desk.answer(call, errno.EIO if self._fails else 0)
         self.failed += answered and self._fails

@@ -1,10 +1,10 @@
-"""What the files of a node held when they were last synced, as far as that has been overwritten.
+"""An undo log of file contents, which holds the bytes that were overwritten since the last sync.
 
-Of every file that has changed since, the old size is known, and the old bytes of what was written
-over lie at the same place in a file of the store. Appending costs nothing but a number.
+For each changed file, it records the old size and saves overwritten bytes at the same offset in a
+file of the store. An append costs only a number.
 
-A failed sync drops the dirty pages, as Linux does: later syncs leave their old bytes in the store,
-until the node writes to them again.
+As on Linux, a failed sync drops the dirty pages. Later syncs leave their old bytes in the store
+until the node writes to those pages again.
 """
 
 from __future__ import annotations
@@ -22,23 +22,25 @@ END = 1 << 62
 """The upper end of the range that a truncation changes."""
 
 Range = tuple[int, int]
-"""From this byte up to, and without, that one."""
+"""A half-open byte range."""
 
 
 @dataclass(slots=True)
 class Before:
-    """A file as it would be found after a power cut."""
+    """The state of a file that would survive a power cut."""
 
     size: int
     saved: list[Range] = field(default_factory=list)
-    """What of it lies in the store: sorted, apart from each other."""
+    """The sorted, disjoint ranges whose old bytes are in the store."""
     floor: int = END
-    """The least size that the file was truncated to since."""
+    """The smallest size to which the file was truncated since the last sync."""
     dropped: set[int] = field(default_factory=set)
-    """Numbers of the pages that no sync writes, since one has failed."""
+    """The pages that a failed sync dropped and that no later sync writes."""
 
     def missing(self, low: int, high: int) -> list[Range]:
-        """Return what of a range belonged to the file and is not saved yet; count it as saved."""
+        """Return the parts of a range that are in the old file and not yet saved, and mark them
+        saved.
+        """
         high = min(high, self.size)
         if low >= high:
             return []
@@ -65,7 +67,7 @@ class Contents:
         self.changed: dict[int, Before] = {}
 
     def changing(self, file: str, now: os.stat_result, low: int, high: int) -> None:
-        """Take note that a range is about to be written over; `file` is a way to open it."""
+        """Save a range that is about to be overwritten. `file` is a path that opens the file."""
         before = self.changed.get(now.st_ino)
         if before is None:
             before = self.changed[now.st_ino] = Before(now.st_size)
@@ -76,7 +78,7 @@ class Contents:
         self.dirtying(now.st_ino, low, high)
 
     def dirtying(self, inode: int, low: int, high: int) -> None:
-        """Let the next sync write the dropped pages of a range after all."""
+        """Mark the dropped pages of a range as dirty again, so that the next sync writes them."""
         if (before := self.changed.get(inode)) is not None and before.dropped and low < high:
             before.dropped = {
                 page for page in before.dropped if not low // PAGE <= page <= (high - 1) // PAGE
@@ -99,7 +101,7 @@ class Contents:
                 before.dropped.add(page)
 
     def _medium(self, inode: int, page: int) -> bytes:
-        """Return what is left of a saved page once truncations have become durable."""
+        """Return the on-disk content of a saved page after truncations have become durable."""
         before = self.changed[inode]
         length = min(PAGE, min(before.size, before.floor) - page * PAGE)
         return _read(self.saved(inode), page * PAGE, length) if length > 0 else b""
@@ -128,12 +130,12 @@ class Contents:
                 self.saved(inode).unlink()
 
     def saved(self, inode: int) -> Path:
-        """Return where the old bytes of a file lie."""
+        """Return the path that holds the old bytes of a file."""
         return self._store / f"{inode}.old"
 
 
 def copy(source: str | Path, target: str | Path, ranges: list[Range]) -> None:
-    """Copy ranges of a file to the same place in another."""
+    """Copy ranges of a file to the same offsets in another file."""
     with open(source, "rb", buffering=0) as old, _writable(target) as new:
         for low, high in ranges:
             while low < high and (piece := os.pread(old.fileno(), min(high - low, _CHUNK), low)):

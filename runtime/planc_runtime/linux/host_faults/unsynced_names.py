@@ -1,7 +1,7 @@
-"""Which names of a node's disk would be found after a power cut, as far as they differ from now.
+"""An undo log of directory entries, which holds those that differ from their durable state.
 
-A name is an entry of a folder, and both are known by identity, not by path: a folder that is
-renamed takes its entries along. What a durable name belongs to is kept alive by a hard link.
+Entries and directories are identified by identity and not by path, so a renamed directory keeps its
+entries. A hard link in the store keeps alive the file that a durable entry refers to.
 """
 
 from __future__ import annotations
@@ -12,9 +12,9 @@ import stat
 from pathlib import Path
 
 Entry = tuple[int, str]
-"""Number of the folder, name in it."""
+"""The number of a directory and a name in it."""
 Identity = int
-"""Of a file its inode, of a folder minus its number."""
+"""The inode of a file, or the negated number of a directory."""
 
 
 class Names:
@@ -22,15 +22,17 @@ class Names:
         self._data = data
         self._store = store
         self.folders: dict[int, int] = {}
-        """Inode -> number. A number is never used again, an inode soon is."""
+        """The number of each directory by inode. Unlike inodes, numbers are never reused."""
         self.numbers = 0
         self.durable: dict[Entry, Identity | None] = {}
-        """What was there when the folder was last synced; None: nothing."""
+        """The target of each entry when its directory was last synced, or None if it did not
+        exist.
+        """
         self.paths: dict[Entry, str] = {}
-        """Where the entry was when it was touched first."""
+        """The path of each entry when it was first changed."""
 
     def touch(self, path: str) -> None:
-        """Take note that a name is about to be made, changed or removed."""
+        """Record that an entry is about to be created, changed or removed."""
         entry, now = self._entry(path), self.identity(path)
         if entry not in self.durable:
             self.durable[entry] = now
@@ -40,7 +42,9 @@ class Names:
                 os.link(path, self.kept(now), follow_symlinks=False)
 
     def making_folder(self, path: str) -> None:
-        """A new folder is durable at once, and so is the rename that made room for it."""
+        """Record a new directory, which is durable at once, as is the rename that freed its
+        name.
+        """
         entries = [self._entry(path)]
         while entries:
             entry = entries.pop()
@@ -50,19 +54,21 @@ class Names:
                 entries += [other for other in self.durable if self._now(other) == displaced]
 
     def replacing(self, old: str, new: str) -> None:
-        """Take note of a rename, which removes an empty folder that is in the way of another."""
+        """Record a rename, which removes an empty directory at its destination."""
         folders = all((self.identity(path) or 0) < 0 for path in (old, new))
         if folders and not f"{new}/".startswith(f"{old}/"):
             self.removing_folder(new)
 
     def removing_folder(self, path: str) -> None:
-        """Take note that a folder may be removed; its inode may be another's soon."""
+        """Record that a directory may be removed, after which its inode can be reused."""
         if not os.listdir(path):
             self.touch(path)
             self.folders.pop(os.stat(path).st_ino, None)
 
     def synced_file(self, path: str, inode: int) -> None:
-        """A sync of a file makes its name durable, and those that it had before are gone."""
+        """Record a sync of a file, which makes its current name durable and removes its old
+        names.
+        """
         if self.identity(path) != inode:
             return
         here = self._entry(path)
@@ -84,7 +90,7 @@ class Names:
             self._forget(entry)
 
     def identity(self, path: str) -> Identity | None:
-        """Return what is at a path now, None for nothing."""
+        """Return the identity of what is at a path, or None if there is nothing."""
         try:
             found = os.lstat(path)
         except OSError:
@@ -92,7 +98,7 @@ class Names:
         return -self._number(found.st_ino) if stat.S_ISDIR(found.st_mode) else found.st_ino
 
     def kept(self, inode: int) -> Path:
-        """Return where the store keeps a file alive."""
+        """Return the path of the hard link that keeps a file alive."""
         return self._store / f"{inode}.link"
 
     def _entry(self, path: str) -> Entry:
@@ -106,7 +112,7 @@ class Names:
         return self.folders[inode]
 
     def _now(self, entry: Entry) -> Identity | None:
-        """Return what an entry holds now, even if its folder was renamed."""
+        """Return the current target of an entry, even if its directory was renamed."""
         if self.identity(os.path.dirname(self.paths[entry])) != -entry[0]:
             if entry[0] not in self.folders.values():
                 return None
@@ -118,7 +124,7 @@ class Names:
         return self.identity(self.paths[entry])
 
     def _settle(self, entry: Entry) -> None:
-        """Make an entry durable as it is. A folder has only one name, so its old one is gone."""
+        """Make an entry durable. A directory has only one name, so its old entry is removed."""
         now = self._now(entry) if entry in self.durable else None
         self._forget(entry)
         if now is not None and now < 0:
@@ -126,13 +132,13 @@ class Names:
                 self.durable[other] = None
 
     def _forget(self, entry: Entry) -> None:
-        """The name is durable as it is."""
+        """Stop tracking an entry, because its current state is durable."""
         was = self.durable.pop(entry, None)
         self.paths.pop(entry, None)
         self._release(was)
 
     def _release(self, was: Identity | None) -> None:
-        """Let go of a file unless some durable name still needs it."""
+        """Remove the hard link to a file unless a durable entry still needs it."""
         if was is not None and was > 0 and was not in self.durable.values():
             with contextlib.suppress(FileNotFoundError):
                 self.kept(was).unlink()

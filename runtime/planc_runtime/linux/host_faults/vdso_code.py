@@ -1,11 +1,11 @@
-"""The machine code that tells a node a wrong time, in place of the kernel's routines of the vDSO.
+"""The x86-64 machine code that replaces the clock functions of the vDSO.
 
-It asks the kernel and adds what the words in front of it say. These are kept twice, so that a
-change becomes visible at once: the new values go to the slot that is not in use, and one write of
-eight bytes, which says where the slot in use begins, turns it over. Values are nanoseconds; the
-rate is a fraction of 2^32, counted from the base, so that a drifting clock never jumps.
+The code reads the real time with a system call and applies the parameters that precede it. These
+have two slots, so that an update is atomic: new values go to the unused slot, and one 8-byte write
+selects it. Values are in nanoseconds. The rate is a fraction of 2^32 and applies from the base, so
+a drifting clock never jumps.
 
-    told = now + (now - base) * rate / 2^32 + offset
+    result = now + (now - base) * rate / 2^32 + offset
 """
 
 from __future__ import annotations
@@ -78,7 +78,7 @@ tell:                                      # rax: nanoseconds -> rax: seconds, r
           idiv  rcx
           ret
 """
-"""What CODE was assembled from; it uses no register that a called function has to preserve."""
+"""The assembly source of CODE. It uses no callee-saved register."""
 
 CODE = bytes(64) + bytes.fromhex(
     "b8e40000000f0585c0752285ff740583ff05751948690600ca9a3b48034608e8"
@@ -89,5 +89,5 @@ CODE = bytes(64) + bytes.fromhex(
     "204801c8490340184899b900ca9a3b48f7f9c3"
 )
 ENTRIES = {"clock_gettime": 64, "gettimeofday": 110, "time": 172}
-"""Where in CODE each routine begins."""
+"""The offset of each function in CODE."""
 SLOT_BYTES = 24

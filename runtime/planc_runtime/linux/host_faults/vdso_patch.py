@@ -1,12 +1,11 @@
-"""Tell one process a wrong wall clock, whatever it is written in, by patching its copy of the vDSO.
+"""Patching of a process' vDSO, which changes its wall clock in any programming language.
 
-Programs read the clock by calling a page of code that the kernel maps into them. The page is
-shared until it is written to; a write through /proc/PID/mem gives the process a copy of its own.
-Its routines are made to jump to ours, which lie in the unused end of the mapping. Forked children
-inherit the copy; an exec begins with the kernel's again.
+Programs read the clock through code that the kernel maps into them. The mapping is copy-on-write,
+so a write through /proc/PID/mem gives the process a private copy. The patch makes the clock
+functions jump to replacements in the unused end of the mapping. A fork inherits the patch, and an
+exec discards it.
 
-What a program waits for (timers, deadlines by the wall clock) is the kernel's affair and stays
-right.
+Timers and wall clock deadlines are handled by the kernel and are not affected.
 """
 
 from __future__ import annotations
@@ -20,17 +19,19 @@ from planc_runtime.linux.host_faults.vdso_code import CODE, ENTRIES, SLOT_BYTES
 
 MACHINE = "x86_64"
 _JUMP = 5
-"""Bytes that a jump takes at the beginning of a routine of the kernel's."""
+"""The length of the jump instruction at the start of each patched function."""
 _MARK = CODE[min(ENTRIES.values()) :]
 _WORDS = struct.Struct("<qqq")
 
 
 class Unpatchable(Exception):
-    """The clock of a process cannot be changed; says why."""
+    """The clock of a process cannot be changed. The message gives the reason."""
 
 
 class Clock:
-    """The wall clock of one process. Patch it while the process is stopped; `set` needs no stop."""
+    """The wall clock of one process. `patch` requires the process to be stopped, but `set` does
+    not.
+    """
 
     def __init__(self, pid: int) -> None:
         if platform.machine() != MACHINE:
@@ -52,11 +53,13 @@ class Clock:
 
     @property
     def entries(self) -> list[range]:
-        """Addresses at which no thread may stand while the routines are patched."""
+        """The address ranges in which no thread may be stopped while the functions are patched."""
         return [range(address + 1, address + _JUMP) for address in self._routines.values()]
 
     def patch(self) -> None:
-        """Lead the routines over ours, which tell the right time until `set` says otherwise."""
+        """Redirect the clock functions to the replacements, which return the real time until
+        `set`.
+        """
         self._write(self._data, CODE)
         for name, address in self._routines.items():
             distance = self._data + ENTRIES[name] - (address + _JUMP)
@@ -64,7 +67,7 @@ class Clock:
         self.patched = True
 
     def set(self, base: int, rate: int, offset: int) -> None:
-        """Let the clock tell another time from now on; see `routines` for the meaning."""
+        """Set the clock parameters; see `vdso_code` for their meaning."""
         (slot,) = struct.unpack("<q", self._read(self._data, 8))
         other = SLOT_BYTES - slot
         self._write(self._data + 8 + other, _WORDS.pack(base, rate, offset))
@@ -102,12 +105,12 @@ def _mapping(pid: int) -> tuple[int, int]:
 
 
 def _cave(image: bytes) -> int:
-    """Return where our code goes: after all that the kernel has put there."""
+    """Return the offset for the replacement code, after the end of the kernel's content."""
     if (patched := image.find(_MARK)) >= 0:
         return patched - (len(CODE) - len(_MARK))
     cave = (len(image.rstrip(b"\0")) + 127) & ~63
     if cave + len(CODE) > len(image):
-        raise Unpatchable("the vDSO of this kernel has no room left")
+        raise Unpatchable("the vDSO of this kernel has no free space")
     return cave
 
 

@@ -1,4 +1,4 @@
-"""The wall clock of a whole node: one wrong time for all its processes, later ones included."""
+"""The wall clock fault for all processes of a node, including those that start later."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from planc_runtime.linux.host_faults.vdso_patch import Clock, Unpatchable
 from planc_runtime.linux.process import process_tree, procfs
 
 Words = tuple[int, int, int]
-"""Base, rate and offset; see `routines`."""
+"""The base, rate and offset of a clock; see `vdso_code`."""
 RIGHT: Words = (0, 0, 0)
 
 _LOOKING = 0.25
-"""Seconds after which programs that were executed meanwhile are found."""
+"""The interval in seconds at which newly executed programs are found."""
 _STOPPING = 5.0
 _TICK = 0.0002
 
@@ -27,7 +27,7 @@ class TreeClock:
         self._looked = 0.0
 
     def set(self, words: Words) -> dict[str, object]:
-        """Give all processes this time; return what was read back, and who refused."""
+        """Set the clock of all processes. Return the values read back and the failures."""
         self._words = words
         return self._spread()
 
@@ -37,12 +37,12 @@ class TreeClock:
         return max(0.0, self._looked + _LOOKING - time.monotonic())
 
     def tick(self) -> None:
-        """Give the time to programs that were executed since the last look."""
+        """Set the clock of the programs that were executed since the last scan."""
         if self.patience() == 0.0:
             self._spread()
 
     def hold(self, pid: int, words: Words) -> None:
-        """Give the time to a program that has been stopped before its first instruction."""
+        """Set the clock of a program that is stopped before its first instruction."""
         self._words = words
         tell(pid, words, stopped=True)
 
@@ -60,7 +60,7 @@ class TreeClock:
 
 
 def tell(pid: int, words: Words, *, stopped: bool = False) -> Words:
-    """Give a time to one process and return what it has in its memory then."""
+    """Set the clock of one process and return the parameters read back from its memory."""
     clock = Clock(pid)
     try:
         if not clock.patched:
@@ -78,7 +78,7 @@ def tell(pid: int, words: Words, *, stopped: bool = False) -> Words:
 
 
 def _patch_running(clock: Clock) -> None:
-    """Patch a process that runs: stopped for a moment, and with no thread where code changes."""
+    """Patch a running process. It is stopped briefly, when no thread is in the patched code."""
     held = procfs.is_stopped(clock.pid)
     deadline = time.monotonic() + _STOPPING
     while True:
@@ -95,18 +95,18 @@ def _patch_running(clock: Clock) -> None:
             if not held:
                 process_tree.send(clock.pid, signal.SIGCONT)
         if held or time.monotonic() > deadline:
-            raise Unpatchable(f"pid {clock.pid} stands where its code would change")
+            raise Unpatchable(f"pid {clock.pid} is stopped inside the code to be patched")
         time.sleep(_TICK)
 
 
 def _stands_in(pid: int, places: Iterable[range]) -> bool:
-    """Tell whether the next instruction of any thread lies in one of the places."""
+    """Return whether the instruction pointer of any thread is in one of the ranges."""
     for thread in os.listdir(f"/proc/{pid}/task"):
         try:
             with open(f"/proc/{pid}/task/{thread}/syscall") as file:
                 where = file.read().split()[-1]
         except OSError:
-            # A kernel without this file: four bytes are left to chance, among millions.
+            # Some kernels lack this file. The risk is then four bytes among millions.
             continue
         if where.startswith("0x") and any(int(where, 16) in place for place in places):
             return True

@@ -1,8 +1,7 @@
-"""Every change that a node makes to its disk passes here before the kernel carries it out.
+"""Interception of a node's file changes, for the disk-full fault and the write journal.
 
-So that a full disk can refuse it and a journal can take note of what a power cut would take back.
-Costs some microseconds for each write, of sockets as well: it is done only in scenarios that
-speak of such troubles. What is not below the node's data goes on without further ado.
+Interception costs a few microseconds per write, including writes to sockets, so it is enabled only
+in scenarios with such faults. Calls outside the node's data directory continue unchanged.
 """
 
 from __future__ import annotations
@@ -22,13 +21,13 @@ from planc_runtime.linux.syscalls.seccomp import Call
 _REMOVE_FOLDER = 0x200
 _ANONYMOUS = 0x20
 _KEEP_SIZE, _PUNCH, _MOVES = 1, 2, 8 | 0x20
-"""Modes of fallocate; those that move what is behind."""
+"""The modes of fallocate. `_MOVES` are those that shift the rest of the file."""
 _RWF_SYNCS, _RWF_APPEND = 2 | 4, 0x10
 _ANYWHERE = (1 << 64) - 1
 
 
 class Write(NamedTuple):
-    """A change of a file's content: from `low` up to `high`."""
+    """A change to the bytes of a file from `low` up to `high`."""
 
     descriptor: int
     low: int
@@ -38,7 +37,7 @@ class Write(NamedTuple):
 
 
 class Writing:
-    """Answers calls that change files, and tells a journal of them if there is one."""
+    """The handler for calls that change files. It records them in the journal, if there is one."""
 
     def __init__(self, desk: Desk, data: str, journal: Journal | None) -> None:
         self._desk = desk
@@ -52,7 +51,7 @@ class Writing:
         desk.handle((syscall_sets.SYNC,), self._on_sync)
 
     def syncing(self, call: Call) -> None:
-        """Take note of a call that syncs, which is about to be carried out."""
+        """Record a sync that is about to execute."""
         if (journal := self._journal) is None:
             return
         journal.seen += 1
@@ -68,12 +67,12 @@ class Writing:
             case "msync":
                 path, inode = caller.mapped(call.arguments[0])
                 if journal.holds(path):
-                    # A file that was removed lives on in the store while a durable name needs it.
+                    # A removed file stays in the store while a durable entry needs it.
                     kept = journal.names.kept(inode)
                     journal.synced_file(str(kept) if kept.exists() else path, path)
 
     def failing(self, call: Call) -> None:
-        """Take note of a call that syncs, which is about to fail with EIO."""
+        """Record a sync that is about to fail with EIO."""
         if (journal := self._journal) is None:
             return
         caller = Caller(call.thread)
@@ -105,7 +104,7 @@ class Writing:
                 self._journal.notice_new_files()
             error = judge(Caller(call.thread), self._names[call.number], call.arguments)
         except OSError:
-            # The caller is gone, or what it asks for is not there: the kernel will tell it.
+            # The caller has exited or the file does not exist, so let the kernel handle the call.
             error = 0
         if self._desk.answer(call, error):
             self.refused += error == errno.ENOSPC
@@ -114,7 +113,8 @@ class Writing:
 
     def _judge_write(self, caller: Caller, name: str, arguments: tuple[int, ...]) -> int:
         if name == "io_uring_setup":
-            # Programs that know it do without, and what it writes could not be seen.
+            # Writes through io_uring could not be tracked, and programs fall back to ordinary
+            # calls.
             return errno.ENOSYS
         if name == "truncate":
             return self._truncate(caller, arguments)
@@ -204,10 +204,10 @@ class Writing:
             self._journal.contents.changing(path, os.stat(path), 0, END)
 
 
-# --- where a call has what -----------------------------------------------------------------------
+# --- argument positions ---
 
 _DESCRIPTOR = {"mmap": 4, "splice": 2, "copy_file_range": 2}
-"""Which argument is the file that is written, if not the first."""
+"""The index of the argument that is the written file, if it is not the first."""
 
 _OPENING: dict[str, tuple[int | None, int]] = {
     "open": (None, 0),
@@ -215,10 +215,10 @@ _OPENING: dict[str, tuple[int | None, int]] = {
     "openat2": (0, 1),
     "creat": (None, 0),
 }
-"""Which arguments are the folder and the path."""
+"""The indexes of the directory descriptor and the path."""
 
 _MAKING: dict[str, tuple[int | None, int]] = {"mkdir": (None, 0), "mkdirat": (0, 1)}
-"""Folders need room, and are durable as soon as they are made."""
+"""New directories need space and are durable at once."""
 
 _TOUCHED: dict[str, tuple[tuple[int | None, int], ...]] = {
     "rename": ((None, 0), (None, 1)),
@@ -266,7 +266,7 @@ def _pwritev2(caller: Caller, arguments: tuple[int, ...], size: int) -> Write:
 
 
 def _at_pointer(caller: Caller, arguments: tuple[int, ...], size: int) -> Write:
-    """splice and copy_file_range: at the number that a pointer points to, or at the cursor."""
+    """Return the range of splice or copy_file_range, at the given offset or else at the cursor."""
     descriptor, pointer, length = arguments[2:5]
     offset = caller.number(pointer)
     if offset is None:
@@ -275,7 +275,7 @@ def _at_pointer(caller: Caller, arguments: tuple[int, ...], size: int) -> Write:
 
 
 def _ftruncate(caller: Caller, arguments: tuple[int, ...], size: int) -> Write:
-    """A hole needs no room."""
+    """Return the range of a truncation. A hole needs no space."""
     return Write(arguments[0], arguments[1], END, needs_room=False)
 
 

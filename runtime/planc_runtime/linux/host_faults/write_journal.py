@@ -1,12 +1,12 @@
-"""What a power cut would take from a node's disk: every change since it was last synced.
+"""The journal of a node's unsynced changes, which a power cut rolls back.
 
-The model is the simulator's (clusters.sim.disk), close to ext4 but without its luck: content is
-durable up to the last sync of the file, which makes its name durable, too; other names are durable
-after a sync of their folder; folders are durable as soon as they are made. Changes are told before
-the kernel carries them out, and a change that then fails does no harm.
+The model is that of the simulator's disk, a strict version of ext4. File content is durable up to
+the file's last sync, which also makes its name durable. Other names are durable after a sync of
+their directory, and new directories are durable at once. Changes are recorded before the kernel
+executes them, and recording one that then fails is harmless.
 
-A journal outlives incarnations, and the keeper that writes it: it is saved when its node has ended,
-and read by the next keeper or by whoever cuts the power (`cut.py`).
+The journal outlives incarnations. It is saved when the node exits, and is read by the next node
+supervisor or by `power_loss`.
 """
 
 from __future__ import annotations
@@ -22,36 +22,40 @@ from planc_runtime.linux.host_faults.unsynced_contents import Before, Contents, 
 from planc_runtime.linux.host_faults.unsynced_names import Names
 
 _LARGEST_MAP = 64 << 20
-"""Bytes of a file that is copied at every sync, because it is written through memory."""
+"""The maximum size of a memory-mapped file, which must be copied at every sync."""
 _LOOKS = 100
-"""Calls of other threads that may pass before an open() has made its file, or has failed."""
+"""The number of calls from other threads within which an open() must have created its file."""
 
 
 class Journal:
-    """Use `Journal.open`; `data` is the node's folder, `store` one beside it for ourselves."""
+    """A journal that is created with `open`. `data` is the node's directory and `store` the
+    journal's.
+    """
 
     def __init__(self, data: Path, store: Path) -> None:
         self.data, self.store = data, store
         self.contents = Contents(store)
         self.names = Names(data, store)
         self.unseen: list[str] = []
-        """What was written in ways that pass unseen: after a cut, it may be there or not."""
+        """Descriptions of untracked writes, which may or may not survive a power cut."""
         self.seen = 0
-        """How many changes and syncs there have been."""
+        """The number of changes and syncs so far."""
         self._mapped: set[int] = set()
         self._uncertain: set[int] = set()
-        """Mapped files whose sync has failed: nothing shows which pages are written again."""
+        """Mapped files whose sync failed. Nothing shows which of their pages are written again."""
         self._new: dict[str, int] = {}
-        """Paths at which a file is being created, and how often each was looked for in vain."""
+        """The paths of files that are being created, with the number of unsuccessful checks for
+        each.
+        """
 
     @classmethod
     def open(cls, data: str, store: str) -> Journal:
-        """Begin one, or go on with the one that the last keeper has saved there."""
+        """Create a journal, or continue the one that the previous node supervisor saved."""
         journal = cls(Path(os.path.realpath(data)), Path(store))
         journal.store.mkdir(parents=True, exist_ok=True)
         if (file := saved(journal.store)).exists():
             journal._load(json.loads(file.read_text()))
-            # What is there is of a keeper that has ended as it should.
+            # A saved journal must always come from a node supervisor that exited cleanly.
             file.unlink()
         return journal
 
@@ -59,7 +63,7 @@ class Journal:
         return path.startswith(f"{self.data}/")
 
     def mapping(self, file: str, now: os.stat_result) -> None:
-        """A file is about to be written through memory: from now on it is known by its copies."""
+        """Track a file that is about to be memory-mapped for writing, by copying its content."""
         if now.st_size > _LARGEST_MAP:
             self.pass_unseen(f"{now.st_size >> 20} MiB mapped into memory")
             return
@@ -71,7 +75,7 @@ class Journal:
             self.unseen.append(what)
 
     def creating(self, path: str) -> None:
-        """A file may be made; one that is there keeps its name."""
+        """Record that a file may be created. An existing file keeps its entry."""
         if not os.path.lexists(path):
             self.names.touch(path)
             self._new[path] = 0
@@ -87,7 +91,7 @@ class Journal:
                 del self._new[path]
 
     def sync_failed(self, file: str) -> None:
-        """A sync of a file, which `file` is a way to open, is about to fail."""
+        """Record that a sync is about to fail. `file` is a path that opens the file."""
         self.notice_new_files()
         now = os.stat(file)
         if now.st_ino in self._mapped:
@@ -96,14 +100,14 @@ class Journal:
             self.contents.sync_failed(file, now)
 
     def changed_files(self) -> list[str]:
-        """Return a path of each file that is not durable as it is."""
+        """Return a path for each file that has unsynced changes."""
         paths = {os.lstat(path).st_ino: path for path in files_below(self.data)}
         return [path for inode, path in paths.items() if inode in self.contents.changed]
 
     def synced_file(self, file: str, path: str, written: Range = (0, 0)) -> None:
-        """A file or folder is about to be synced, perhaps by a write of a range.
+        """Record that a file or directory is about to be synced, possibly by a synchronous write.
 
-        `file` is a way to open it.
+        `file` is a path that opens it, and `written` is the range of that write.
         """
         now = os.stat(file)
         self.names.synced_folder(now.st_ino)
@@ -119,7 +123,7 @@ class Journal:
             self.contents.changed[now.st_ino].size = max(now.st_size, written[1])
 
     def synced(self) -> None:
-        """All there is has been synced."""
+        """Record a sync of the whole file system."""
         self.names.synced()
         for found in map(os.lstat, self.changed_files()):
             self.contents.synced(found.st_ino, found.st_size)
@@ -165,5 +169,5 @@ def files_below(root: Path) -> Iterator[str]:
 
 
 def saved(store: Path) -> Path:
-    """Return where the journal is between two incarnations."""
+    """Return the path of the journal between two incarnations."""
     return store / "journal.json"

@@ -1,13 +1,13 @@
-"""A network without any privilege: connections led through a process that can trouble them.
+"""The `redirect` network mode, which injects link faults in a TCP proxy and needs no privileges.
 
-    a node ── keeper ── Redirector     its connect() waits (seccomp); we say where it really goes
-                           │ Guide     "n1 wants port 2379 of n2": to which port of the exchange?
-    the exchange, one process per world
-      Gate ── Relay ── Flow, Flow ── Link     one listener per pair and port; bytes, late or held
-    test process ── RedirectNetwork    leases, probes, and its own clients led the same way
+    node ── node supervisor ── Redirector       intercepts connect() and rewrites its address
+                                 │ RouteResolver    maps (source, target, port) to a proxy port
+    ProxyServer, one process per world
+      Listener ── Relay ── ByteStream ── Link   one listener per pair and port
+    test process ── RedirectNetwork             injects and probes faults, proxies its own clients
 
-Every node has an address of its own below 127, and everything listens where it always would. What a
-program connects to is changed in its own memory while it waits in the kernel, so that nothing
-is asked of it: static binaries and Go work as C does. It is not the lab: TCP is troubled as a
-stream, not packet by packet, and datagrams can only be cut off.
+Each node has its own address in 127.0.0.0/8 and listens on its usual ports. The destination of a
+connection is rewritten in the program's memory while it waits in the kernel, so static binaries and
+Go programs work unchanged. Unlike in the test network, TCP faults act on streams instead of
+packets, and datagrams can only be partitioned.
 """

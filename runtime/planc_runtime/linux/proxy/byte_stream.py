@@ -1,7 +1,7 @@
-"""The bytes of one connection, one way: taken from one end, given to the other when they are due.
+"""One direction of a proxied connection, which delivers bytes when they are due.
 
-The end of a stream and a reset travel with the bytes, and wait with them: whoever is cut off does
-not learn that the other end has closed, or died.
+FIN and RST are queued with the bytes, so a partitioned peer does not learn that the other end has
+closed or died.
 """
 
 from __future__ import annotations
@@ -17,14 +17,14 @@ from enum import Enum
 from planc_runtime.linux.proxy.link_state import Link
 
 _FULL = 1 << 20
-"""Bytes on the way after which the sender has to wait, as with a window that is full."""
+"""The number of queued bytes at which the sender is paused, like a full TCP window."""
 
 _AT_ONCE = struct.pack("ii", 1, 0)
-"""SO_LINGER: closing means a reset."""
+"""The SO_LINGER value that makes close send an RST."""
 
 
 class End(Enum):
-    """What may follow the last byte."""
+    """The ways in which a stream can end."""
 
     FINISHED = "FIN"
     RESET = "RST"
@@ -63,12 +63,12 @@ class Flow:
         self.look()
 
     def block(self, blocked: bool) -> None:
-        """Know whether the target takes more at the moment."""
+        """Record whether the target's write buffer is full."""
         self._blocked = blocked
         self.look()
 
     def look(self) -> None:
-        """Let go what is due, unless nothing may pass."""
+        """Deliver what is due, unless the link is partitioned or the target is blocked."""
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None
@@ -119,6 +119,6 @@ class Flow:
 
 
 def reset(connection: socket.socket) -> None:
-    """Have a connection end with RST when it is closed."""
+    """Make a connection send an RST when it is closed."""
     with contextlib.suppress(OSError):
         connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _AT_ONCE)

@@ -1,4 +1,4 @@
-"""One connection that was led here: two ends, and a flow from each to the other."""
+"""The relay of one proxied connection, with a byte stream in each direction."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from planc_runtime.linux.proxy.link_state import Link
 
 
 class _Side(asyncio.Protocol):
-    """One end: what comes in goes into the flow that leads away from it."""
+    """One end of a relay, which feeds received data into its outgoing stream."""
 
     def __init__(self, away: Flow, hither: Flow, gone: Callable[[], None]) -> None:
         self._away = away
@@ -46,7 +46,7 @@ class _Side(asyncio.Protocol):
 
 
 class Relay:
-    """Use `run()`; it lasts until both ends are closed, and then says so."""
+    """A relay that is started with `run()`. It calls `over` when both ends are closed."""
 
     def __init__(
         self, forth: Link, back: Link, over: Callable[[Relay], None], *, counted: bool = True
@@ -57,10 +57,10 @@ class Relay:
         self._near = _Side(self._forth, self._back, self._lost)
         self._far = _Side(self._back, self._forth, self._lost)
         self._severed = False
-        """It was to be severed before both of its ends were there."""
+        """True if a reset was requested before both ends were connected."""
 
     async def run(self, accepted: socket.socket, here: str, there: tuple[str, int]) -> None:
-        """Join a connection that came from `here` to its target, seen there as one from `here`."""
+        """Connect an accepted connection to its target, with `here` as the source address."""
         loop = asyncio.get_running_loop()
         try:
             far, _ = await loop.create_connection(lambda: self._far, *there, local_addr=(here, 0))
@@ -78,7 +78,7 @@ class Relay:
         self._back.connect(far, near)
 
     def sever(self) -> int:
-        """Reset both ends; return how many were open, or will have been when they are there."""
+        """Reset both ends, and return how many were open or are about to be."""
         if not self._severed and self._near.transport is None:
             self._severed = True
             return 2

@@ -1,6 +1,9 @@
-"""Execute a program as a host: `python -c ... main() PREFIX ADDRESS PROGRAM ARGUMENT...`
+"""Launcher that runs a program with its connections proxied as those of a host.
 
-This process stays, to answer the program's calls; it ends as the program ends, and takes it along.
+    python -c ... main() PREFIX ADDRESS PROGRAM ARGUMENT...
+
+The launcher stays alive to handle the program's calls and exits with its status. If the launcher
+dies, the program is killed.
 """
 
 from __future__ import annotations
@@ -41,7 +44,7 @@ def main() -> None:
 
 
 def _attend(pid: int, desk: Desk, guide: Guide) -> None:
-    """Answer until the program has ended."""
+    """Handle intercepted calls until the program exits."""
     Redirector(desk, guide)
     ended = libc.watch_process(pid)
     poll = select.poll()

@@ -1,4 +1,4 @@
-"""Try on a child of this process whether its connections can be led: once, and for real."""
+"""A probe that tests connection redirection once on a child process."""
 
 from __future__ import annotations
 
@@ -15,12 +15,14 @@ from planc_runtime.linux.syscalls.broker import Desk
 from planc_runtime.linux.syscalls.fd_passing import hand_over
 
 _ELSEWHERE = ("127.64.0.254", 9)
-"""Where nobody listens, and where the child believes to be going."""
+"""The address that the child connects to, on which nothing listens."""
 _WITHIN = 20.0
 
 
 def attempt() -> None:
-    """Raise OSError, with what was tried in its `filename`, when connections cannot be led."""
+    """Raise OSError, with the failed step as its `filename`, if connections cannot be
+    redirected.
+    """
     listener = socket.create_server(("127.0.0.1", 0))
     listener.settimeout(_WITHIN)
     ours, theirs = socket.socketpair()
@@ -36,9 +38,9 @@ def attempt() -> None:
         _lead(Desk(passed[0]), listener.getsockname())
         code = int(ours.recv(64) or errno.ECONNREFUSED)
         if code:
-            raise OSError(code, os.strerror(code), "a connection that was led")
+            raise OSError(code, os.strerror(code), "a redirected connection")
     except TimeoutError:
-        raise OSError(errno.ETIMEDOUT, "", "a connection that was led") from None
+        raise OSError(errno.ETIMEDOUT, "", "a redirected connection") from None
     finally:
         os.kill(pid, signal.SIGKILL)
         os.waitpid(pid, 0)
@@ -47,7 +49,7 @@ def attempt() -> None:
 
 
 def _lead(desk: Desk, there: tuple[str, int]) -> None:
-    """Answer the child's one call."""
+    """Handle the child's single call."""
     refused: list[OSError] = []
 
     def answer(call: seccomp.Call) -> None:

@@ -1,4 +1,4 @@
-"""Troubles of led connections as leases, each proved by connections and bytes of our own."""
+"""Injection and healing of link faults in the proxy, verified with probe connections."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from planc_runtime.linux.proxy.network import RedirectNetwork
 
 _WITHIN = 5.0
-"""Seconds in which a probe must arrive, beside what its link is slowed down by."""
+"""Seconds within which a probe must arrive, in addition to the delay of its link."""
 _PACKETS = ("drop", "duplicate", "reorder", "corrupt")
 _FOLLOWED = ("cut", "refuse", "delay", "jitter", "rate")
 
@@ -34,13 +34,13 @@ Changes = dict[Pair, tuple[LinkRule, LinkRule]]
 
 
 async def impair(network: RedirectNetwork, pairs: Pairs, rule: LinkRule) -> LinkLease:
-    """Install a rule on links; it holds when this returns, and is proved meanwhile.
+    """Apply a rule to links. It is active on return and is verified in the background.
 
-    Raises NotSupported for what takes packets: a rule must not hold in part.
+    Raises NotSupported for a rule with packet-level fields, because a rule must not apply in part.
     """
     if rule.loss or rule.duplicate or rule.reorder or rule.corrupt:
         reason = next((network.missing[a] for a in _PACKETS if a in network.missing), "")
-        raise NotSupported("local", f"lose, double, reorder or corrupt packets here: {reason}")
+        raise NotSupported("local", f"drop, duplicate, reorder or corrupt packets here: {reason}")
     if not pairs:
         return on_nothing(skipped("there is no link between these hosts"))
     changes = network.rules.add(pairs, rule)
@@ -50,7 +50,7 @@ async def impair(network: RedirectNetwork, pairs: Pairs, rule: LinkRule) -> Link
         before = _met(network, pairs)
     except NetnsError as trouble:
         _follow(network, network.rules.remove(pairs, rule))
-        return on_nothing(indeterminate(f"the exchange refused it: {trouble.strerror}"))
+        return on_nothing(indeterminate(f"the proxy refused it: {trouble.strerror}"))
 
     def lift() -> tuple[Counter[str], Changes]:
         met = _met(network, pairs) - before
@@ -69,12 +69,14 @@ async def impair(network: RedirectNetwork, pairs: Pairs, rule: LinkRule) -> Link
 
 
 def _once(network: RedirectNetwork, pairs: Pairs, rule: LinkRule) -> tuple[Evidence, int]:
-    """Do what is done once, when a rule is laid; return what is known then, and the ends reset."""
+    """Apply the one-time parts of a rule. Return the evidence and the number of reset endpoints."""
     if not rule.reset:
-        return installed(f"laid on {names(pairs)} by the exchange's word", links=len(pairs)), 0
+        return installed(
+            f"applied to {names(pairs)}, as confirmed by the proxy", links=len(pairs)
+        ), 0
     both = {way for a, b in pairs for way in ((a, b), (b, a))}
     ends = network.line.ask("sever", pairs=[tuple(map(network.number, p)) for p in both])
-    return installed(f"{ends} ends of connections on {names(pairs)} reset", ends=ends), ends
+    return installed(f"{ends} connection endpoints on {names(pairs)} reset", ends=ends), ends
 
 
 def _follow(network: RedirectNetwork, changes: Changes) -> None:
@@ -94,7 +96,7 @@ async def _prove(
     proofs = [laid] if rule.reset else []
     if rule.cut:
         wrong = await _unlike(network, pairs, "silent")
-        proofs.append(judged("cut off", "connections get no answer", pairs, wrong))
+        proofs.append(judged("cut off", "connections get no response", pairs, wrong))
     if rule.refuse:
         asked = frozenset(pair for pair in pairs if not _is_cut(network, pair))
         wrong = await _unlike(network, asked, "refused")
@@ -105,7 +107,7 @@ async def _prove(
 
 
 async def _unlike(network: RedirectNetwork, pairs: Pairs, wanted: str) -> list[Pair]:
-    """Return the pairs on which a connection is not answered as it is wanted."""
+    """Return the pairs on which a connection attempt does not have the expected result."""
     ordered = sorted(pairs)
     answers = await asyncio.gather(*map(network.prober.answer, ordered))
     return [pair for pair, answer in zip(ordered, answers, strict=True) if answer != wanted]
@@ -116,14 +118,14 @@ async def _see_late(network: RedirectNetwork, pairs: Pairs) -> Evidence:
     times = await asyncio.gather(*(_timed(network, *row) for row in rules.items()))
     wrong = []
     for (pair, rule), seconds in zip(rules.items(), times, strict=True):
-        # Another trouble of the link may have ended, or cut it, while the probe was on its way.
+        # Another fault may have been healed or injected while the probe was in flight.
         now = network.rules.of(pair)
         least = min(each.delay - each.jitter for each in (rule, now))
         if not _is_cut(network, pair) and (seconds is None or seconds < least):
             wrong.append(pair)
     took = [seconds for seconds in times if seconds is not None]
     worst = f", one took {max(took) * 1000:.1f} ms" if took else ""
-    return judged("late or slow", f"{len(took)} probes arrived{worst}", pairs, wrong)
+    return judged("delayed or rate-limited", f"{len(took)} probes arrived{worst}", pairs, wrong)
 
 
 async def _timed(network: RedirectNetwork, pair: Pair, rule: LinkRule) -> float | None:
@@ -131,7 +133,7 @@ async def _timed(network: RedirectNetwork, pair: Pair, rule: LinkRule) -> float 
 
 
 def _is_cut(network: RedirectNetwork, pair: Pair) -> bool:
-    """Tell whether no connection comes about: it takes both directions."""
+    """Return whether either direction is partitioned, which prevents a connection."""
     a, b = pair
     return network.rules.of((a, b)).cut or network.rules.of((b, a)).cut
 
@@ -151,11 +153,11 @@ async def _see_healed(
     lost = [pair for pair, seconds in zip(whole, arrivals, strict=True) if seconds is None]
     held = met["held"]
     proof = f"{arrivals_told(len(whole), len(lost))}; {held} bytes had been held"
-    return judged("free of it", proof, pairs, lost, held=held)
+    return judged("healed", proof, pairs, lost, held=held)
 
 
 def _met(network: RedirectNetwork, pairs: Pairs) -> Counter[str]:
-    """Return what these links have done to connections so far, by the exchange's word."""
+    """Return the proxy's counters for these links."""
     numbers = {(network.number(a), network.number(b)) for a, b in pairs}
     met: Counter[str] = Counter()
     for a, b, counts in network.line.ask("counts"):

@@ -1,4 +1,4 @@
-"""Probes: connections of our own, led as every other is, to see whether and when bytes arrive."""
+"""Probe connections through the proxy, which show whether and when bytes arrive."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ if TYPE_CHECKING:
 
 _NUMBER = struct.Struct("!Q")
 _SILENCE = 0.05
-"""Seconds without an answer to a SYN; on this machine an answer takes microseconds."""
+"""Seconds after which a SYN counts as dropped. A local response takes microseconds."""
 
 
 class Prober:
-    """Sends probes between hosts; all of them arrive here, whomever they are for."""
+    """A sender of probes between hosts, which also receives them on behalf of every target."""
 
     def __init__(self, network: RedirectNetwork, address: str) -> None:
         self._network = network
@@ -40,7 +40,7 @@ class Prober:
         self.place: tuple[str, int] = self._listener.getsockname()
 
     async def answer(self, pair: Pair, within: float = _SILENCE) -> str:
-        """Say what becomes of a connection between two hosts: open, refused or silent."""
+        """Return the result of a connection attempt between two hosts: open, refused or silent."""
         with self._knocking() as knock:
             knock.connect_ex(self._gate(pair))
             answered: asyncio.Future[None] = self._loop.create_future()
@@ -52,7 +52,7 @@ class Prober:
             return _state_of(knock)
 
     async def probe(self, pair: Pair, within: float) -> float | None:
-        """Return the seconds that bytes took from one host to another; None when they did not."""
+        """Return the latency from one host to another in seconds, or None if nothing arrived."""
         number = next(self._numbers)
         arrived: asyncio.Future[float] = self._loop.create_future()
         self._expected[number] = arrived
@@ -65,7 +65,7 @@ class Prober:
                     await self._loop.sock_sendall(knock, _NUMBER.pack(number))
                     await arrived
         except (TimeoutError, OSError):
-            # When this process was not let run for a while, the bytes may be here all the same.
+            # If this process was descheduled, the bytes may have arrived despite the timeout.
             if not arrived.done() or arrived.cancelled():
                 return None
         finally:
@@ -115,7 +115,9 @@ def _note(answered: asyncio.Future[None]) -> None:
 
 
 def _state_of(knock: socket.socket) -> str:
-    """Ask the kernel, which knows whether an answer has come when we were too busy to hear it."""
+    """Query the kernel, which knows about a response even if this process was too busy to see
+    it.
+    """
     asked = select.poll()
     asked.register(knock, select.POLLOUT)
     if not asked.poll(0):

@@ -1,7 +1,7 @@
-"""One direction between two hosts, as a stream of bytes sees it: how late, how fast, or held.
+"""The state of one direction between two hosts in the proxy: delay, rate limit and partition.
 
-It is the sum of the rules in force (`clusters.lab.rules`); what passes through is told by the
-flows of the connections on it.
+It applies the combined active rule (`linux.netns.link_rules`). The byte streams of its connections
+update its counters.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from planc_runtime.linux.proxy.byte_stream import Flow
 
 PIECE = 4096
-"""Bytes that a limited link lets go on together, lest a large write arrive in one burst."""
+"""The chunk size on a rate-limited link, so that a large write does not arrive in one burst."""
 
 
 class Link:
@@ -25,8 +25,9 @@ class Link:
         self._free_at = 0.0
         self.flows: set[Flow] = set()
         self.counts: Counter[str] = Counter()
-        """Bytes: passed, held. And what met a trouble: pieces of streams cut off, delayed, held up;
-        connections cut off, refused; datagrams cut off."""
+        """Counters of bytes (passed, held), chunks (cut off, delayed, held up), connections (cut
+        off, refused) and datagrams (cut off).
+        """
         self.cut = False
         self.refuse = False
         self._delay = 0.0
@@ -34,7 +35,7 @@ class Link:
         self._rate: float | None = None
 
     def follow(self, rule: dict[str, Any]) -> None:
-        """Follow a rule from now on; what was held for the one before goes on when it may."""
+        """Apply a new rule. Bytes that the previous rule held are delivered when they are due."""
         self.cut = bool(rule.get("cut"))
         self.refuse = bool(rule.get("refuse"))
         self._delay = rule.get("delay") or 0.0
@@ -46,14 +47,14 @@ class Link:
             flow.look()
 
     def meet(self, now: float, due: float) -> None:
-        """Count something that enters now and will leave when it is due."""
+        """Count a chunk that enters at `now` and leaves at `due`."""
         self.counts["sent"] += 1
         self.counts["cut off"] += self.cut
         self.counts["delayed"] += bool(self._delay or self._jitter)
         self.counts["held up"] += bool(self._rate) and due - now - self._delay >= FELT
 
     def due(self, now: float, size: int) -> float:
-        """Return when bytes that enter now may leave."""
+        """Return the time at which bytes that enter now may leave."""
         late = self._delay
         if self._jitter:
             late += self._jitter * self._random.uniform(-1.0, 1.0)

@@ -1,9 +1,8 @@
-"""Where connections from one host to one port of another come in, or do not.
+"""The proxy's listening socket for the connections from one host to one port of another.
 
-What a firewall would do to a SYN is done by the kernel for us. *Silence*, over a cut: the queue of
-connections that wait to be accepted is kept full, so that the kernel drops the SYN, and its
-retransmission after the heal comes through, as on any network. *Refusal*: the port is held but not
-listened on, and the kernel answers with RST.
+It makes the kernel treat SYNs as a firewall would. During a partition, the accept queue is kept
+full, so the kernel drops each SYN and a retransmission succeeds after the heal. During a refusal,
+the port is bound but not listening, so the kernel responds with RST.
 """
 
 from __future__ import annotations
@@ -15,7 +14,7 @@ from collections.abc import Callable
 
 _BACKLOG = 512
 _FILLERS = 2
-"""A queue of length 0 holds one connection; the second proves that it is full."""
+"""A backlog of 0 holds one connection, and the second ensures that the queue is full."""
 
 
 class Gate:
@@ -28,7 +27,7 @@ class Gate:
         self.port: int = self._listener.getsockname()[1]
 
     def set(self, *, silent: bool, refusing: bool) -> None:
-        """Treat connections that begin from now on so; those that are established stay."""
+        """Set how new connections are treated. Established connections are not affected."""
         wanted = "silent" if silent else "refusing" if refusing else "open"
         before, self._state = self._state, wanted
         if wanted == before:
@@ -53,7 +52,7 @@ class Gate:
         self._listener.close()
 
     def _stop(self) -> None:
-        """Listen no longer, and let nobody else have the port."""
+        """Stop listening but keep the port bound."""
         where = self._listener.getsockname()
         self.accept()
         self._drop_fillers()
@@ -73,8 +72,8 @@ class Gate:
             self._fillers[filler.getsockname()] = filler
 
     def accept(self) -> None:
-        """Take in the connections that wait here: to those who made them they are established."""
-        # Nothing is waiting, or it was never listened here.
+        """Accept all queued connections, which their clients already consider established."""
+        # The queue is empty, or the socket is not listening.
         with contextlib.suppress(OSError):
             while True:
                 accepted, source = self._listener.accept()

@@ -1,7 +1,7 @@
-"""Whether somebody listens at an address, by the kernel's own list.
+"""Lookup of listening sockets in /proc/net/tcp.
 
-A connection to a port where nobody listens must be refused as it would be without us; led to the
-exchange it would be accepted first and broken off later, which a health check would take for life.
+A connection to a closed port must be refused as it would be without the proxy. The proxy would
+accept it first and reset it later, which a health check would mistake for success.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ _MAPPED = "0000000000000000FFFF0000"
 
 
 def is_listening(address: str, port: int) -> bool:
-    """Tell whether a TCP connection to it would be answered; true when that cannot be known."""
+    """Return whether a socket listens on an address and port. Return True if that is unknown."""
     number = int.from_bytes(socket.inet_aton(address), "little")
     wanted = {f"{number:08X}:{port:04X}", f"00000000:{port:04X}"}
     wanted6 = {f"{_MAPPED}{number:08X}:{port:04X}", f"{_MAPPED_WILDCARD}:{port:04X}"}
@@ -25,7 +25,7 @@ def is_listening(address: str, port: int) -> bool:
 
 
 def _in(path: str, wanted: set[str]) -> bool:
-    """Look through the head of the list: who listens stands before all others."""
+    """Search the start of a socket table, where the kernel lists all listening sockets."""
     try:
         with open(path) as lines:
             next(lines)

@@ -1,4 +1,4 @@
-"""The network of connections that are led, as a local world sees it."""
+"""The test process' view of the proxied network: hosts, their contexts, and link faults."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ from planc_runtime.linux.proxy.partition_table import number_of
 from planc_runtime.linux.proxy.route_resolver import EXCHANGE, Guide
 
 TESTER = "planc"
-"""The host that the scenario itself acts from, unless it says otherwise."""
+"""The host from which the scenario acts by default."""
 _ROOT = Path(__file__).resolve().parents[3]
 _START = (
     "import sys; sys.path.insert(0, sys.argv.pop(1));"
@@ -42,7 +42,7 @@ _ENDING = 2.0
 
 
 class RedirectNetwork:
-    """Use it from the event loop it was made in."""
+    """The client side of the proxy. Use it only in the event loop that created it."""
 
     def __init__(self, lease: AddressLease, rung: NetworkMode, seed: str) -> None:
         self.capabilities = rung.capabilities
@@ -65,7 +65,7 @@ class RedirectNetwork:
         self._seed = seed
 
     def begin(self) -> None:
-        """Wait until the exchange is there, which starts while others do, and be led by it."""
+        """Wait for the proxy, which starts concurrently with the supervisor, and start using it."""
         self.line.ask("open", probes=self.prober.place, seed=self._seed)
         self._open.enter_context(socket_patch.Led())
         asyncio.get_running_loop().set_default_executor(ContextExecutor())
@@ -73,7 +73,7 @@ class RedirectNetwork:
         self.take(TESTER)
 
     def place(self, name: str) -> str:
-        """Give a host an address, unless it has one; return it."""
+        """Assign an address to a host unless it has one, and return the address."""
         if name not in self._addresses:
             address = self._addresses[name] = self._lease.next_address()
             guide = self._guides[name] = Guide(self._lease.prefix, address)
@@ -90,7 +90,7 @@ class RedirectNetwork:
     def broken(self) -> str | None:
         if self._process.poll() is None:
             return None
-        return f"the process that led connections (pid {self._process.pid}) was ended from outside"
+        return f"the proxy process (pid {self._process.pid}) was terminated externally"
 
     def leads(self, name: str) -> dict[str, str] | None:
         return {"prefix": self._lease.prefix, "address": self._addresses[name]}
@@ -99,12 +99,12 @@ class RedirectNetwork:
         return number_of(self._addresses[name])
 
     def gate(self, source: str, target: str) -> tuple[str, int]:
-        """Return where a probe from one host to another has to go."""
+        """Return the proxy endpoint for probes from one host to another."""
         a, b = self.number(source), self.number(target)
         return self._exchange, self.line.ask("gate", source=a, target=b, port=0)
 
     def seats(self) -> None:
-        """What runs elsewhere is led as one host."""
+        """Return None, because another process is proxied as a single host."""
 
     def choose_port(self, name: str) -> int:
         return port_check.choose(self._addresses[name])
@@ -113,14 +113,14 @@ class RedirectNetwork:
         port_check.require_free(placement.name, placement.address, placement.ports, owner)
 
     def host(self, name: str) -> contextvars.Context:
-        """Return a context whose connections, and programs, come from that host."""
+        """Return a context whose connections and programs originate from a host."""
         self.place(name)
         context = contextvars.copy_context()
         context.run(self.take, name)
         return context
 
     def take(self, name: str) -> None:
-        """Let the current context act from a host."""
+        """Make the current context act as a host."""
         socket_patch.take(self._guides[name])
         command = ("-I", "-S", "-X", "utf8", "-c", _ENTER, str(_ROOT))
         PROGRAM_PREFIX.set((sys.executable, *command, self._lease.prefix, self._addresses[name]))
@@ -134,7 +134,7 @@ class RedirectNetwork:
         self._open.close()
 
     def _end(self) -> None:
-        """Its line is closed: it ends by itself."""
+        """Wait for the proxy, which exits when its control socket closes, or else kill it."""
         try:
             self._process.wait(_ENDING)
         except subprocess.TimeoutExpired:

@@ -1,7 +1,7 @@
-"""Which hosts are cut off from which, or refused, in memory that all processes of a world share.
+"""A shared-memory table of the pairs of hosts that are partitioned or refused.
 
-A keeper is asked about every datagram and every connection of its node; with the table it knows the
-answer without asking anybody. Only the exchange writes it.
+A node supervisor must decide on every datagram and connection of its node, and the table lets it do
+so without a request. Only the proxy server writes to it.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ import os
 from planc_runtime.linux.process.libc import memory_file
 
 _SIDE = 256
-"""Hosts are known by the last number of their addresses."""
+"""Hosts are identified by the last octet of their address."""
 SIZE = _SIDE * _SIDE
 _CUT, _REFUSED = 1, 2
 
@@ -43,5 +43,5 @@ def make() -> int:
 
 
 def number_of(address: str) -> int:
-    """Return the number by which a host is known."""
+    """Return the number of a host, which is the last octet of its address."""
     return int(address.rpartition(".")[2])

@@ -1,12 +1,12 @@
-"""The line of whoever leads connections to the exchange: where does this one go?
+"""Client that asks the proxy server which proxy port leads to a destination.
 
-The exchange listens on a name among the abstract Unix sockets; whoever comes from the same user
-gets the table of cuts, and then an answer to every question.
+The server listens on an abstract Unix socket and accepts only the same user. It first sends the
+partition table and then responds to queries.
 """
 
 from __future__ import annotations
 
-import _thread  # threading would double what a keeper needs to start
+import _thread  # importing threading would double start-up time
 import errno
 import os
 import socket
@@ -16,16 +16,15 @@ from planc_runtime.linux.proxy.listener_lookup import is_listening
 from planc_runtime.linux.proxy.partition_table import Table, number_of
 
 QUESTION = struct.Struct("!BBH")
-"""From which host, to which, to which port. Port 0 asks nothing, and tells of a packet that met a
-trouble."""
+"""The source host, target host and port. Port 0 reports an affected packet and gets no response."""
 ANSWER = struct.Struct("!H")
 EXCHANGE = 255
-"""The last number of the exchange's own address, which no host ever gets."""
+"""The last octet of the proxy's own address, which is never assigned to a host."""
 _PATIENCE = 20.0
 
 
 def name_of(prefix: str) -> str:
-    """Return the name that the exchange of a range of addresses listens on."""
+    """Return the name of the socket on which the proxy of an address range listens."""
     return f"\0planc/{prefix}/exchange"
 
 
@@ -40,29 +39,32 @@ class Guide:
         self._turn = _thread.allocate_lock()
 
     def is_peer(self, address: str) -> bool:
-        """Tell whether an address belongs to another host of this world."""
+        """Return whether an address belongs to another host of this world."""
         ours = address.rpartition(".")[0] == self.prefix
         return ours and address not in (self.own, self.exchange)
 
     def cuts(self, address: str) -> bool:
-        """Tell whether packets to a host vanish."""
+        """Return whether packets to a host are dropped."""
         return self._cut(self.own, address)
 
     def silences(self, address: str) -> bool:
-        """Tell whether packets to a host or from it vanish: no connection comes about."""
+        """Return whether packets to or from a host are dropped, so that no handshake can
+        complete.
+        """
         return self._cut(self.own, address) or self._cut(address, self.own)
 
     def leads(self, address: str, port: int) -> bool:
-        """Tell whether a connection is to go through the exchange.
+        """Return whether a connection must go through the proxy.
 
-        Where nobody listens, the kernel itself says so; over a cut nobody says anything.
+        A connection to a closed port goes directly, so that the kernel refuses it, unless the link
+        is partitioned.
         """
         if not self.is_peer(address):
             return False
         return self.silences(address) or is_listening(address, port)
 
     def port(self, address: str, port: int) -> int:
-        """Return the port of the exchange that leads there; raises OSError when it is gone."""
+        """Return the proxy port for a destination. Raises OSError if the proxy has exited."""
         if self.silences(address) or self._refused(address):
             self.tell(address)
         key = (address, port)
@@ -72,12 +74,12 @@ class Guide:
                 line.sendall(QUESTION.pack(number_of(self.own), number_of(address), port))
                 answer = line.recv(ANSWER.size)
             if not answer:
-                raise OSError(errno.EHOSTUNREACH, "the exchange is gone")
+                raise OSError(errno.EHOSTUNREACH, "the proxy has exited")
             self._ports[key] = ANSWER.unpack(answer)[0]
         return self._ports[key]
 
     def tell(self, address: str) -> None:
-        """Let the exchange know of a packet to a host that it will not see."""
+        """Report an affected packet that the proxy itself will not see."""
         line, _ = self._open()
         with self._turn:
             line.sendall(QUESTION.pack(number_of(self.own), number_of(address), 0))

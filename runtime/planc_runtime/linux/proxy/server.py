@@ -1,8 +1,8 @@
-"""The exchange: the process through which the connections of a world's hosts are led.
+"""The proxy server: the process that relays the connections between the hosts of a world.
 
-Started as `python -I -S -c ... main(control, kept, prefix)`. `control` is the line to the test
-process, whose end ends it. `kept` is the lease of the addresses. Hosts are known by the last number
-of their addresses; who they are is the test process' affair.
+It is started as `python -I -S -c ... main(control, inherited, prefix)`. It exits when `control`,
+the socket to the test process, closes. `inherited` is the lock of the address range. The server
+identifies hosts by the last octet of their address and does not know their names.
 """
 
 from __future__ import annotations
@@ -35,21 +35,23 @@ class Exchange:
         self._gates: dict[tuple[int, int, int], Gate] = {}
         self._relays: dict[Pair, set[Relay]] = {}
         self._probing: dict[Pair, set[Relay]] = {}
-        """Those of the prober, which are nobody's connections."""
+        """The relays of probes, which are not connections of the system."""
         self._tasks: set[asyncio.Task[None]] = set()
         self._probes: tuple[str, int] = ("", 0)
         self._seed = ""
 
     def answer(self, request: dict[str, Any]) -> Any:
-        """Do what the test process asks."""
+        """Handle a request from the test process."""
         return getattr(self, f"_do_{request.pop('op')}")(**request)
 
     def welcome(self, line: socket.socket) -> None:
-        """Give somebody who leads connections the table."""
+        """Send the partition table to a new resolver."""
         socket.send_fds(line, [b"."], [self._table_descriptor])
 
     def port(self, source: int, target: int, port: int) -> int:
-        """Return our port that leads from a host to a port of another; 0 leads to the prober."""
+        """Return the proxy port that leads from a host to a port of another. Port 0 is the
+        prober.
+        """
         key = (source, target, port)
         if key not in self._gates:
             address = f"{self._prefix}.{EXCHANGE}"
@@ -58,14 +60,14 @@ class Exchange:
         return self._gates[key].port
 
     def hear(self, source: int, target: int) -> None:
-        """Count a connection that is being refused, or something that no answer comes to."""
+        """Count a refused connection or a dropped packet that a resolver reports."""
         forth, back = self._link(source, target), self._link(target, source)
         if forth.cut or back.cut:
             (forth if forth.cut else back).counts["cut off"] += 1
         elif forth.refuse:
             forth.counts["refused"] += 1
 
-    # --- what the test process asks -------------------------------------------------------------
+    # --- requests from the test process ---
 
     def _do_open(self, probes: tuple[str, int], seed: str) -> None:
         self._probes, self._seed = (probes[0], probes[1]), seed
@@ -82,7 +84,7 @@ class Exchange:
             self._guard(target, source)
 
     def _do_sever(self, pairs: list[Pair]) -> int:
-        """Reset all connections of some pairs, those that we have not even looked at as well."""
+        """Reset all connections of some pairs, including those that are not yet accepted."""
         pairs = [(source, target) for source, target in pairs]
         for (source, target, _), gate in self._gates.items():
             if (source, target) in pairs:
@@ -101,7 +103,7 @@ class Exchange:
         return self._links[source, target]
 
     def _guard(self, source: int, target: int) -> None:
-        """Let gates of a pair do what its rules say; a connection takes both directions."""
+        """Apply the rules of a pair to its listeners. A connection needs both directions."""
         forth, back = self._link(source, target), self._link(target, source)
         for (a, b, _), gate in self._gates.items():
             if (a, b) == (source, target):
@@ -187,5 +189,5 @@ def main() -> None:
     for handle in (control, kept):
         os.set_inheritable(handle, False)
     libc.die_with_parent()
-    libc.name_process("planc exchange")
+    libc.name_process("planc proxy")
     asyncio.run(_run(socket.socket(fileno=control), sys.argv[3]))

@@ -1,7 +1,6 @@
-"""Addresses of sockets as they lie in a program's memory: read, and written over.
+"""Parsing and rewriting of `sockaddr` structures from a program's memory.
 
-A program that speaks IPv6 on a socket for both protocols names IPv4 peers by mapped addresses; for
-us these are the same as the bare ones.
+A dual-stack socket refers to IPv4 peers by mapped addresses, which are treated like plain ones.
 """
 
 from __future__ import annotations
@@ -10,26 +9,26 @@ import socket
 from typing import NamedTuple
 
 LARGEST = 28
-"""Bytes of the longest address we look at (sockaddr_in6)."""
+"""The size of the longest supported address (sockaddr_in6)."""
 _FAMILY = slice(0, 2)
 _PORT = slice(2, 4)
 _V4, _V6 = slice(4, 8), slice(8, 24)
 _MAPPED = bytes(10) + b"\xff\xff"
 CHANGED = 2
-"""Where what `altered` returns belongs: behind the family."""
+"""The offset at which the result of `encode` is written, after the address family."""
 
 
 class Named(NamedTuple):
-    """What a program has named: an IPv4 address and a port."""
+    """An IPv4 address and port from a system call."""
 
     address: str
     port: int
     mapped: bool
-    """It stands in an IPv6 address."""
+    """True if it was given as an IPv6 address."""
 
 
 def read(raw: bytes) -> Named | None:
-    """Return the IPv4 address in it; None for all else. The IPv6 wildcard stands for 0.0.0.0."""
+    """Return the IPv4 endpoint in a sockaddr, or None. The IPv6 wildcard counts as 0.0.0.0."""
     family = int.from_bytes(raw[_FAMILY], "little")
     port = int.from_bytes(raw[_PORT], "big")
     if family == socket.AF_INET and len(raw) >= 8:
@@ -45,7 +44,7 @@ def read(raw: bytes) -> Named | None:
 
 
 def altered(raw: bytes, address: str, port: int) -> bytes:
-    """Return what has to be written behind the family, for it to name something else."""
+    """Return the bytes after the family field that make a sockaddr refer to another endpoint."""
     packed, number = socket.inet_aton(address), port.to_bytes(2, "big")
     if int.from_bytes(raw[_FAMILY], "little") == socket.AF_INET:
         return number + packed

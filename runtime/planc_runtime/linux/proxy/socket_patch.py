@@ -1,8 +1,7 @@
-"""Let this process' connections be led, by the context that the code runs in.
+"""A patch of `socket.connect` that proxies this process' connections as the current context's host.
 
-Whatever connects through Python's `socket` (asyncio, httpx, redis, ...) is led; code in C that
-makes its own sockets (libpq, gRPC, uvloop) reaches the nodes, but as nobody whose links can be
-troubled.
+It covers code that uses Python's `socket` (asyncio, httpx, redis). Native code (libpq, gRPC,
+uvloop) reaches the nodes directly, so link faults do not affect it.
 """
 
 from __future__ import annotations
@@ -20,12 +19,12 @@ _connect_ex = socket.socket.connect_ex
 
 
 def take(guide: Guide) -> None:
-    """Let connections that this context makes from now on come from the guide's host."""
+    """Proxy the future connections of this context as the resolver's host."""
     _guide.set(guide)
 
 
 def renew() -> None:
-    """Give this context a guide of its own: a fork must not take the answers of its parent."""
+    """Give this context a new resolver. A forked process must not read its parent's responses."""
     if (guide := _guide.get()) is not None:
         take(Guide(guide.prefix, guide.own))
 
@@ -47,7 +46,7 @@ def _led_connect_ex(self: socket.socket, address: Any) -> int:
 
 
 class Led:
-    """While it is open, connections go where the context says. Worlds may nest and overlap."""
+    """A context manager that installs the patch. Uses can overlap."""
 
     _open = 0
     _lock = threading.Lock()

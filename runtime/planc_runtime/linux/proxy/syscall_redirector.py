@@ -1,8 +1,8 @@
-"""A node's calls that name addresses: what it means is ours to say, while it waits in the kernel.
+"""Handlers that rewrite the addresses in a node's intercepted socket calls.
 
-`connect` to another node becomes one to the exchange; `bind` to all addresses, or to localhost,
-becomes one to the node's own, so that nodes do not take each other's ports; a datagram to a node
-that is cut off is swallowed. Everything else goes on untouched.
+A `connect` to another node goes to the proxy. A `bind` to the wildcard address or localhost uses
+the node's own address, so that nodes do not take each other's ports. A datagram to a partitioned
+node is dropped. All other calls continue unchanged.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ _libc = ctypes.CDLL(None, use_errno=True)
 
 
 class Redirector:
-    """Answers for one incarnation of a node, from its keeper's loop."""
+    """The handlers for one incarnation, which run in its node supervisor's loop."""
 
     def __init__(self, desk: Desk, guide: Guide) -> None:
         self._desk = desk
@@ -48,7 +48,7 @@ class Redirector:
             desk.handle([watched], self._guarded(handlers[watched.call]))
 
     def _guarded(self, handler: Callable[[Call], None]) -> Callable[[Call], None]:
-        """Whatever goes wrong, the caller must get an answer: that the network is not there."""
+        """Wrap a handler so that the caller gets EHOSTUNREACH if it fails, instead of blocking."""
 
         def answer(call: Call) -> None:
             try:
@@ -112,10 +112,7 @@ class Redirector:
     # --- the socket itself ----------------------------------------------------------------------
 
     def _give_address(self, call: Call) -> None:
-        """Let a datagram come from its node: the kernel would say 127.0.0.1, for all nodes alike.
-
-        A socket that has a port keeps what it has.
-        """
+        """Bind an unbound datagram socket to its node's address. The kernel would use 127.0.0.1."""
         found = _borrowed(call)
         if found is None:
             return
@@ -125,7 +122,7 @@ class Redirector:
                 found.bind((f"::ffff:{own}" if found.family == socket.AF_INET6 else own, 0))
 
     def _is_stream(self, call: Call) -> bool:
-        """Tell TCP from UDP; where we may not look, it is taken for TCP."""
+        """Return whether a socket is TCP. Assume that it is if it cannot be inspected."""
         found = _borrowed(call)
         if found is None:
             return True
@@ -133,7 +130,7 @@ class Redirector:
             return found.type == socket.SOCK_STREAM
 
     def _speaks_ipv4(self, call: Call, named: sockaddr.Named) -> bool:
-        """Tell whether an IPv6 socket takes IPv4 connections as well."""
+        """Return whether a socket accepts IPv4 connections."""
         found = _borrowed(call) if named.mapped else None
         if found is None:
             return True
@@ -142,18 +139,18 @@ class Redirector:
 
 
 def read_address(call: Call) -> bytes:
-    """Return the address that `connect` or `bind` names."""
+    """Return the address argument of `connect` or `bind`."""
     size = min(call.arguments[2], sockaddr.LARGEST)
     return Caller(call.thread).memory(call.arguments[1], size)
 
 
 def rewrite(desk: Desk, call: Call, words: bytes) -> None:
-    """Let the address that a call has named be another; raises OSError."""
+    """Overwrite the address argument of a call. Raises OSError."""
     desk.write(call, call.arguments[1] + sockaddr.CHANGED, words)
 
 
 def _borrowed(call: Call) -> socket.socket | None:
-    """Return a socket of the caller's, to look at; None where the kernel does not let us."""
+    """Return a duplicate of the caller's socket, or None if the kernel does not allow it."""
     watched = _libc.syscall(_PIDFD_OPEN, _process_of(call.thread), 0)
     if watched < 0:
         return None

@@ -1,8 +1,8 @@
-"""Where the system calls of a node that wait for an answer arrive, and who answers which.
+"""Dispatcher of a node's intercepted system calls to their handlers.
 
-A process can have one listener, so everybody who wants to be asked about calls shares it: one desk
-for each incarnation, served from its keeper's loop. A handler must answer the call or keep it for
-later; a call that nobody handles goes on.
+A process can have only one seccomp listener, so all handlers of an incarnation share one broker,
+which runs in the node supervisor's loop. A handler must respond to a call now or later. A call
+without a handler continues.
 """
 
 from __future__ import annotations
@@ -17,11 +17,11 @@ from planc_runtime.linux.syscalls.seccomp import Call
 from planc_runtime.linux.syscalls.syscall_sets import Watched
 
 _AT_ONCE = 64
-"""Calls that are answered before the keeper looks at anything else."""
+"""The maximum number of calls to handle before the node supervisor does other work."""
 
 
 class Desk:
-    """Answers the waiting calls of one incarnation; `listener` becomes its own."""
+    """The dispatcher for one incarnation. It takes ownership of `listener`."""
 
     def __init__(self, listener: int) -> None:
         self._listener = listener
@@ -34,17 +34,17 @@ class Desk:
         return self._listener
 
     def handle(self, watched: Iterable[Watched], handler: Callable[[Call], object]) -> None:
-        """Have a handler answer these calls; who comes later, answers instead."""
+        """Register the handler of some calls, replacing any earlier one."""
         for one in watched:
             self._handlers.update(dict.fromkeys(syscall_sets.numbers((one,)), (one, handler)))
 
     def overhear(self, watched: Iterable[Watched], listener: Callable[[Call], object]) -> None:
-        """Have somebody look at these calls, before whoever answers them does."""
+        """Register an observer that sees some calls before their handler does."""
         for one in watched:
             self._listeners.update(dict.fromkeys(syscall_sets.numbers((one,)), (one, listener)))
 
     def take(self) -> bool:
-        """Take in the calls that wait; False when nobody is left who could call."""
+        """Dispatch pending calls. Return False if all filtered processes have exited."""
         for _ in range(_AT_ONCE):
             events = self._poll.poll(0)
             if not events or not events[0][1] & select.POLLIN:
@@ -54,10 +54,12 @@ class Desk:
         return True
 
     def _serve(self, call: Call) -> None:
-        """Pass a call on to who asked for it; it may be here for somebody else's conditions."""
+        """Dispatch a call if it meets the handler's conditions. Another set may have intercepted
+        it.
+        """
         watched, listener = self._listeners.get(call.number, (None, None))
         if watched is not None and listener is not None and watched.concerns(call.arguments):
-            # When the caller has gone, there is nobody to be counted.
+            # If the caller has exited, there is nothing to count.
             with contextlib.suppress(OSError):
                 listener(call)
         watched, handler = self._handlers.get(call.number, (None, self.answer))
@@ -67,19 +69,19 @@ class Desk:
             self.answer(call)
 
     def answer(self, call: Call, error: int = 0) -> bool:
-        """Let a call go on, or fail; False when its caller does not wait any more."""
+        """Continue a call, or fail it with `error`. Return False if the caller no longer waits."""
         return seccomp.answer(self._listener, call, error)
 
     def wait(self, seconds: float) -> bool:
-        """Wait for a call, for whoever has no loop; False when none came in time."""
+        """Wait for a call without an event loop. Return False if none arrived in time."""
         return bool(self._poll.poll(seconds * 1000))
 
     def finish(self, call: Call, value: int) -> bool:
-        """Let a call return a value without having been made."""
+        """Make a call return a value without executing it."""
         return seccomp.finish(self._listener, call, value)
 
     def write(self, call: Call, address: int, words: bytes) -> None:
-        """Write into the memory of a caller that waits; raises OSError."""
+        """Write to the memory of a blocked caller. Raises OSError."""
         seccomp.write(self._listener, call, address, words)
 
     def close(self) -> None:

@@ -1,7 +1,7 @@
-"""What a waiting system call is about: its caller's descriptors, paths and memory, read from /proc.
+"""Access to the descriptors, paths and memory of a thread that waits in an intercepted call.
 
-The caller stands still while we look, so that what is read is what the kernel will act on; only
-other threads of its process could change it meanwhile, by racing with themselves.
+The thread is blocked, so what is read from /proc is what the kernel will act on. Only a race with
+another thread of the same process could change it.
 """
 
 from __future__ import annotations
@@ -12,36 +12,36 @@ from typing import NamedTuple
 
 _PATH_LIMIT = 4096
 HERE = -100
-"""AT_FDCWD: what relative paths are relative to by themselves."""
+"""AT_FDCWD, the directory descriptor that means the working directory."""
 _APPEND, _SYNCING = os.O_APPEND, os.O_DSYNC | os.O_SYNC
 _VECTOR = struct.Struct("=QQ")
 _MOST_VECTORS = 1024
 
 
 class Cursor(NamedTuple):
-    """Where the next write through a descriptor goes, and how."""
+    """The offset and mode of the next write through a descriptor."""
 
     offset: int
     appends: bool
     syncs: bool
-    """What is written through it is durable when the call returns."""
+    """True if a write is durable when the call returns."""
 
 
 class Caller:
-    """One thread that waits; its process must be a descendant of ours."""
+    """A blocked thread, whose process must be a descendant of this one."""
 
     def __init__(self, thread: int) -> None:
         self._proc = f"/proc/{thread}"
 
     def target(self, descriptor: int) -> str:
-        """Return the path of an open file, or what the kernel calls it; "" when it is not open."""
+        """Return the path or kernel name of an open file, or "" if the descriptor is not open."""
         try:
             return os.readlink(self.opened(descriptor))
         except OSError:
             return ""
 
     def opened(self, descriptor: int) -> str:
-        """Return a path by which the same file can be opened once more, whatever its name is."""
+        """Return a path that reopens the file of a descriptor, regardless of its current name."""
         return f"{self._proc}/fd/{signed(descriptor)}"
 
     def stat(self, descriptor: int) -> os.stat_result:
@@ -57,18 +57,18 @@ class Caller:
         return Cursor(int(words[1]), bool(flags & _APPEND), bool(flags & _SYNCING))
 
     def vector_length(self, address: int, count: int) -> int:
-        """Return how many bytes a vector of buffers holds together."""
+        """Return the total length of an iovec array."""
         count = min(count, _MOST_VECTORS)
         raw = self.memory(address, count * _VECTOR.size)
         whole = raw[: len(raw) // _VECTOR.size * _VECTOR.size]
         return sum(length for _, length in _VECTOR.iter_unpack(whole))
 
     def number(self, address: int) -> int | None:
-        """Return the 8-byte number at an address; None for a null pointer."""
+        """Read an 8-byte number from an address. Return None for a null pointer."""
         return int.from_bytes(self.memory(address, 8), "little") if address else None
 
     def path(self, descriptor: int, address: int) -> str:
-        """Return a path argument as an absolute path whose folder holds no symbolic link."""
+        """Return a path argument as an absolute path, with the links in its directory resolved."""
         name = os.fsdecode(self._string(address))
         if not name.startswith("/"):
             name = os.path.join(self._folder(signed(descriptor)), name)
@@ -76,7 +76,7 @@ class Caller:
         return os.path.join(os.path.realpath(folder), base)
 
     def mapped(self, address: int) -> tuple[str, int]:
-        """Return the path and inode of the file that is mapped at an address, "" if none is."""
+        """Return the path and inode of the file that is mapped at an address, or ("", 0)."""
         with open(f"{self._proc}/maps", errors="surrogateescape") as maps:
             for line in maps:
                 fields = line.split(None, 5)
@@ -86,7 +86,7 @@ class Caller:
         return "", 0
 
     def heap_end(self) -> int | None:
-        """Return where the memory ends that grows by `brk`; None before there is any."""
+        """Return the end of the `brk` heap, or None if there is no heap yet."""
         with open(f"{self._proc}/maps", errors="surrogateescape") as maps:
             for line in maps:
                 if line.endswith("[heap]\n"):
@@ -101,7 +101,7 @@ class Caller:
             os.close(handle)
 
     def _string(self, address: int) -> bytes:
-        # Page by page: behind the end of the string there may be no memory.
+        # Read page by page, because the memory after the string may be unmapped.
         found = b""
         while len(found) < _PATH_LIMIT:
             room = _PATH_LIMIT - (address + len(found)) % _PATH_LIMIT
@@ -116,6 +116,6 @@ class Caller:
 
 
 def signed(argument: int) -> int:
-    """Return an int argument as the kernel reads it: its low half, which may be negative."""
+    """Interpret an argument as the kernel reads an int: as its signed lower 32 bits."""
     low = argument & 0xFFFF_FFFF
     return low - (1 << 32) if low >> 31 else low

@@ -1,8 +1,7 @@
-"""Pass a descriptor to another process by a system call that no filter of ours asks about.
+"""Descriptor passing with `sendmmsg`, which planc's seccomp filters never intercept.
 
-Whoever has just installed a filter has to hand its listener over before anybody can answer: with
-sendmsg, which Python's `send_fds` uses and a filter may watch, it would wait for an answer to the
-very call that tells whom to ask.
+A process that has just installed a filter must pass its listener on before any call can be handled.
+Python's `send_fds` uses `sendmsg`, which the filter may intercept, and that would deadlock.
 """
 
 from __future__ import annotations
@@ -21,7 +20,7 @@ _libc = ctypes.CDLL(None, use_errno=True)
 
 
 def hand_over(line: socket.socket, descriptor: int) -> None:
-    """Send a descriptor, with one byte as its wrapping."""
+    """Send a descriptor with a one-byte payload."""
     byte = ctypes.create_string_buffer(b".", 1)
     vector = ctypes.create_string_buffer(_VECTOR.pack(ctypes.addressof(byte), 1), _VECTOR.size)
     words = _CONTROL.pack(_CONTROL_LENGTH, socket.SOL_SOCKET, socket.SCM_RIGHTS, descriptor)

@@ -1,8 +1,7 @@
-"""Have the kernel ask us before a process' system calls are carried out: seccomp notifications.
+"""Seccomp user notifications: filter construction, and receiving and responding to calls.
 
-A filter is installed by the process itself, before its exec; all that it starts inherits it, and
-nobody can take it off again. What the filter names makes the caller wait, in the kernel, until the
-holder of the listening descriptor has answered: go on, or fail with this error.
+A process installs its filter before the exec. All descendants inherit it, and it cannot be removed.
+A matching call blocks in the kernel until the holder of the listener continues it or fails it.
 """
 
 from __future__ import annotations
@@ -29,11 +28,11 @@ _ADDED = struct.Struct("=QIIII")
 _LOAD, _JUMP_EQUAL, _JUMP_SET, _RETURN = 0x20, 0x15, 0x45, 0x06
 _ALLOW, _ASK = 0x7FFF_0000, 0x7FC0_0000
 _NUMBER, _ARCHITECTURE, _ARGUMENTS = 0, 4, 16
-"""Where the filter finds them; arguments are 8 bytes each, the low half first."""
+"""Offsets in struct seccomp_data. Each argument has 8 bytes, with the lower half first."""
 
 
 class Call(NamedTuple):
-    """A system call that waits for our answer."""
+    """An intercepted system call that waits for a response."""
 
     id: int
     thread: int
@@ -42,10 +41,10 @@ class Call(NamedTuple):
 
 
 def listen(watched: tuple[Watched, ...]) -> int:
-    """Install the filter in this process; return the listening descriptor.
+    """Install a filter in this process and return its listener. Raises OSError.
 
-    Raises OSError. Where the kernel demands it, this process and all that it starts give up
-    gaining privileges by an exec: set-user-id programs run as whoever called them.
+    If the kernel requires it, this sets no_new_privs. Set-user-id programs then run as their caller
+    in this process and its descendants.
     """
     kind = syscall_sets.kind()
     libc = ctypes.CDLL(None, use_errno=True)
@@ -64,7 +63,7 @@ def listen(watched: tuple[Watched, ...]) -> int:
 
 
 def receive(listener: int) -> Call | None:
-    """Take the next call that waits; None when its caller has been interrupted meanwhile."""
+    """Receive the next pending call. Return None if its caller was interrupted meanwhile."""
     buffer = bytearray(_NOTIFICATION.size)
     try:
         fcntl.ioctl(listener, _RECEIVE, buffer, True)
@@ -77,17 +76,19 @@ def receive(listener: int) -> Call | None:
 
 
 def answer(listener: int, call: Call, error: int = 0) -> bool:
-    """Let a call go on, or fail with an error; False when its caller does not wait any more."""
+    """Continue a call, or fail it with `error`. Return False if the caller no longer waits."""
     return _reply(listener, _ANSWER.pack(call.id, 0, -error, 0 if error else _CONTINUE))
 
 
 def finish(listener: int, call: Call, value: int) -> bool:
-    """Let a call return a value without having been made; False as for `answer`."""
+    """Make a call return a value without executing it. Return False if the caller no longer
+    waits.
+    """
     return _reply(listener, _ANSWER.pack(call.id, value, 0, 0))
 
 
 def hand_over(listener: int, call: Call, descriptor: int, *, inherited: bool) -> bool:
-    """Let a call return a descriptor of ours, as one of its caller's; False as for `answer`."""
+    """Make a call return a copy of a descriptor. Return False if the caller no longer waits."""
     flags = 0 if inherited else os.O_CLOEXEC
     try:
         fcntl.ioctl(listener, _ADD, _ADDED.pack(call.id, _AND_SEND, descriptor, 0, flags))
@@ -99,7 +100,7 @@ def hand_over(listener: int, call: Call, descriptor: int, *, inherited: bool) ->
 
 
 def write(listener: int, call: Call, address: int, words: bytes) -> None:
-    """Write into the memory of a caller; raises OSError when it does not wait, or may not be."""
+    """Write to a caller's memory. Raises OSError if it no longer waits or access is denied."""
     handle = os.open(f"/proc/{call.thread}/mem", os.O_WRONLY | os.O_CLOEXEC)
     try:
         _require_waiting(listener, call)
@@ -109,11 +110,11 @@ def write(listener: int, call: Call, address: int, words: bytes) -> None:
 
 
 def _require_waiting(listener: int, call: Call) -> None:
-    """Make sure that what we hold by a thread's number is the caller's and not a successor's."""
+    """Check that the call is still pending, so that its thread id has not been reused."""
     try:
         fcntl.ioctl(listener, _WAITS, struct.pack("=Q", call.id))
     except OSError as trouble:
-        # Linux before 5.10 knows the question by another number.
+        # Linux before 5.10 uses another number for this ioctl.
         if trouble.errno != errno.EINVAL:
             raise
 
@@ -129,7 +130,7 @@ def _reply(listener: int, reply: bytes) -> bool:
 
 
 def _filter(kind: Kind, watched: tuple[Watched, ...]) -> bytes:
-    """Return the program that the kernel runs at every system call."""
+    """Return the BPF program that the kernel runs for every system call."""
     lines = [
         (_LOAD, 0, 0, _ARCHITECTURE),
         (_JUMP_EQUAL, 1, 0, kind.architecture),
@@ -145,9 +146,9 @@ def _filter(kind: Kind, watched: tuple[Watched, ...]) -> bytes:
 
 
 def _asking(one: Watched) -> list[tuple[int, int, int, int]]:
-    """Return the part of the program for one call: ask, or go on where a condition is not met.
+    """Return the instructions that notify for one call, or fall through if a condition fails.
 
-    The same call may be watched under other conditions further on.
+    A later entry can match the same call under other conditions.
     """
     lines = []
     for place, (argument, bits) in enumerate(one.when):

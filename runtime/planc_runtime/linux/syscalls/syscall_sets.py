@@ -1,10 +1,9 @@
-"""The system calls that we can be asked about, by name, and their numbers on each kind of machine.
+"""The sets of system calls that can be intercepted, and their numbers on each architecture.
 
-What is watched is said when a program starts (`seccomp.listen`), since a filter cannot be added to
-a process that runs: `SYNCS` always, because they are rare; `FILES`, which every write passes, only
-in scenarios that trouble the contents of a disk; `DESCRIPTORS` and `MEMORY` only in those that let
-a node run out of them; `CONNECTIONS` where they are led; `SOCKETS` by
-threads of the test process that act from a host of the lab.
+A filter cannot be added to a running process, so the sets are chosen at the start
+(`seccomp.listen`). `SYNCS` are rare and always intercepted. `FILES` includes every write and is
+used only for faults of disk contents. `DESCRIPTORS` and `MEMORY` are used only for resource limits,
+and `CONNECTIONS` only with the proxy. Threads of the test process that act as a host use `SOCKETS`.
 """
 
 from __future__ import annotations
@@ -16,7 +15,7 @@ from typing import Any, NamedTuple
 
 
 class Kind(NamedTuple):
-    """What one kind of processor calls things."""
+    """The audit id and system call numbers of one architecture."""
 
     architecture: int
     seccomp: int
@@ -26,10 +25,10 @@ class Kind(NamedTuple):
 class Watched(NamedTuple):
     call: str
     when: tuple[tuple[int, int], ...] = ()
-    """Ask only when each of these arguments has one of these bits: (place, bits)."""
+    """Conditions as (argument index, mask). The call is intercepted only if every mask matches."""
 
     def concerns(self, arguments: tuple[int, ...]) -> bool:
-        """Tell whether a call with these arguments is one to ask about."""
+        """Return whether a call with these arguments must be intercepted."""
         return all(arguments[place] & bits for place, bits in self.when)
 
 
@@ -79,7 +78,7 @@ NAMES = (
 )
 SYNC = Watched("sync")
 ROOM = (Watched("statfs"), Watched("fstatfs"))
-"""How programs ask how much room there is."""
+"""Calls that query free space."""
 FILES = (*WRITES, *NAMES, SYNC, *ROOM)
 
 DESCRIPTORS = (
@@ -99,7 +98,7 @@ MEMORY = (
     Watched("brk"),
     Watched("mremap"),
 )
-"""Calls by which a process gets memory of its own."""
+"""Calls that allocate private memory."""
 
 _ANY_BIT = 0xFFFF_FFFF
 CONNECTIONS = (
@@ -108,11 +107,11 @@ CONNECTIONS = (
     Watched("sendto", ((4, _ANY_BIT),)),
     Watched("sendmsg"),
 )
-"""Calls that name addresses; what is sent on a connection names none, and is not asked about."""
+"""Calls that take an address. Sends on a connected socket have none and are not intercepted."""
 _INTERNET = 2
-"""A bit that AF_INET and AF_INET6 have, and few others."""
+"""A bit that is set in AF_INET and AF_INET6, and in few other families."""
 SOCKETS = (Watched("socket", ((0, _INTERNET),)),)
-"""What makes a socket of the Internet, of either version."""
+"""Calls that create an IPv4 or IPv6 socket."""
 
 KINDS = {
     "x86_64": Kind(
@@ -150,10 +149,7 @@ KINDS = {
 
 
 def seen(what: Mapping[str, Any] | None) -> tuple[Watched, ...]:
-    """Return the calls, beside those that sync, by which a node does what is to be seen of it.
-
-    `what` is `Machine.watch`'s; it is all that a program's start can say.
-    """
+    """Return the calls to intercept in addition to syncs; see `HostFaultInjector.watch`."""
     asked = what or {}
     return (
         *(FILES if "data" in asked else ()),
@@ -163,13 +159,13 @@ def seen(what: Mapping[str, Any] | None) -> tuple[Watched, ...]:
 
 
 def kind() -> Kind:
-    """Return what this machine calls things; raises OSError when nothing is known of it."""
+    """Return the table of this host's architecture. Raises OSError if it is not supported."""
     if (found := KINDS.get(platform.machine())) is None:
-        raise OSError(errno.ENOSYS, f"nothing is known of {platform.machine()}")
+        raise OSError(errno.ENOSYS, f"the architecture {platform.machine()} is not supported")
     return found
 
 
 def numbers(watched: tuple[Watched, ...]) -> dict[int, str]:
-    """Return the calls that exist on this machine, by number."""
+    """Return the names of the calls that exist on this architecture, by number."""
     known = kind().numbers
     return {known[one.call]: one.call for one in watched if one.call in known}

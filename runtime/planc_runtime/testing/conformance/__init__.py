@@ -1,4 +1,4 @@
-"""What every backend must do, as tests: one suite, whoever wrote the backend.
+"""The conformance test suite, which every backend must pass.
 
     from planc_runtime.testing.conformance import *  # noqa: F403 the classes are the tests
 
@@ -6,9 +6,9 @@
     def backend() -> Backend:
         return MyBackend()
 
-Each class below is about one ability. Tests of an ability that the world does not name are
-skipped and say so; nothing else is negotiable. A fault must take hold, must hit exactly what it
-names, must leave everything else alone, and must be gone when its lease is healed.
+Each class covers one group of capabilities. A test is skipped, with the reason, only if the world
+does not list its capability. A fault must be applied, must affect exactly its targets, and must be
+gone when it is healed.
 """
 
 from planc_runtime.testing.conformance.clocks import TestClocks

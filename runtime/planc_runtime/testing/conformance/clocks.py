@@ -1,4 +1,4 @@
-"""abilities: skew, jump, drift. One node's idea of the time is wrong, and then right again."""
+"""Conformance tests for the clock faults skew, jump and drift."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from planc_runtime.testing.cluster_fixture import ClusterFixture
 from planc_runtime.testing.conformance.scenario import scenario
 
 _READING = 5.0
-"""Seconds that may pass between reading two clocks on a busy machine."""
+"""Seconds that may pass between reading two clocks on a busy host."""
 
 
 async def _set(scene: ClusterFixture, rule: ClockRule) -> FaultHandle:

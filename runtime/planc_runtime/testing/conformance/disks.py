@@ -1,4 +1,6 @@
-"""abilities of disks: writes fail, syncs fail or take long, unsynced writes are lost."""
+"""Conformance tests for disk faults: failed writes, failed or slow syncs, and lost or damaged
+data.
+"""
 
 from __future__ import annotations
 
@@ -35,7 +37,9 @@ class TestDisks:
         assert await scene.ask("n1", "write f x") == "x"
 
     @scenario("fail_fsync")
-    async def test_a_failing_fsync_says_so_until_healed(self, scene: ClusterFixture) -> None:
+    async def test_a_failing_fsync_returns_an_error_until_healed(
+        self, scene: ClusterFixture
+    ) -> None:
         await scene.start("n1", "n2")
         await scene.ask("n1", "write f x")
         await scene.ask("n2", "write f x")
@@ -100,7 +104,7 @@ class TestDisks:
         assert scene.node("n1").files.read("other") == b"x" * 100
 
     @scenario("flip_bits")
-    async def test_files_lose_their_end_or_themselves(self, scene: ClusterFixture) -> None:
+    async def test_files_can_be_truncated_and_deleted(self, scene: ClusterFixture) -> None:
         await scene.start("n1")
         for name in ("wal-1", "wal-2", "other"):
             await scene.ask("n1", f"write {name} {'x' * 100}")

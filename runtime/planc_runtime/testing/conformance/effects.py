@@ -1,6 +1,6 @@
-"""What a system has met of a trouble is counted: nothing where nobody was, and all that was there.
+"""Conformance tests for effect counters, which must be zero exactly if a fault affected nothing.
 
-A backend may leave it open (`Evidence.effect` is None); what it does say has to be so.
+A backend may leave `Evidence.effect` as None, but the counts that it does report must be correct.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ BOTH = FORTH | {("n2", "n1")}
 async def _met(lease: FaultHandle) -> int:
     healed = await lease.heal()
     if healed.effect is None:
-        pytest.skip("this backend does not tell what met it")
+        pytest.skip("this backend does not report the effect of this fault")
     assert healed.hold is InjectionStatus.INSTALLED
     assert healed.effect.told
     return healed.effect.count
@@ -42,9 +42,7 @@ async def _disk(scene: ClusterFixture, rule: DiskRule) -> FaultHandle:
 
 class TestEffects:
     @scenario("partition")
-    async def test_a_cut_between_two_who_do_not_talk_meets_nobody(
-        self, scene: ClusterFixture
-    ) -> None:
+    async def test_a_partition_has_an_effect_only_with_traffic(self, scene: ClusterFixture) -> None:
         await scene.start("n1", "n2", "n3")
         cut = await _links(scene, LinkRule(cut=True))
         assert await scene.ask("n1", "relay n3 x") == "x"
@@ -54,7 +52,9 @@ class TestEffects:
         assert await _met(cut) > 0
 
     @scenario("partition")
-    async def test_two_cuts_of_a_link_do_not_meet_each_other(self, scene: ClusterFixture) -> None:
+    async def test_the_probes_of_one_partition_do_not_count_for_another(
+        self, scene: ClusterFixture
+    ) -> None:
         await scene.start("n1", "n2")
         first = await _links(scene, LinkRule(cut=True))
         second = await _links(scene, LinkRule(cut=True))
@@ -62,7 +62,7 @@ class TestEffects:
         assert await _met(first) == 0
 
     @scenario("slow")
-    async def test_a_slow_link_meets_those_who_use_it(self, scene: ClusterFixture) -> None:
+    async def test_a_delay_has_an_effect_only_with_traffic(self, scene: ClusterFixture) -> None:
         await scene.start("n1", "n2")
         assert await _met(await _links(scene, LinkRule(delay=0.02))) == 0
         slow = await _links(scene, LinkRule(delay=0.02))
@@ -70,7 +70,9 @@ class TestEffects:
         assert await _met(slow) > 0
 
     @scenario("limit")
-    async def test_a_narrow_link_meets_those_who_wait_for_it(self, scene: ClusterFixture) -> None:
+    async def test_a_rate_limit_has_an_effect_only_if_packets_queue(
+        self, scene: ClusterFixture
+    ) -> None:
         await scene.start("n1", "n2")
         await scene.ask("n1", "hold n2")
         assert await _met(await _links(scene, LinkRule(rate=80_000.0))) == 0
@@ -79,7 +81,7 @@ class TestEffects:
         assert await _met(narrow) > 0
 
     @scenario("drop")
-    async def test_losses_are_those_that_were_lost(self, scene: ClusterFixture) -> None:
+    async def test_dropped_packets_are_counted_exactly(self, scene: ClusterFixture) -> None:
         await scene.start("n1", "n2")
         loss = await _links(scene, LinkRule(loss=1.0))
         await scene.ask("n1", "send n2 7")
@@ -87,7 +89,7 @@ class TestEffects:
         assert await _met(loss) == 7
 
     @scenario("refuse")
-    async def test_connections_that_stay_open_meet_no_refusal(self, scene: ClusterFixture) -> None:
+    async def test_a_refusal_affects_only_new_connections(self, scene: ClusterFixture) -> None:
         await scene.start("n1", "n2")
         await scene.ask("n1", "hold n2")
         refusal = await _links(scene, LinkRule(refuse=True))
@@ -98,14 +100,14 @@ class TestEffects:
         assert await _met(refusal) == 1
 
     @scenario("cut")
-    async def test_only_a_connection_that_is_open_can_be_cut(self, scene: ClusterFixture) -> None:
+    async def test_a_reset_affects_only_open_connections(self, scene: ClusterFixture) -> None:
         await scene.start("n1", "n2")
         assert await _met(await _links(scene, LinkRule(reset=True))) == 0
         await scene.ask("n1", "hold n2")
         assert await _met(await _links(scene, LinkRule(reset=True))) > 0
 
     @scenario("fill_disk")
-    async def test_a_full_disk_meets_those_who_write(self, scene: ClusterFixture) -> None:
+    async def test_a_full_disk_has_an_effect_only_with_writes(self, scene: ClusterFixture) -> None:
         await scene.start("n1")
         assert await _met(await _disk(scene, DiskRule(full=True))) == 0
         full = await _disk(scene, DiskRule(full=True))
@@ -113,7 +115,7 @@ class TestEffects:
         assert await _met(full) > 0
 
     @scenario("fail_fsync")
-    async def test_what_a_node_met_outlives_it(self, scene: ClusterFixture) -> None:
+    async def test_effect_counters_survive_a_restart(self, scene: ClusterFixture) -> None:
         await scene.start("n1")
         await scene.ask("n1", "write f x")
         await scene.ask("n1", "sync f")
@@ -125,7 +127,7 @@ class TestEffects:
         assert await _met(bad) == 1
 
     @scenario("exhaust_files")
-    async def test_descriptors_are_missed_by_those_who_need_one(
+    async def test_descriptor_exhaustion_has_an_effect_only_if_one_is_needed(
         self, scene: ClusterFixture
     ) -> None:
         await scene.start("n1")
@@ -136,7 +138,9 @@ class TestEffects:
         assert await _met(none) > 0
 
     @scenario("limit_memory")
-    async def test_memory_is_missed_by_those_who_ask_for_it(self, scene: ClusterFixture) -> None:
+    async def test_a_memory_limit_has_an_effect_only_if_it_is_exceeded(
+        self, scene: ClusterFixture
+    ) -> None:
         await scene.start("n1")
         assert await _met(await _limit(scene, ResourceRule(memory=1 << 40))) == 0
         little = await _limit(scene, ResourceRule(memory=256 << 20))

@@ -1,4 +1,4 @@
-"""The required role: nodes that start, end, and end up as they should."""
+"""Conformance tests for the required interface: the lifecycle, logs and files of nodes."""
 
 from __future__ import annotations
 
@@ -80,7 +80,7 @@ class TestLife:
         assert await scene.ask("n1", "get k") == "v"
 
     @scenario(required="crash")
-    async def test_a_killed_node_is_gone_and_had_no_time_to_tidy_up(
+    async def test_a_killed_node_is_gone_without_a_graceful_shutdown(
         self, scene: ClusterFixture
     ) -> None:
         await scene.start("n1", "n2")
@@ -101,7 +101,7 @@ class TestLife:
         assert (await scene.ask("n1", "held x")).startswith("error")
 
     @scenario(required="stop")
-    async def test_a_stopped_node_tidies_up(self, scene: ClusterFixture) -> None:
+    async def test_a_stopped_node_shuts_down_gracefully(self, scene: ClusterFixture) -> None:
         await scene.start("n1", "n2")
         evidence = await scene.node("n1").stop()
         assert evidence.hold is InjectionStatus.INSTALLED
@@ -143,7 +143,7 @@ class TestLife:
 
     @scenario()
     async def test_nodes_of_one_service_share_no_variables(self, scene: ClusterFixture) -> None:
-        """The module lies beside the plan, as services of users do."""
+        """The module is next to the plan, like the services of users."""
         await scene.create("n1", "n2")
         folder = scene.directory / "systems"
         _write_module(folder)
@@ -174,7 +174,7 @@ class TestLife:
         assert scene.node("n1").state is NodeState.CRASHED
 
     @scenario()
-    async def test_an_end_of_its_own_is_a_crash_with_its_status(
+    async def test_an_unexpected_exit_is_a_crash_with_its_status(
         self, scene: ClusterFixture
     ) -> None:
         await scene.start("n1", "n2", "n3")
@@ -185,7 +185,7 @@ class TestLife:
             assert scene.node(name).exit_status == status
 
     @scenario()
-    async def test_waiting_for_the_end_ends_with_it(self, scene: ClusterFixture) -> None:
+    async def test_wait_exit_returns_when_the_node_exits(self, scene: ClusterFixture) -> None:
         await scene.start("n1")
         waiting = asyncio.ensure_future(scene.node("n1").wait_exit())
         await asyncio.sleep(0.1)
@@ -202,7 +202,9 @@ class TestLife:
         assert await scene.ask("n1", "echo alive") == "alive"
 
     @scenario()
-    async def test_the_clock_of_the_world_goes_with_the_loop(self, scene: ClusterFixture) -> None:
+    async def test_the_clock_of_the_world_follows_the_event_loop(
+        self, scene: ClusterFixture
+    ) -> None:
         before = scene.world.now()
         await asyncio.sleep(0.25)
         assert scene.world.now() - before >= 0.2499
@@ -262,7 +264,7 @@ class TestLife:
         assert nodes[0].exit_status is not None
 
     @scenario()
-    async def test_a_program_that_does_not_exist_is_told_apart(self, scene: ClusterFixture) -> None:
+    async def test_a_missing_program_raises_an_error(self, scene: ClusterFixture) -> None:
         from planc_runtime.errors import PlancError
 
         await scene.create("n1")

@@ -1,6 +1,6 @@
-"""abilities of links: what is said between two nodes is lost, late, doubled or refused.
+"""Conformance tests for link faults, IPv6, multicast and the retransmission limit.
 
-Node n1 talks to n2 over the impaired link and to n3 over a clean one; the client reaches all.
+Node n1 reaches n2 over the impaired link and n3 over a healthy one. The client reaches all nodes.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ FORTH: Pairs = frozenset({THERE})
 BOTH: Pairs = frozenset({THERE, BACK})
 GROUP, EVERYBODY, GROUP6 = "239.77.0.1", "255.255.255.255", "ff15::77"
 _ARRIVING = 10.0
-"""Seconds after which a datagram will not come any more, however busy the machine."""
+"""Seconds after which a datagram counts as lost, even on a busy host."""
 
 
 async def _impair(scene: ClusterFixture, pairs: Pairs, rule: LinkRule) -> FaultHandle:
@@ -107,7 +107,7 @@ class TestLinks:
         assert await scene.fastest("n1", "held x", 0.19) < 0.19
 
     @scenario("refuse")
-    async def test_refused_connections_say_so_and_open_ones_go_on(
+    async def test_new_connections_are_refused_and_open_ones_continue(
         self, scene: ClusterFixture
     ) -> None:
         await scene.start("n1", "n2", "n3")
@@ -241,7 +241,7 @@ class TestIPv6:
 
 
 class TestMulticast:
-    """What n1 says to all of a group: n2 is in trouble, n3 is not."""
+    """Node n1 sends to a group. Its link to n2 is faulty, and its link to n3 is healthy."""
 
     @scenario("multicast")
     async def test_a_group_and_a_broadcast_reach_all_who_listen(
@@ -255,9 +255,7 @@ class TestMulticast:
         assert await _heard(scene, EVERYBODY, (5, 5)) == (5, 5)
 
     @scenario("multicast", "partition")
-    async def test_who_is_cut_off_hears_nothing_and_the_others_do(
-        self, scene: ClusterFixture
-    ) -> None:
+    async def test_only_the_partitioned_receiver_gets_nothing(self, scene: ClusterFixture) -> None:
         await _listening(scene, GROUP)
         lease = await _impair(scene, FORTH, LinkRule(cut=True))
         assert await _heard(scene, GROUP, (0, 5)) == (0, 5)
@@ -323,9 +321,9 @@ async def _listening(scene: ClusterFixture, group: str) -> None:
 async def _heard(
     scene: ClusterFixture, group: str, wanted: tuple[int, int], sent: int = 5
 ) -> tuple[int, int]:
-    """Let n1 send to all of a group; return how many n2 and n3 have got when all had to be.
+    """Send from n1 to a group, and return how many datagrams n2 and n3 received.
 
-    So many as are wanted are waited for, however busy the machine; what is too much shows then.
+    Wait for the `wanted` counts first and then a little longer, so that any excess shows up too.
     """
     names = ("n2", "n3")
     before = [len(await _received(scene, name, 0)) for name in names]
@@ -338,7 +336,7 @@ async def _heard(
 
 
 async def _received(scene: ClusterFixture, name: str, count: int) -> list[str]:
-    """Return what a node has received, once that is so much or nothing more will come."""
+    """Return the datagrams that a node received, once there are `count` or the time is up."""
     deadline = scene.world.now() + _ARRIVING
     while True:
         late = scene.world.now() > deadline
@@ -351,7 +349,9 @@ async def _received(scene: ClusterFixture, name: str, count: int) -> list[str]:
 class TestRetransmission:
     @scenario("retransmit", "partition")
     async def test_a_limited_back_off_ends_soon_after_the_cut(self, scene: ClusterFixture) -> None:
-        """By itself TCP tries again 0.2, 0.6, 1.4, 3.0 and 6.2 seconds after the first time."""
+        """By default, TCP retransmits 0.2, 0.6, 1.4, 3.0 and 6.2 seconds after the first
+        attempt.
+        """
         await scene.start("n1", "n2")
         limit = await _impair(scene, BOTH, LinkRule(retransmit=1.0))
         assert limit.evidence.hold is InjectionStatus.INSTALLED
@@ -362,7 +362,7 @@ class TestRetransmission:
         await cut.heal()
         healed = scene.world.now()
         assert await waiting == "late"
-        # A second at most, and whatever a busy machine adds; by itself, three and more.
+        # At most a second plus scheduling delays. Without the limit, it would take at least three.
         assert scene.world.now() - healed < 2.9
         await limit.heal()
 
@@ -370,7 +370,7 @@ class TestRetransmission:
 async def _arrivals(
     scene: ClusterFixture, pair: Pair, sent: int, wanted: int, verb: str = "send"
 ) -> list[str]:
-    """Send datagrams; return those that arrived by the time all had to; see `_heard`."""
+    """Send datagrams and return those that arrived. Wait for `wanted` and then a little longer."""
     sender, receiver = pair
     before = len(await _received(scene, receiver, 0))
     await scene.ask(sender, f"{verb} {receiver} {sent}")

@@ -1,4 +1,4 @@
-"""ability: pause. The node is there and does nothing, and then goes on as if nothing had been."""
+"""Conformance tests for the pause fault: a frozen node does nothing and resumes with its state."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ class TestPauses:
         assert await scene.ask("n2", "echo here") == "here"
 
     @scenario("pause")
-    async def test_a_healed_node_goes_on_with_what_it_had(self, scene: ClusterFixture) -> None:
+    async def test_a_resumed_node_keeps_its_state(self, scene: ClusterFixture) -> None:
         await scene.start("n1")
         await scene.ask("n1", "set k v")
         lease = await _pausing(scene).pause("n1")

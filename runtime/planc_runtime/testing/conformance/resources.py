@@ -1,4 +1,4 @@
-"""Smaller abilities: measuring a node, taking its descriptors away, failing its names."""
+"""Conformance tests for resource probes, resource limits and name resolution faults."""
 
 from __future__ import annotations
 
@@ -12,10 +12,9 @@ from planc_runtime.testing.conformance.scenario import scenario
 
 
 async def _cannot_read(scene: ClusterFixture) -> bool:
-    """Tell whether n1 has no descriptor for our connection, or at least none for the file.
+    """Return whether n1 lacks a descriptor for the connection or for the file.
 
-    The connection before may have ended a moment later than the trouble began: then it left room
-    for one, as it would on any machine.
+    If the previous connection closed just after the fault started, it freed one descriptor.
     """
     try:
         return (await scene.ask("n1", "read f", within=0.5)).startswith("error 24")

@@ -1,4 +1,4 @@
-"""Turn an async method about a Scene into a pytest test that runs it in a backend's world."""
+"""A decorator that runs an async test method in a world of the backend under test."""
 
 from __future__ import annotations
 
@@ -17,16 +17,16 @@ from planc_runtime.testing.cluster_fixture import ClusterFixture
 Method = Callable[[Any, ClusterFixture], Awaitable[None]]
 
 _LIMIT = 120.0
-"""Seconds of the world's clock after which a scenario is stuck."""
+"""Timeout of a test in seconds of the world's clock."""
 
 
 def scenario(
     *capabilities: str, required: str | None = None
 ) -> Callable[[Method], Callable[[Any, Backend, Path], None]]:
-    """Run the method in a fresh world of the fixture `backend`; skip without the abilities.
+    """Run the method in a new world of the `backend` fixture. Skip it if a capability is missing.
 
-    An ability that is `required` of every backend is exercised, but never a reason to skip. The
-    test says in its attribute `abilities` which it exercises.
+    A `required` capability is one that every backend must have, so it never causes a skip. The
+    attribute `capabilities` of the test lists what it exercises.
     """
 
     def decorate(method: Method) -> Callable[[Any, Backend, Path], None]:
@@ -44,7 +44,7 @@ def scenario(
             if missing:
                 pytest.skip(f"backend {backend.name!r} cannot {', '.join(sorted(missing))}")
 
-        # pytest reads the fixtures off the signature, and must not look behind the wrapper.
+        # Pytest derives the fixtures from the signature and must not unwrap the function.
         del test.__wrapped__
         vars(test)["capabilities"] = {*capabilities, *([required] if required else [])}
         return test

@@ -1,4 +1,4 @@
-"""ability: signal. A node's main process gets a signal, and does with it what it likes."""
+"""Conformance tests for signals to a node's main process."""
 
 from __future__ import annotations
 
@@ -19,9 +19,7 @@ def _sending(scene: ClusterFixture) -> SendsSignals:
 
 class TestSignals:
     @scenario("signal")
-    async def test_a_node_hears_its_signal_and_the_others_do_not(
-        self, scene: ClusterFixture
-    ) -> None:
+    async def test_only_the_target_receives_a_signal(self, scene: ClusterFixture) -> None:
         await scene.start("n1", "n2")
         for name in ("n1", "n2"):
             await scene.ask(name, "listen_for SIGHUP")
@@ -33,7 +31,9 @@ class TestSignals:
         assert await scene.ask("n2", "heard") == ""
 
     @scenario("signal")
-    async def test_a_node_without_a_handler_ends_of_it(self, scene: ClusterFixture) -> None:
+    async def test_a_signal_without_a_handler_terminates_the_node(
+        self, scene: ClusterFixture
+    ) -> None:
         await scene.start("n1")
         await _sending(scene).send_signal("n1", "USR1")
         async with asyncio.timeout(READY_WITHIN):
@@ -41,13 +41,15 @@ class TestSignals:
         assert scene.node("n1").state is NodeState.CRASHED
 
     @scenario("signal")
-    async def test_a_signal_that_means_nothing_does_nothing(self, scene: ClusterFixture) -> None:
+    async def test_a_signal_that_is_ignored_by_default_does_nothing(
+        self, scene: ClusterFixture
+    ) -> None:
         await scene.start("n1")
         await _sending(scene).send_signal("n1", "WINCH")
         assert await scene.ask("n1", "echo here") == "here"
 
     @scenario("signal")
-    async def test_a_node_that_is_down_hears_nothing(self, scene: ClusterFixture) -> None:
+    async def test_a_signal_to_a_node_that_is_down_is_skipped(self, scene: ClusterFixture) -> None:
         await scene.start("n1")
         await scene.node("n1").kill()
         assert (await _sending(scene).send_signal("n1", "HUP")).hold is InjectionStatus.SKIPPED
