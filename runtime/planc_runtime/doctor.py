@@ -56,8 +56,8 @@ def examine() -> dict[str, Any]:
     """Return the rung that a run would take, and what each rung can do."""
     taken = network_mode.select()
     tried = [network_mode.probe(name) for name in MEANINGS]
-    nodes = feature_probe.find()
-    containers = engine_probe.examine()
+    nodes = feature_probe.probe()
+    containers = engine_probe.probe()
     lifting = [*_unforced(taken), *remedies(_refusals(taken, tried))]
     local = {
         "rung": taken.name,

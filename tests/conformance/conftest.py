@@ -20,14 +20,14 @@ from support.docker import require_engine
 
 class Place(NamedTuple):
     backend: str
-    rung: str | None = None
+    mode: str | None = None
     """Forced, where the backend has several; None is the one that a run would take."""
 
 
 DOCKER = Place("docker")
 PLACES = [
     *map(Place, sorted(BUILT_IN)),
-    *(Place("local", rung) for rung in network_mode.MODES),
+    *(Place("local", mode) for mode in network_mode.MODES),
 ]
 
 
@@ -38,14 +38,14 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     everywhere = (
         bool(exercised & network_mode.NETWORK_CAPABILITIES) or "PLANC_EVERY_RUNG" in os.environ
     )
-    places = [place for place in PLACES if place.rung is None or everywhere]
-    ids = [place.backend + (f"-{place.rung}" if place.rung else "") for place in places]
+    places = [place for place in PLACES if place.mode is None or everywhere]
+    ids = [place.backend + (f"-{place.mode}" if place.mode else "") for place in places]
     seldom = bool(exercised) and exercised <= network_mode.NETWORK_CAPABILITIES - {
         "partition",
         "slow",
     }
     tried = [
-        pytest.param(place, marks=[pytest.mark.nightly] if seldom and place == DOCKER else [])
+        pytest.param(place, run_labels=[pytest.mark.nightly] if seldom and place == DOCKER else [])
         for place in places
     ]
     metafunc.parametrize("backend", tried, indirect=True, ids=ids)
@@ -56,15 +56,15 @@ def backend(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> 
     place: Place = request.param
     if place.backend == "docker":
         require_engine()
-    if place.rung is not None:
-        _force(place.rung, monkeypatch)
+    if place.mode is not None:
+        _force(place.mode, monkeypatch)
     return find_backend(place.backend)
 
 
-def _force(rung: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    if "PLANC_EVERY_RUNG" not in os.environ and network_mode.select().name == rung:
+def _force(mode: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    if "PLANC_EVERY_RUNG" not in os.environ and network_mode.select().name == mode:
         pytest.skip("this is the rung of the plain `local`")
-    tried = network_mode.probe(rung)
-    if not tried.capabilities and rung != LOOPBACK:
-        pytest.skip(f"the rung {rung} is refused here: {tried.missing['partition']}")
-    monkeypatch.setenv(network_mode.VARIABLE, rung)
+    tried = network_mode.probe(mode)
+    if not tried.capabilities and mode != LOOPBACK:
+        pytest.skip(f"the rung {mode} is refused here: {tried.missing['partition']}")
+    monkeypatch.setenv(network_mode.VARIABLE, mode)

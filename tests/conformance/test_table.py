@@ -17,9 +17,9 @@ from planc_runtime.testing import conformance
 from support.docker import require_engine
 
 ROWS = [
-    pytest.param(name, rung, id=f"{name}-{rung.name}")
+    pytest.param(name, mode, id=f"{name}-{mode.name}")
     for name, backend in BACKENDS.items()
-    for rung in backend.rungs
+    for mode in backend.modes
 ]
 
 
@@ -35,19 +35,19 @@ def _named(name: str, directory: Path) -> tuple[frozenset[str], dict[str, str]]:
 
 @pytest.mark.parametrize(("name", "rung"), ROWS)
 def test_a_world_names_what_the_table_promises(
-    name: str, rung: Mode, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    name: str, mode: Mode, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     if name == "local":
-        tried = network_mode.probe(rung.name)
-        if not tried.capabilities and rung.name != LOOPBACK:
-            pytest.skip(f"the rung {rung.name} is refused here: {tried.missing['partition']}")
-        monkeypatch.setenv(network_mode.VARIABLE, rung.name)
+        tried = network_mode.probe(mode.name)
+        if not tried.capabilities and mode.name != LOOPBACK:
+            pytest.skip(f"the rung {mode.name} is refused here: {tried.missing['partition']}")
+        monkeypatch.setenv(network_mode.VARIABLE, mode.name)
     if name == "docker":
         require_engine()
     named, reasons = _named(name, tmp_path)
 
-    assert named <= rung.capabilities
-    refused = {one: reasons[one] for one in sorted(rung.capabilities - named)}
+    assert named <= mode.capabilities
+    refused = {one: reasons[one] for one in sorted(mode.capabilities - named)}
     if refused and not _must_have(refused):
         pytest.skip("; ".join(f"no {one}: {reason}" for one, reason in refused.items()))
     assert refused == {}

@@ -79,7 +79,7 @@ async def cluster(world: Any, faults: random.Random) -> list[int]:
         info = NodeInfo(name, place.address, place.ports, place.data, "c", 1, ())
         node = world.node(place)
         await node.start(Launch(info, argv=(sys.executable, "-S", "-c", source)))
-        keepers.append(node.life.started.result().keeper)
+        keepers.append(node.incarnation.started.result().node_supervisor)
     leases: dict[str, Callable[[], Any]] = {
         "partition": lambda: world.impair(frozenset({("plain", "family")}), LinkRule(cut=True)),
         "slow": lambda: world.impair(frozenset({("plain", "daemon")}), LinkRule(delay=0.05)),
@@ -89,9 +89,9 @@ async def cluster(world: Any, faults: random.Random) -> list[int]:
         "fill_disk": lambda: world.set_disk("plain", DiskRule(full=True)),
         "throttle_cpu": lambda: world.set_resources("plain", ResourceRule(cpu=0.2)),
     }
-    for trouble in faults.sample(sorted(leases), 3):
-        if trouble in world.capabilities:
-            await leases[trouble]()
+    for fault in faults.sample(sorted(leases), 3):
+        if fault in world.capabilities:
+            await leases[fault]()
     return keepers
 
 

@@ -92,14 +92,14 @@ def main() -> int:
     print("| who | rung | runs | killed at once, on average | left | last one gone after, s |")
     print("| --- | --- | ---: | ---: | ---: | ---: |")
     failed = False
-    for rung in [options.rung] if options.rung else network_mode.MODES:
-        if rung != LOOPBACK and not network_mode.probe(rung).capabilities:
-            print(f"| {who} | {rung} | refused: {network_mode.probe(rung).missing['partition']} |")
+    for mode in [options.mode] if options.mode else network_mode.MODES:
+        if mode != LOOPBACK and not network_mode.probe(mode).capabilities:
+            print(f"| {who} | {mode} | refused: {network_mode.probe(mode).missing['partition']} |")
             continue
-        draw = random.Random(f"{options.seed}/{rung}")
-        killed, left, slowest = storms(rung, options.times, draw)
+        draw = random.Random(f"{options.seed}/{mode}")
+        killed, left, slowest = storms(mode, options.times, draw)
         print(
-            f"| {who} | {rung} | {options.times} | {killed / options.times:.0f} processes |"
+            f"| {who} | {mode} | {options.times} | {killed / options.times:.0f} processes |"
             f" {len(left)} | {slowest:.2f} |",
             flush=True,
         )
@@ -109,29 +109,29 @@ def main() -> int:
     return 1 if failed else 0
 
 
-def storms(rung: str, times: int, draw: random.Random) -> tuple[int, list[str], float]:
+def storms(mode: str, times: int, draw: random.Random) -> tuple[int, list[str], float]:
     """Return how many processes were killed, what was left, and the slowest end."""
     killed, left, slowest = 0, list[str](), 0.0
     for _ in range(times):
         with tempfile.TemporaryDirectory(prefix="planc-storm-") as folder:
             early, moment = draw.random() < EARLY, draw.uniform(0.0, LONGEST)
-            swept, found, took = storm(rung, moment, Path(folder), early=early)
+            swept, found, took = storm(mode, moment, Path(folder), early=early)
         killed, slowest = killed + swept, max(slowest, took)
         left += [*found.processes, *found.places, *found.files]
     return killed, left, slowest
 
 
-def storm(rung: str, moment: float, folder: Path, *, early: bool) -> tuple[int, Left, float]:
+def storm(mode: str, moment: float, folder: Path, *, early: bool) -> tuple[int, Left, float]:
     """Begin a run, sweep it away so many seconds later, and look."""
     project, temporary = folder / "project", folder / "tmp"
     temporary.mkdir()
     shutil.copytree(ROOT / "plans/consensus/systems", project / "plans/systems")
-    faults = ANYWHERE if rung == LOOPBACK else LINKS + ANYWHERE
+    faults = ANYWHERE if mode == LOOPBACK else LINKS + ANYWHERE
     (project / "plans/storm.plan").write_text(PLAN.format(faults=faults))
     places, files = _places(), _files(folder)
     word = uuid.uuid4().hex
     environment = {
-        **os.environ, MARK: word, network_mode.VARIABLE: rung, "TMPDIR": str(temporary),
+        **os.environ, MARK: word, network_mode.VARIABLE: mode, "TMPDIR": str(temporary),
         "PYTHONDONTWRITEBYTECODE": "1",
     }  # fmt: skip
     run = subprocess.Popen(

@@ -18,8 +18,8 @@ from planc_runtime.interfaces.backend import Settings
 async def main(world: Any) -> None:
     keepers = await cluster(world, random.Random(sys.argv[2]))
     control = world._control
-    node = world._nodes["plain"].life.started.result().pid
-    who = {"guard": control.guard_pid, "warden": control.warden_pid, "keeper": keepers[2]}
+    node = world._nodes["plain"].incarnation.started.result().pid
+    who = {"guard": control.reaper_pid, "warden": control.supervisor_pid, "keeper": keepers[2]}
     print(json.dumps({**who, "node": node}), flush=True)
     await asyncio.Event().wait()
 

@@ -18,7 +18,7 @@ from planc_runtime.backends.docker.world import DockerWorld
 from planc_runtime.engine.nodes.dependencies import REQUIRE_SYSTEMS
 from planc_runtime.interfaces.node import Launch, NodeInfo, StopPolicy
 
-_examined = functools.cache(engine_probe.examine)
+_examined = functools.cache(engine_probe.probe)
 
 
 def require_engine() -> None:

@@ -3,5 +3,5 @@
 It has its own module so that the switch process can import it without slowing its start.
 """
 
-FELT = 0.001
+DELAY_THRESHOLD = 0.001
 """A rate limit that adds fewer seconds than this is indistinguishable from normal latency."""

@@ -11,65 +11,67 @@ from collections.abc import Mapping
 from planc_runtime.interfaces.fault_evidence import Effect
 from planc_runtime.interfaces.fault_rules import DiskRule, LinkRule, ResourceRule
 
-_CROSS = "no traffic crossed {where} during the fault; add a load that uses these links"
-_CONNECT = (
+_NO_TRAFFIC = "no traffic crossed {where} during the fault; add a load that uses these links"
+_NO_NEW_CONNECTION = (
     "no connection was opened over {where} during the fault, and open connections are not "
     "affected; use clients that reconnect"
 )
-_RESET = "no connection was open on {where}; use a client that keeps its connections open"
-_WAIT = "no packet was queued on {where}; increase the load or lower the rate"
-_CHANCE = (
+_NO_OPEN_CONNECTION = (
+    "no connection was open on {where}; use a client that keeps its connections open"
+)
+_NOT_QUEUED = "no packet was queued on {where}; increase the load or lower the rate"
+_NOT_HIT = (
     "none of the {sent:,} packets on {where} was affected; increase the load or the probability"
 )
 
-_OF_LINKS = {
-    "cut": ("packets", "cut off", _CROSS),
-    "refuse": ("connections", "refused", _CONNECT),
-    "reset": ("connection endpoints", "reset", _RESET),
-    "delay": ("packets", "delayed", _CROSS),
-    "jitter": ("packets", "delayed", _CROSS),
-    "loss": ("packets", "dropped", _CHANCE),
-    "duplicate": ("packets", "duplicated", _CHANCE),
-    "reorder": ("packets", "reordered", _CHANCE),
-    "corrupt": ("packets", "corrupted", _CHANCE),
-    "rate": ("packets", "held up", _WAIT),
+_LINK_COUNTERS = {
+    "cut": ("packets", "cut off", _NO_TRAFFIC),
+    "refuse": ("connections", "refused", _NO_NEW_CONNECTION),
+    "reset": ("connection endpoints", "reset", _NO_OPEN_CONNECTION),
+    "delay": ("packets", "delayed", _NO_TRAFFIC),
+    "jitter": ("packets", "delayed", _NO_TRAFFIC),
+    "loss": ("packets", "dropped", _NOT_HIT),
+    "duplicate": ("packets", "duplicated", _NOT_HIT),
+    "reorder": ("packets", "reordered", _NOT_HIT),
+    "corrupt": ("packets", "corrupted", _NOT_HIT),
+    "rate": ("packets", "held up", _NOT_QUEUED),
 }
 """For each field of a rule: the unit that is counted, the name of the backend's counter, and the
 message for a count of zero.
 """
 
 
-def of_links(rule: LinkRule, where: str, counts: Mapping[str, int]) -> Effect | None:
+def link_effect(rule: LinkRule, where: str, counts: Mapping[str, int]) -> Effect | None:
     """Return the effect of a link rule, or None if the rule is not a fault.
 
     `counts` uses the counter names above, and `sent` is the total number of packets.
     """
-    troubles = [words for name, words in _OF_LINKS.items() if getattr(rule, name)]
-    if not troubles:
+    faults = [words for name, words in _LINK_COUNTERS.items() if getattr(rule, name)]
+    if not faults:
         return None
-    sent, unmet = counts.get("sent", 0), troubles[0][2]
-    if unmet in (_CHANCE, _WAIT) and not sent:
-        unmet = _CROSS
-    met = {f"{what} {name}": counts.get(name, 0) for what, name, _ in troubles}
+    sent, unmet = counts.get("sent", 0), faults[0][2]
+    if unmet in (_NOT_HIT, _NOT_QUEUED) and not sent:
+        unmet = _NO_TRAFFIC
+    met = {f"{what} {name}": counts.get(name, 0) for what, name, _ in faults}
     return Effect(met, unmet.format(where=where, sent=sent))
 
 
-def of_clock(node: str, reads: int) -> Effect:
+def clock_effect(node: str, reads: int) -> Effect:
     unmet = f"{node} never read its wall clock during the fault, so the wrong time cannot affect it"
     return Effect({"reads of the wrong time": reads}, unmet)
 
 
-def of_names(node: str, unresolved: int) -> Effect:
+def name_effect(node: str, unresolved: int) -> Effect:
     unmet = f"{node} looked up no name during the fault; make it open new connections"
     return Effect({"failed name lookups": unresolved}, unmet)
 
 
-def of_power_cut(node: str, seen: int) -> Effect:
+def power_cut_effect(node: str, seen: int) -> Effect:
     unmet = f"{node} had written nothing; add a load that writes before the power cut"
     return Effect({"earlier file changes and syncs": seen}, unmet)
 
 
-def of_disk(rule: DiskRule, node: str, counts: Mapping[str, int]) -> Effect:
+def disk_effect(rule: DiskRule, node: str, counts: Mapping[str, int]) -> Effect:
     """Return the effect of a disk rule from the counters `refused`, `asked`, `delayed`,
     `failed`.
     """
@@ -86,7 +88,7 @@ def of_disk(rule: DiskRule, node: str, counts: Mapping[str, int]) -> Effect:
     return Effect({what: counts.get(name, 0)}, unmet)
 
 
-def of_limits(rule: ResourceRule, node: str, counts: Mapping[str, int]) -> Effect | None:
+def limit_effect(rule: ResourceRule, node: str, counts: Mapping[str, int]) -> Effect | None:
     """Return the effect of resource limits from the counters `starved`, `short` and `stopped`.
 
     A counter that the backend does not keep is absent from `counts`.

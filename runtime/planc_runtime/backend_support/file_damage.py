@@ -14,10 +14,10 @@ from typing import NamedTuple
 from planc_runtime.interfaces.backend import Damage
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
 
-_SHOWN = 4
+_MAX_LISTED = 4
 
 
-class Change(NamedTuple):
+class SizeChange(NamedTuple):
     file: str
     """Relative to the data directory."""
     before: int
@@ -29,7 +29,7 @@ class Change(NamedTuple):
         return f"{self.file}, {left} of {self.before}"
 
 
-def matching(data: Path, pattern: str) -> dict[str, int]:
+def matching_files(data: Path, pattern: str) -> dict[str, int]:
     """Return the sizes of the regular files in `data` that match, sorted by path. Links are
     skipped.
     """
@@ -44,7 +44,7 @@ def matching(data: Path, pattern: str) -> dict[str, int]:
 
 
 @contextmanager
-def opened(path: Path) -> Iterator[int]:
+def open_writable(path: Path) -> Iterator[int]:
     """Open a file for writing, even if the node has made it read-only."""
     try:
         handle = os.open(path, os.O_RDWR)
@@ -59,26 +59,26 @@ def opened(path: Path) -> Iterator[int]:
         os.close(handle)
 
 
-def damage(data: Path, pattern: str, what: Damage, draw: Random) -> list[Change]:
+def damage(data: Path, pattern: str, what: Damage, draw: Random) -> list[SizeChange]:
     """Damage every file in `data` whose relative path matches, and return the sizes read back."""
     found = []
-    for name, before in matching(data, pattern).items():
+    for name, before in matching_files(data, pattern).items():
         left = what(before, draw)
         with suppress(FileNotFoundError):
             if left is None:
                 (data / name).unlink()
             else:
-                with opened(data / name) as handle:
+                with open_writable(data / name) as handle:
                     os.ftruncate(handle, left)
                     left = os.fstat(handle).st_size
-            found.append(Change(name, before, left))
+            found.append(SizeChange(name, before, left))
     return found
 
 
-def proof(node: str, pattern: str, changes: list[Change]) -> Evidence:
+def damage_evidence(node: str, pattern: str, changes: list[SizeChange]) -> Evidence:
     if not changes:
         return skipped(f"no file matches {pattern!r} in the data directory of {node}")
-    shown = "; ".join(map(str, changes[:_SHOWN]))
-    more = f"; and {len(changes) - _SHOWN} more" if len(changes) > _SHOWN else ""
-    told = f"{len(changes)} files of {node}, read back: {shown}{more}"
-    return installed(told, files=[list(change) for change in changes])
+    shown = "; ".join(map(str, changes[:_MAX_LISTED]))
+    more = f"; and {len(changes) - _MAX_LISTED} more" if len(changes) > _MAX_LISTED else ""
+    description = f"{len(changes)} files of {node}, read back: {shown}{more}"
+    return installed(description, files=[list(change) for change in changes])

@@ -7,7 +7,7 @@ import shutil
 from contextlib import suppress
 from pathlib import Path
 
-from planc_runtime.backend_support.file_damage import matching
+from planc_runtime.backend_support.file_damage import matching_files
 from planc_runtime.backend_support.launch.config_files import write_file
 from planc_runtime.interfaces.node import Placement
 
@@ -72,7 +72,7 @@ class LocalFiles:
 
 
 def _copy_files(source: Path, target: Path) -> None:
-    for name in matching(source, "*"):
+    for name in matching_files(source, "*"):
         (target / name).parent.mkdir(parents=True, exist_ok=True)
         (target / name).unlink(missing_ok=True)
         # A running node may remove a temporary file at any time.

@@ -12,7 +12,7 @@ from planc_runtime.interfaces.fault_evidence import Evidence, skipped
 from planc_runtime.interfaces.node import Placement
 
 
-class Paused(Protocol):
+class PausableNode(Protocol):
     """The part of a node that a pause needs."""
 
     pauses: int
@@ -22,24 +22,27 @@ class Paused(Protocol):
     def placement(self) -> Placement: ...
 
     @property
-    def life(self) -> object | None:
+    def incarnation(self) -> object | None:
         """The running incarnation, if any."""
 
 
-class PauseLease:
+class PauseHandle:
     """One pause of the incarnation that is running when the handle is created, if there is one.
 
     `resume` is called when the last pause is healed. It returns None if the node has exited.
     """
 
     def __init__(
-        self, node: Paused, evidence: Evidence, resume: Callable[[], Awaitable[Evidence | None]]
+        self,
+        node: PausableNode,
+        evidence: Evidence,
+        resume: Callable[[], Awaitable[Evidence | None]],
     ) -> None:
         self._node = node
         self._evidence = evidence
         self._resume = resume
-        self._life = node.life
-        self._open = self._life is not None
+        self._incarnation = node.incarnation
+        self._open = self._incarnation is not None
 
     @property
     def evidence(self) -> Evidence:
@@ -52,7 +55,7 @@ class PauseLease:
         if not self._open:
             return skipped(f"{name} is not held by this pause")
         self._open = False
-        if self._life is None or self._life is not self._node.life:
+        if self._incarnation is None or self._incarnation is not self._node.incarnation:
             return ended
         self._node.pauses -= 1
         if self._node.pauses:

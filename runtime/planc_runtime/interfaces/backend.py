@@ -165,7 +165,7 @@ class CanExec(Protocol):
     async def exec_command(self, host: str, errand: HostCommand) -> RunningCommand:
         """Start a command. Raises CannotRun if the program is missing or cannot be executed."""
 
-    def seats(self) -> int | None:
+    def open_socket_channel(self) -> int | None:
         """Return a descriptor through which another process can create sockets on all hosts.
 
         See `linux.netns.rpc_client`. Return None if the world has no such channel. The process then

@@ -31,7 +31,7 @@ class Effect:
         return sum(self.met.values())
 
     @property
-    def told(self) -> str:
+    def summary(self) -> str:
         met = ", ".join(f"{what}: {count:,}" for what, count in self.met.items() if count)
         return met or self.unmet
 

@@ -68,10 +68,10 @@ async def forked(work: Work, hosts: Sequence[Context]) -> AsyncIterator[Channel]
         finally:
             await channel.close()
     finally:
-        _end(process)
+        _kill(process)
 
 
-def _end(process: int) -> None:
+def _kill(process: int) -> None:
     os.kill(process, signal.SIGKILL)
     os.waitpid(process, 0)
 
@@ -79,7 +79,7 @@ def _end(process: int) -> None:
 def _fork(work: Work, hosts: Sequence[Context]) -> tuple[int, socket.socket]:
     line = socket_factory.client_of(hosts[0])
     ours, theirs = socket.socketpair()
-    with theirs, line.another() if line else contextlib.nullcontext() as to_lab:
+    with theirs, line.new_channel() if line else contextlib.nullcontext() as to_lab:
         with warnings.catch_warnings():
             # The warning is about other threads, whose state the fork does not touch.
             warnings.simplefilter("ignore", DeprecationWarning)
@@ -87,21 +87,21 @@ def _fork(work: Work, hosts: Sequence[Context]) -> tuple[int, socket.socket]:
         if process:
             return process, ours
         try:
-            _part({each.fileno() for each in (theirs, to_lab) if each})
+            _release_inherited({each.fileno() for each in (theirs, to_lab) if each})
             if line and to_lab:
-                line.move(to_lab)
+                line.rebind(to_lab)
             for host in hosts:
                 host.run(socket_patch.renew)
             # This thread is inside a task of the parent's loop, so the new loop needs its own
             # thread.
-            thread = threading.Thread(target=asyncio.run, args=(_live(work, theirs),))
+            thread = threading.Thread(target=asyncio.run, args=(_run_worker(work, theirs),))
             thread.start()
             thread.join()
         finally:
             os._exit(0)
 
 
-def _part(kept: Container[int]) -> None:
+def _release_inherited(kept: Container[int]) -> None:
     """Release the parent's sockets and pipes, which must close when the parent closes them or
     dies.
     """
@@ -117,7 +117,7 @@ def _part(kept: Container[int]) -> None:
                 os.dup2(nothing, descriptor)
 
 
-async def _live(work: Work, end: socket.socket) -> None:
+async def _run_worker(work: Work, end: socket.socket) -> None:
     asyncio.get_running_loop().set_default_executor(socket_factory.ContextExecutor())
     channel = await Channel.over(end)
     with contextlib.suppress(EOFError):

@@ -74,7 +74,7 @@ class ClusterFixture:
             )  # fmt: skip
             self._launches[name] = replace(Launch(info, entry=ENTRY), **launch)
 
-    async def again(self, name: str, **launch: Any) -> Evidence:
+    async def restart(self, name: str, **launch: Any) -> Evidence:
         """Start a new incarnation of a node that is down, and wait until it responds."""
         evidence = await self.node(name).start(replace(self._launches[name], **launch))
         await self.ready(name)
@@ -94,7 +94,7 @@ class ClusterFixture:
         deadline = self.world.now() + READY_WITHIN
         while self.world.now() < deadline:
             try:
-                await self.ask(name, "echo ready", within=1.0)
+                await self.request(name, "echo ready", within=1.0)
                 return
             except NoResponse:
                 await asyncio.sleep(0.02)
@@ -103,7 +103,7 @@ class ClusterFixture:
         words = self.node(name).log.read().decode(errors="replace") or "no log"
         raise AssertionError(f"{name} did not come up; it is {self.node(name).state}:\n{words}")
 
-    async def ask(self, name: str, request: str, *, within: float = READY_WITHIN) -> str:
+    async def request(self, name: str, request: str, *, within: float = READY_WITHIN) -> str:
         """Send a request, and return the text after `ok` or the whole `error` response.
 
         Raises NoResponse after `within` seconds of the world's clock.
@@ -111,14 +111,16 @@ class ClusterFixture:
         place = self._nodes[name].placement
         try:
             async with asyncio.timeout(within):
-                return await self.as_client(_converse(place, request))
-        except (OSError, asyncio.IncompleteReadError) as trouble:
-            raise NoResponse(f"{name}: {trouble!r}") from None
+                return await self.as_client(_round_trip(place, request))
+        except (OSError, asyncio.IncompleteReadError) as error:
+            raise NoResponse(f"{name}: {error!r}") from None
 
-    async def silent(self, name: str, request: str = "echo ping", *, within: float = 0.5) -> bool:
+    async def is_unresponsive(
+        self, name: str, request: str = "echo ping", *, within: float = 0.5
+    ) -> bool:
         """Return whether a node fails to respond to a request."""
         try:
-            await self.ask(name, request, within=within)
+            await self.request(name, request, within=within)
         except NoResponse:
             return True
         return False
@@ -134,7 +136,7 @@ class ClusterFixture:
     async def timed(self, name: str, request: str) -> float:
         """Return how many seconds of the world's clock the request took."""
         began = self.world.now()
-        await self.ask(name, request)
+        await self.request(name, request)
         return self.world.now() - began
 
     async def fastest(self, name: str, request: str, below: float) -> float:
@@ -150,7 +152,7 @@ class ClusterFixture:
         return best
 
 
-async def _converse(place: Placement, request: str) -> str:
+async def _round_trip(place: Placement, request: str) -> str:
     reader, writer = await asyncio.open_connection(place.address, place.ports["tcp"])
     try:
         writer.write(request.encode() + b"\n")

@@ -97,8 +97,8 @@ class Service:
         answer: Answer = getattr(self, f"do_{verb}")
         try:
             return f"ok {await answer(*words)}"
-        except OSError as trouble:
-            return f"error {trouble.errno} {type(trouble).__name__}"
+        except OSError as error:
+            return f"error {error.errno} {type(error).__name__}"
 
     async def do_echo(self, text: str) -> str:
         return text
@@ -149,7 +149,7 @@ class Service:
     async def do_relay(self, peer: str, text: str) -> str:
         reader, writer = await self._connect(peer)
         try:
-            return await _ask(reader, writer, text)
+            return await _echo(reader, writer, text)
         finally:
             writer.close()
 
@@ -160,7 +160,7 @@ class Service:
     async def do_relay6(self, peer: str, text: str) -> str:
         reader, writer = await self._connect(peer, six=True)
         try:
-            return await _ask(reader, writer, text)
+            return await _echo(reader, writer, text)
         finally:
             writer.close()
 
@@ -170,7 +170,7 @@ class Service:
 
     async def do_held(self, text: str) -> str:
         assert self._held is not None
-        return await _ask(*self._held, text)
+        return await _echo(*self._held, text)
 
     async def do_send(self, peer: str, count: str) -> str:
         return self._send(self._datagrams, self._peer(peer).address, count)
@@ -187,7 +187,7 @@ class Service:
         return self._send(shouting, group, count)
 
     async def do_listen(self, group: str) -> str:
-        ear = _ear(group, self._node.ports["udp"], self._node.address)
+        ear = _group_socket(group, self._node.ports["udp"], self._node.address)
         loop = asyncio.get_running_loop()
         await loop.create_datagram_endpoint(lambda: self._inbox, sock=ear)
         return group
@@ -246,7 +246,7 @@ class Service:
         return self._node.data / name
 
 
-def _ear(group: str, port: int, address: str) -> socket.socket:
+def _group_socket(group: str, port: int, address: str) -> socket.socket:
     """Open a socket that receives only the datagrams of a multicast or broadcast address."""
     parsed = ipaddress.ip_address(group)
     family = socket.AF_INET6 if parsed.version == 6 else socket.AF_INET
@@ -264,7 +264,7 @@ def _ear(group: str, port: int, address: str) -> socket.socket:
     return ear
 
 
-async def _ask(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, text: str) -> str:
+async def _echo(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, text: str) -> str:
     writer.write(f"echo {text}\n".encode())
     await writer.drain()
     answer = await reader.readline()

@@ -18,8 +18,8 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 from network.processes import in_network, started
-from planc_runtime.linux.netns.bridge import Hub
-from planc_runtime.linux.netns.rpc_server import ROOT, enter_lab
+from planc_runtime.linux.netns.bridge import Bridge
+from planc_runtime.linux.netns.rpc_server import ROOT, enter_namespaces
 from planc_runtime.linux.netns.traffic_steering import Steering
 
 PORT, PROXY_PORT, TOXIPROXY_PORT = 8000, 9000, 8474
@@ -83,7 +83,7 @@ def private_names() -> None:
 @contextlib.contextmanager
 def bare_bridge() -> Iterator[Pair]:
     """Two hosts on a kernel bridge made by `ip`, and nothing else."""
-    enter_lab(ROOT)
+    enter_namespaces(ROOT)
     private_names()
     ip(ip_script(2))
     client, server = (os.open(f"/run/netns/h{n}", os.O_RDONLY) for n in (1, 2))
@@ -115,8 +115,8 @@ def shaped(rule: dict[str, float]) -> Side:
 
 
 def _lab_pair(rules: list[tuple[tuple[str, str], dict[str, float]]]) -> Iterator[Pair]:
-    enter_lab(ROOT)
-    hub = Hub()
+    enter_namespaces(ROOT)
+    hub = Bridge()
     hosts = [hub.add(name) for name in "abc"]
     steering = Steering(hub)
     steering.shape(rules, "benchmark")

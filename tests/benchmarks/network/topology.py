@@ -15,8 +15,8 @@ from network.sides import ip, ip_script, private_names
 from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.interfaces.backend import Settings, World
 from planc_runtime.interfaces.fault_rules import LinkRule
-from planc_runtime.linux.netns.bridge import Hub
-from planc_runtime.linux.netns.rpc_server import ROOT, enter_lab
+from planc_runtime.linux.netns.bridge import Bridge
+from planc_runtime.linux.netns.rpc_server import ROOT, enter_namespaces
 
 Seconds = tuple[float, float]
 """Of coming and of going."""
@@ -24,9 +24,9 @@ Seconds = tuple[float, float]
 
 def by_lab(count: int) -> Seconds:
     """The lab: namespaces held by descriptors, which let go of all when they are closed."""
-    enter_lab(ROOT)
+    enter_namespaces(ROOT)
     began = time.perf_counter()
-    hub = Hub()
+    hub = Bridge()
     hosts = [hub.add(f"h{number}") for number in range(count)]
     up = time.perf_counter() - began
     began = time.perf_counter()
@@ -38,7 +38,7 @@ def by_lab(count: int) -> Seconds:
 
 def by_ip(count: int) -> Seconds:
     """`ip -batch`: once for the bridge and the cables, once in each namespace, as it must be."""
-    enter_lab(ROOT)
+    enter_namespaces(ROOT)
     private_names()
     script = ip_script(count)
     began = time.perf_counter()
@@ -103,8 +103,8 @@ def _docker(*words: str) -> None:
 
 def cuts(hosts: int, times: int) -> dict[str, list[Seconds]]:
     """Lay and heal a partition of half the hosts from the other half, by the lab and by `nft`."""
-    enter_lab(ROOT)
-    hub = Hub()
+    enter_namespaces(ROOT)
+    hub = Bridge()
     names = [hub.add(f"h{number}").name for number in range(hosts)]
     half = hosts // 2
     pairs = [(a, b) for a in names[:half] for b in names[half:]]

@@ -5,15 +5,15 @@ from __future__ import annotations
 from planc.vocabulary.backends.local import LOCAL
 from planc.vocabulary.backends.support import Backend, Mode, Support, exact
 
-_ALIKE = LOCAL.rungs[0].ways
+_LOCAL = LOCAL.modes[0].support
 NEED_INTERCEPTION = ("slow_disk", "fail_fsync", "fill_disk", "lose_unsynced")
 """Capabilities that require the program to start with its system calls intercepted."""
 
-_WAYS: dict[str, Support] = {
-    **_ALIKE,
+_SUPPORT: dict[str, Support] = {
+    **_LOCAL,
     **{
-        name: _ALIKE[name]._replace(
-            means=f"{_ALIKE[name].means}; not possible for services that have an image"
+        name: _LOCAL[name]._replace(
+            means=f"{_LOCAL[name].means}; not possible for services that have an image"
         )
         for name in NEED_INTERCEPTION
     },
@@ -38,7 +38,7 @@ DOCKER = Backend(
             "docker",
             "containers attached to the test network",
             "a container engine and permission to use its socket",
-            _WAYS,
+            _SUPPORT,
         ),
     ),
 )

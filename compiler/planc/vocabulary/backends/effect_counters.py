@@ -14,7 +14,7 @@ class EffectCounter(NamedTuple):
     """The events that are counted while a fault is active. `counted` is empty if there are none."""
 
     counted: str
-    but: str = ""
+    caveat: str = ""
     """The backends or modes on which the counter is missing or differs."""
 
 

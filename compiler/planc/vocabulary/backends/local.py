@@ -49,7 +49,7 @@ _RESOURCES = {
     ),
     "exhaust_files": exact("RLIMIT_NOFILE is lowered to the lowest free descriptor"),
 }
-_MACHINE: dict[str, Support] = {
+_HOST: dict[str, Support] = {
     **_PROCESSES,
     **_CLOCKS,
     **_SYNCS,
@@ -57,8 +57,8 @@ _MACHINE: dict[str, Support] = {
     **_RESOURCES,
 }
 
-_LAB: dict[str, Support] = {
-    **_MACHINE,
+_NETNS: dict[str, Support] = {
+    **_HOST,
     "partition": exact("frames are dropped in the bridge (nftables)"),
     "slow": exact(
         "frames are queued in a user-space switch; the median extra delay is below 0.3 ms"
@@ -82,7 +82,7 @@ _LAB: dict[str, Support] = {
 
 _NO_PACKETS = impossible("the proxy forwards TCP streams and does not see packets")
 _REDIRECT: dict[str, Support] = {
-    **_MACHINE,
+    **_HOST,
     "partition": approximate(
         "SYNs get no response, and streams are buffered and resume as soon as the fault is "
         "healed; datagrams are dropped, except on connected sockets and with sendmmsg"
@@ -103,20 +103,20 @@ _REDIRECT: dict[str, Support] = {
 
 _NO_NETWORK = impossible("all nodes share the network of this host")
 _LOOPBACK: dict[str, Support] = {
-    **_MACHINE,
-    **{name: _NO_NETWORK for name in _LAB if name not in _MACHINE},
+    **_HOST,
+    **{name: _NO_NETWORK for name in _NETNS if name not in _HOST},
 }
 
 LOCAL = Backend(
     "local",
     "real processes on this host, each in its own network namespace",
     (
-        Mode("root", "network namespaces created by root", "CAP_SYS_ADMIN", _LAB),
+        Mode("root", "network namespaces created by root", "CAP_SYS_ADMIN", _NETNS),
         Mode(
             "userns",
             "network namespaces owned by an unprivileged user",
             "unprivileged user namespaces",
-            _LAB,
+            _NETNS,
         ),
         Mode("redirect", "connections pass through a proxy process", "seccomp filters", _REDIRECT),
         Mode(

@@ -14,7 +14,7 @@ from planc.vocabulary.backends.effect_counters import EFFECT_COUNTERS
 from planc.vocabulary.faults import FAULTS
 
 FILE = "backends.md"
-BESIDE_FAULTS = {
+OTHER_FEATURES = {
     "probe": "expectations on `memory`, `files`, ...",
     "ipv6": "`{node.ip6}`",
     "multicast": "multicast and broadcast datagrams",
@@ -34,7 +34,7 @@ check --on BACKEND` lists them before.
 what would make a better one possible. The conformance suite exercises each ability on each rung.
 """
 
-_SIGNS = """
+_EFFECTS = """
 ## What shows that a system met a fault
 
 A fault can take hold without an effect: nobody who keeps a connection notices that new ones are
@@ -48,50 +48,54 @@ do; so it is for hooks, such as `make T lie`.
 
 
 def render() -> str:
-    columns = [(_title(name, rung), rung) for name, rung in _rungs()]
+    columns = [(_title(name, mode), mode) for name, mode in _modes()]
     lines = [_HEAD, _row(["ability", "statements", *(title for title, _ in columns)])]
     lines.append(_row(["---"] * (len(columns) + 2)))
     for capability in CAPABILITIES:
-        fits = [_MARKS[rung.ways[capability].fit] for _, rung in columns]
+        fits = [_MARKS[mode.support[capability].fit] for _, mode in columns]
         lines.append(_row([f"`{capability}`", _statements(capability), *fits]))
-    lines.append(_SIGNS)
+    lines.append(_EFFECTS)
     lines += [
-        _row([f"`{a}`", sign.counted or "-", sign.but]) for a, sign in EFFECT_COUNTERS.items()
+        _row([f"`{a}`", counter.counted or "-", counter.caveat])
+        for a, counter in EFFECT_COUNTERS.items()
     ]
     for name, backend in BACKENDS.items():
         lines += ["", f"## {name}: {backend.title}", ""]
-        if len(backend.rungs) > 1:
+        if len(backend.modes) > 1:
             lines += ["| mode | mechanism | requirement |", "| --- | --- | --- |"]
-            lines += [_row([f"`{r.name}`", r.title, r.needs]) for r in backend.rungs]
+            lines += [_row([f"`{r.name}`", r.title, r.needs]) for r in backend.modes]
             lines.append("")
-        lines += [line for capability in CAPABILITIES for line in _means(capability, backend.rungs)]
+        lines += [line for capability in CAPABILITIES for line in _means(capability, backend.modes)]
     return "\n".join(lines) + "\n"
 
 
-def _rungs() -> list[tuple[str, Mode]]:
-    return [(name, rung) for name, backend in BACKENDS.items() for rung in backend.rungs]
+def _modes() -> list[tuple[str, Mode]]:
+    return [(name, mode) for name, backend in BACKENDS.items() for mode in backend.modes]
 
 
-def _title(backend: str, rung: Mode) -> str:
-    return backend if rung.name == backend else f"{backend}: {rung.name}"
+def _title(backend: str, mode: Mode) -> str:
+    return backend if mode.name == backend else f"{backend}: {mode.name}"
 
 
 def _statements(capability: str) -> str:
     forms = [
         word.form.replace("|", "\\|") for word in FAULTS.values() if word.capability == capability
     ]
-    return "; ".join(f"`{form}`" for form in forms) or BESIDE_FAULTS[capability]
+    return "; ".join(f"`{form}`" for form in forms) or OTHER_FEATURES[capability]
 
 
-def _means(capability: str, rungs: tuple[Mode, ...]) -> list[str]:
+def _means(capability: str, modes: tuple[Mode, ...]) -> list[str]:
     """Return one line for each group of adjacent modes that have the same support."""
-    groups = [(way, [*alike]) for way, alike in groupby(rungs, lambda rung: rung.ways[capability])]
+    groups = [
+        (support, [*alike])
+        for support, alike in groupby(modes, lambda mode: mode.support[capability])
+    ]
     if len(groups) == 1:
-        way = groups[0][0]
-        return [f"- `{capability}`, {way.fit}: {way.means}"]
+        support = groups[0][0]
+        return [f"- `{capability}`, {support.fit}: {support.means}"]
     return [
-        f"- `{capability}` in {', '.join(rung.name for rung in alike)}, {way.fit}: {way.means}"
-        for way, alike in groups
+        f"- `{capability}` in {', '.join(mode.name for mode in alike)}, {support.fit}: {support.means}"
+        for support, alike in groups
     ]
 
 

@@ -57,27 +57,29 @@ class Mode:
     title: str
     needs: str
     """The requirement on the host."""
-    ways: Mapping[str, Support]
+    support: Mapping[str, Support]
     """The support for each capability."""
 
     @property
     def capabilities(self) -> frozenset[str]:
-        return frozenset(name for name, way in self.ways.items() if way.fit != "not possible")
+        return frozenset(
+            name for name, support in self.support.items() if support.fit != "not possible"
+        )
 
 
 @dataclass(frozen=True, slots=True)
 class Backend:
     name: str
     title: str
-    rungs: tuple[Mode, ...]
+    modes: tuple[Mode, ...]
     """The modes, with the most capable one first."""
 
     @property
     def depends_on_host(self) -> bool:
         """Return whether the capabilities depend on the host."""
-        return any(rung.needs != "nothing" for rung in self.rungs)
+        return any(mode.needs != "nothing" for mode in self.modes)
 
     @property
     def capabilities(self) -> frozenset[str]:
         """The capabilities of all modes together."""
-        return frozenset().union(*(rung.capabilities for rung in self.rungs))
+        return frozenset().union(*(mode.capabilities for mode in self.modes))

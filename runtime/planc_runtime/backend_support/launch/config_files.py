@@ -20,9 +20,9 @@ def write_files(launch: Launch, placement: Placement) -> None:
             )
         try:
             write_file(data, name, text, launch.modes.get(name))
-        except OSError as trouble:
+        except OSError as error:
             raise CannotRun(
-                f"cannot write file {name!r} of node {placement.name!r}: {trouble.strerror}"
+                f"cannot write file {name!r} of node {placement.name!r}: {error.strerror}"
             ) from None
 
 
@@ -33,10 +33,10 @@ def write_file(data: Path, name: str, text: str, mode: int | None) -> None:
         raise PermissionError(errno.EACCES, "the path is outside the data directory", name)
     target.parent.mkdir(parents=True, exist_ok=True)
     _write(str(target), text, mode)
-    _hand_over(target, data)
+    _chown_to_owner(target, data)
 
 
-def _hand_over(file: Path, data: Path) -> None:
+def _chown_to_owner(file: Path, data: Path) -> None:
     """Under root, give a file and its parent directories to the owner of the data directory."""
     if os.geteuid() != 0 or (owner := data.stat()).st_uid == 0:
         return

@@ -30,7 +30,7 @@ context = {context}
 disable_warnings = no-data-collected
 """
 
-_FOREIGN = ("COVERAGE_PROCESS_START", "COVERAGE_PROCESS_CONFIG")
+_CONFLICTING_VARIABLES = ("COVERAGE_PROCESS_START", "COVERAGE_PROCESS_CONFIG")
 """Variables that would make nodes join the test process' own measurement, which conflicts."""
 
 
@@ -49,15 +49,15 @@ def measure(env: dict[str, str], directory: Path, node: str) -> None:
     try:
         (folder / GO).mkdir(parents=True, exist_ok=True)
         settings.write_text(text, encoding="utf-8")
-    except OSError as trouble:
-        raise CannotRun(f"cannot write {settings}: {trouble.strerror}") from None
-    for name in _FOREIGN:
+    except OSError as error:
+        raise CannotRun(f"cannot write {settings}: {error.strerror}") from None
+    for name in _CONFLICTING_VARIABLES:
         env.pop(name, None)
     env["PLANC_COVERAGE"] = str(settings)
     env.setdefault("GOCOVERDIR", str(folder / GO))
 
 
-def tidy(directory: Path) -> None:
+def remove_partial_data(directory: Path) -> None:
     """Remove the partial files of nodes that died while saving. Published files are complete.
 
     A Go program that never wrote its counters leaves only its metadata, which Go's tools would

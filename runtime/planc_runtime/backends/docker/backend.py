@@ -17,7 +17,7 @@ T = TypeVar("T")
 class DockerBackend:
     name = "docker"
 
-    def __init__(self, chosen: config.Options | None = None) -> None:
+    def __init__(self, chosen: config.DockerConfig | None = None) -> None:
         self._options = chosen
 
     def execute(self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
@@ -27,7 +27,7 @@ class DockerBackend:
 
 
 async def _in_world(
-    settings: Settings, chosen: config.Options, main: Callable[[World], Awaitable[T]]
+    settings: Settings, chosen: config.DockerConfig, main: Callable[[World], Awaitable[T]]
 ) -> T:
     world = await DockerWorld.open(settings, chosen)
     try:

@@ -5,23 +5,23 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-_LIFE = frozenset({"crash", "stop", "restart", "pause", "signal", "probe"})
+_LIFECYCLE = frozenset({"crash", "stop", "restart", "pause", "signal", "probe"})
 _QUOTA = "throttle_cpu"
 FILES = frozenset({"fill_disk", "lose_unsynced"})
 """Capabilities that require all file changes to be intercepted."""
-WATCHING = FILES | {"slow_disk", "fail_fsync"}
+NEED_INTERCEPTION = FILES | {"slow_disk", "fail_fsync"}
 """Capabilities that require the program to start with its system calls intercepted."""
-OF_AN_IMAGE = (
+IMAGE_REASON = (
     "the container engine starts the programs of an image, so planc cannot intercept their "
     "system calls"
 )
 
 
-def of(
+def detect(
     lab: frozenset[str], missing: Mapping[str, str], engine: Mapping[str, Any]
 ) -> tuple[frozenset[str], dict[str, str]]:
     """Derive the capabilities of a world from its test network and the engine's information."""
-    found = (_LIFE | lab) - {_QUOTA}
+    found = (_LIFECYCLE | lab) - {_QUOTA}
     reasons = {name: why for name, why in missing.items() if name != _QUOTA}
     if engine.get("CpuCfsQuota", True):
         return found | {_QUOTA}, reasons

@@ -20,11 +20,11 @@ from planc_runtime.errors import CannotRun
 
 _FILE = "planc.yaml"
 _FILES = (_FILE, "planc.yml")
-_WORDS = ("image", "images")
+_SETTINGS = ("image", "images")
 
 
 @dataclass(frozen=True, slots=True)
-class Options:
+class DockerConfig:
     image: str | None = None
     images: Mapping[str, str] = field(default_factory=dict)
 
@@ -33,40 +33,42 @@ class Options:
         return self.images.get(service, self.image)
 
 
-def read(start: Path) -> Options:
+def read(start: Path) -> DockerConfig:
     """Read the nearest planc.yaml in or above a directory. Raises CannotRun if it is invalid."""
     for folder in (start, *start.parents):
         for name in _FILES:
             if (file := folder / name).is_file():
                 return _parse(file)
-    return Options()
+    return DockerConfig()
 
 
-def _parse(file: Path) -> Options:
+def _parse(file: Path) -> DockerConfig:
     import yaml
 
     try:
         content = yaml.safe_load(file.read_text(encoding="utf-8-sig")) or {}
         found = (content.get("backends") or {}).get("docker") or {}
-    except (OSError, yaml.YAMLError, AttributeError) as trouble:
-        raise CannotRun(f"{_FILE} cannot be read: {trouble}") from None
-    return _checked(found)
+    except (OSError, yaml.YAMLError, AttributeError) as error:
+        raise CannotRun(f"{_FILE} cannot be read: {error}") from None
+    return _validate(found)
 
 
-def _checked(found: Any) -> Options:
+def _validate(found: Any) -> DockerConfig:
     if not isinstance(found, dict):
         raise CannotRun(f"{_FILE}: backends: `docker` must be a mapping of settings")
     for name in found:
-        if name not in _WORDS:
-            raise _mistake(str(name), f"is not a setting; the settings are {', '.join(_WORDS)}")
+        if name not in _SETTINGS:
+            raise _setting_error(
+                str(name), f"is not a setting; the settings are {', '.join(_SETTINGS)}"
+            )
     image, images = found.get("image"), found.get("images") or {}
     if not isinstance(image, str | None):
-        raise _mistake("image", "must be the name of an image")
+        raise _setting_error("image", "must be the name of an image")
     words = (*images, *images.values()) if isinstance(images, dict) else (None,)
     if not all(isinstance(word, str) for word in words):
-        raise _mistake("images", "must map service names to image names")
-    return Options(image, images)
+        raise _setting_error("images", "must map service names to image names")
+    return DockerConfig(image, images)
 
 
-def _mistake(name: str, what: str) -> CannotRun:
+def _setting_error(name: str, what: str) -> CannotRun:
     return CannotRun(f"{_FILE}: backends: docker: `{name}` {what}")

@@ -11,17 +11,17 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.backends.docker.engine_client import Engine, told
+from planc_runtime.backends.docker.engine_client import EngineClient, explain
 from planc_runtime.errors import CannotRun
 from planc_runtime.linux.process.log_limit import BoundedLog
 
 _SIGNALS = range(129, 129 + 64)
-_LOG_WITHIN = 10.0
+_LOG_TIMEOUT = 10.0
 """Seconds after a container exits within which its remaining output must arrive."""
 
 
 @dataclass(frozen=True, slots=True)
-class Recipe:
+class ContainerSpec:
     """The settings of a container. A container is reused as long as they do not change."""
 
     name: str
@@ -40,29 +40,29 @@ class Recipe:
 class Container:
     """A container that is created with `make()`. It can be restarted, and keeps its files if so."""
 
-    def __init__(self, engine: Engine, recipe: Recipe, made: Any) -> None:
+    def __init__(self, engine: EngineClient, spec: ContainerSpec, made: Any) -> None:
         self._engine = engine
-        self.recipe = recipe
+        self.spec = spec
         self._made = made
         self._listener: threading.Thread | None = None
 
     @classmethod
-    async def make(cls, engine: Engine, recipe: Recipe) -> Container:
+    async def make(cls, engine: EngineClient, spec: ContainerSpec) -> Container:
         """Create the container. Raises CannotRun with the engine's reason."""
         from docker.errors import DockerException, ImageNotFound
 
         try:
-            made = await engine.ask(_create, engine, recipe)
+            made = await engine.request(_create, engine, spec)
         except ImageNotFound:
             raise CannotRun(
-                f"node {recipe.name!r}: the container engine has no image {recipe.image!r}",
-                help=f"docker pull {recipe.image}, or docker build",
+                f"node {spec.name!r}: the container engine has no image {spec.image!r}",
+                help=f"docker pull {spec.image}, or docker build",
             ) from None
-        except DockerException as trouble:
+        except DockerException as error:
             raise CannotRun(
-                f"node {recipe.name!r}: cannot create its container: {told(trouble)}"
+                f"node {spec.name!r}: cannot create its container: {explain(error)}"
             ) from None
-        return cls(engine, recipe, made)
+        return cls(engine, spec, made)
 
     @property
     def id(self) -> str:
@@ -76,14 +76,14 @@ class Container:
         from docker.errors import DockerException
 
         try:
-            return await self._engine.ask(self._start, log)
-        except (DockerException, OSError) as trouble:
-            raise CannotRun(f"node {self.recipe.name!r} does not start: {told(trouble)}") from None
+            return await self._engine.request(self._start, log)
+        except (DockerException, OSError) as error:
+            raise CannotRun(f"node {self.spec.name!r} does not start: {explain(error)}") from None
 
     def _start(self, log: Path) -> int:
         # Attach before the start, or the first output would be lost.
-        said = self._made.attach(stdout=True, stderr=True, stream=True, logs=False)
-        self._listener = threading.Thread(target=_write, args=(said, log), daemon=True)
+        output = self._made.attach(stdout=True, stderr=True, stream=True, logs=False)
+        self._listener = threading.Thread(target=_write, args=(output, log), daemon=True)
         self._listener.start()
         self._made.start()
         pid: int = self._inspect()["State"]["Pid"]
@@ -95,7 +95,7 @@ class Container:
 
     async def look(self) -> dict[str, Any]:
         """Return the engine's full description of the container."""
-        return await self._engine.ask(self._inspect)
+        return await self._engine.request(self._inspect)
 
     async def state(self) -> dict[str, Any]:
         found: dict[str, Any] = (await self.look())["State"]
@@ -103,38 +103,38 @@ class Container:
 
     async def signal(self, name: str) -> bool:
         """Send a signal to the init process. Return False if the container is no longer running."""
-        return await self._tried(self._made.kill, name)
+        return await self._call_if_running(self._made.kill, name)
 
     async def pause(self) -> bool:
-        return await self._tried(self._made.pause)
+        return await self._call_if_running(self._made.pause)
 
     async def unpause(self) -> bool:
-        return await self._tried(self._made.unpause)
+        return await self._call_if_running(self._made.unpause)
 
     async def update(self, **limits: int) -> bool:
-        return await self._tried(self._made.update, **limits)
+        return await self._call_if_running(self._made.update, **limits)
 
     async def stats(self) -> dict[str, Any]:
         api = self._engine.client.api
-        found: dict[str, Any] = await self._engine.ask(
+        found: dict[str, Any] = await self._engine.request(
             api.stats, self.id, stream=False, one_shot=True
         )
         return found
 
     async def remove(self) -> None:
         with contextlib.suppress(Exception):
-            await self._engine.ask(self._made.remove, force=True, v=True)
+            await self._engine.request(self._made.remove, force=True, v=True)
 
-    async def heard(self) -> None:
+    async def wait_for_output(self) -> None:
         """Wait until all output is in the log."""
         if self._listener is not None:
-            await self._engine.ask(self._listener.join, _LOG_WITHIN)
+            await self._engine.request(self._listener.join, _LOG_TIMEOUT)
 
-    async def _tried(self, request: Any, *arguments: Any, **named: Any) -> bool:
+    async def _call_if_running(self, request: Any, *arguments: Any, **named: Any) -> bool:
         from docker.errors import APIError
 
         try:
-            await self._engine.ask(request, *arguments, **named)
+            await self._engine.request(request, *arguments, **named)
         except APIError:
             if (await self.state())["Running"]:
                 raise
@@ -147,32 +147,32 @@ def status_of(code: int) -> int:
     return -(code - 128) if code in _SIGNALS else code
 
 
-def _create(engine: Engine, recipe: Recipe) -> Any:
+def _create(engine: EngineClient, spec: ContainerSpec) -> Any:
     from docker.types import LogConfig
 
     return engine.client.containers.create(
-        recipe.image,
-        entrypoint=[recipe.argv[0]],
-        command=list(recipe.argv[1:]),
-        environment=dict(recipe.env),
+        spec.image,
+        entrypoint=[spec.argv[0]],
+        command=list(spec.argv[1:]),
+        environment=dict(spec.env),
         # Few programs expect to be pid 1, so an init process reaps orphans and forwards signals.
         init=True,
-        labels=dict(recipe.labels),
+        labels=dict(spec.labels),
         log_config=LogConfig(type="none"),
-        mounts=list(recipe.mounts),
-        network_mode=f"container:{recipe.network}",
+        mounts=list(spec.mounts),
+        network_mode=f"container:{spec.network}",
         user=f"{os.getuid()}:{os.getgid()}",
-        working_dir=str(recipe.folder),
+        working_dir=str(spec.folder),
     )
 
 
-def _write(said: Any, log: Path) -> None:
+def _write(output: Any, log: Path) -> None:
     """Append the output of a container to its log, within the size limit."""
     bounded, due = BoundedLog(str(log)), 0.0
     with contextlib.suppress(Exception), log.open("ab", buffering=0) as file:
-        for words in said:
+        for words in output:
             file.write(words)
             if time.monotonic() >= due:
                 bounded.look()
-                due = time.monotonic() + bounded.patience()
+                due = time.monotonic() + bounded.timeout()
     bounded.end()

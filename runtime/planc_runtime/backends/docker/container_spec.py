@@ -14,9 +14,9 @@ from typing import Any
 
 from planc_runtime.backend_support.launch import command_line
 from planc_runtime.backends.docker import host_image
-from planc_runtime.backends.docker.capabilities import FILES, WATCHING
-from planc_runtime.backends.docker.config import Options
-from planc_runtime.backends.docker.container import Recipe
+from planc_runtime.backends.docker.capabilities import FILES, NEED_INTERCEPTION
+from planc_runtime.backends.docker.config import DockerConfig
+from planc_runtime.backends.docker.container import ContainerSpec
 from planc_runtime.backends.docker.labels import Labels
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import Settings
@@ -28,27 +28,27 @@ _SHIM = (
     "from planc_runtime.backends.docker.seccomp_shim import main; main()"
 )
 _STORES = "disks"
-_OF_PROGRAMS = ("bin", "sbin", "shims")
+_BIN_DIRECTORIES = ("bin", "sbin", "shims")
 _LIBRARIES = ("lib", "libexec")
-_NAMING = {"/etc/nsswitch.conf": "nsswitch.conf", "/etc/gai.conf": "gai.conf"}
+_RESOLVER_FILES = {"/etc/nsswitch.conf": "nsswitch.conf", "/etc/gai.conf": "gai.conf"}
 
 
-class Recipes:
+class SpecBuilder:
     """A builder of the container settings for the nodes of one world."""
 
     def __init__(
-        self, settings: Settings, options: Options, marks: Labels, image: str, names: Path
+        self, settings: Settings, options: DockerConfig, run_labels: Labels, image: str, names: Path
     ) -> None:
         self._settings = settings
         self._options = options
-        self._marks = marks
+        self._run_labels = run_labels
         self._own_image = image
         self._names = names
 
-    def make(self, launch: Launch, placement: Placement, holder: str) -> Recipe:
+    def make(self, launch: Launch, placement: Placement, holder: str) -> ContainerSpec:
         """Build the settings of a node's container. Raises CannotRun if there is nothing to run."""
         image = self._options.image_of(launch.service)
-        watched = image is None and bool(self._settings.faults & WATCHING)
+        watched = image is None and bool(self._settings.faults & NEED_INTERCEPTION)
         if image is None:
             argv = command_line.command(launch, placement)
             program = Path(argv[0])
@@ -58,14 +58,14 @@ class Recipes:
         else:
             argv, program = _command(launch, placement), None
             env = _environment(launch)
-        return Recipe(
+        return ContainerSpec(
             name=placement.name,
             image=image or self._own_image,
             argv=tuple(argv),
             env=env,
             folder=launch.cwd or placement.data,
             mounts=tuple(self._mounts(launch, placement, program)),
-            labels=self._marks.of(placement.name),
+            labels=self._run_labels.of(placement.name),
             network=holder,
             watched=watched,
         )
@@ -92,24 +92,24 @@ class Recipes:
         own = program is not None
         shown = [*launch.path, *([launch.cwd] if launch.cwd else [])]
         if program is not None:
-            shown += [*_project(), *_beside(program), *launch.programs]
+            shown += [*_project(), *_program_directories(program), *launch.programs]
         elif launch.entry:
             shown.append(host_image.PACKAGES)
-        found = {str(path): host_image.bound(path) for path in shown if path.is_dir()}
+        found = {str(path): host_image.bind_mount(path) for path in shown if path.is_dir()}
         mounts = [*(host_image.mounts() if own else ()), *found.values()]
-        mounts.append(host_image.bound(placement.data, writable=True))
+        mounts.append(host_image.bind_mount(placement.data, writable=True))
         if launch.coverage and own:
             measured = self._settings.directory.absolute() / "coverage"
-            mounts.append(host_image.bound(measured, writable=True))
-        mounts.append(host_image.bound(self._names))
+            mounts.append(host_image.bind_mount(measured, writable=True))
+        mounts.append(host_image.bind_mount(self._names))
         return [*_unique(mounts), *self._naming(placement.name)]
 
     def _naming(self, node: str) -> list[Any]:
         """Return the mounts that restrict a node's name lookups to the test network."""
-        found = [host_image.bound(self._names / f"{node}.hosts", target="/etc/hosts")]
-        for target, name in _NAMING.items():
+        found = [host_image.bind_mount(self._names / f"{node}.hosts", target="/etc/hosts")]
+        for target, name in _RESOLVER_FILES.items():
             if (file := self._names / name).exists():
-                found.append(host_image.bound(file, target=target))
+                found.append(host_image.bind_mount(file, target=target))
         return found
 
 
@@ -119,18 +119,18 @@ def _project() -> list[Path]:
     return [] if here == Path(here.anchor) else [here]
 
 
-def _beside(program: Path) -> list[Path]:
+def _program_directories(program: Path) -> list[Path]:
     """Return the installation directories of a program and its link target, unless already
     mounted.
     """
     folders = dict.fromkeys(map(_installation, (program.parent, program.resolve().parent)))
-    return [folder for folder in folders if not host_image.shows(folder)]
+    return [folder for folder in folders if not host_image.includes(folder)]
 
 
 def _installation(folder: Path) -> Path:
     """Return the installation that contains a bin directory: a virtual environment or a prefix."""
     above = folder.parent
-    whole = folder.name in _OF_PROGRAMS and any((above / name).is_dir() for name in _LIBRARIES)
+    whole = folder.name in _BIN_DIRECTORIES and any((above / name).is_dir() for name in _LIBRARIES)
     return above if whole else folder
 
 

@@ -23,12 +23,12 @@ _INSTALL_SDK = "install it with: pip install 'planc[docker]'"
 _START_ENGINE = (
     f"install docker and start it (systemctl start docker), or set {VARIABLE} to its socket"
 )
-_PATIENCE = 60
+_TIMEOUT = 60
 """Timeout of one request in seconds. An engine that starts many containers at once is slow."""
 _THREADS = 16
 
 
-class Engine:
+class EngineClient:
     """A connection that is opened with `connect()`. `close()` releases it and its threads."""
 
     def __init__(self, client: Any, socket: str) -> None:
@@ -38,7 +38,7 @@ class Engine:
         self._threads = ThreadPoolExecutor(_THREADS, thread_name_prefix="planc-docker")
 
     @classmethod
-    def connect(cls) -> Engine:
+    def connect(cls) -> EngineClient:
         """Connect to the engine that the environment selects. Raises CannotRun with a fix."""
         address = os.environ.get(VARIABLE) or DEFAULT
         if not address.startswith("unix://"):
@@ -52,16 +52,16 @@ class Engine:
             raise CannotRun("the docker SDK is not installed", help=_INSTALL_SDK) from None
         try:
             client = docker.DockerClient(
-                base_url=address, version="auto", timeout=_PATIENCE, max_pool_size=_THREADS
+                base_url=address, version="auto", timeout=_TIMEOUT, max_pool_size=_THREADS
             )
-        except docker.errors.DockerException as trouble:
+        except docker.errors.DockerException as error:
             raise CannotRun(
-                f"no container engine responds at {address}: {_reason(trouble)}",
+                f"no container engine responds at {address}: {_reason(error)}",
                 help=_START_ENGINE,
             ) from None
         return cls(client, address.removeprefix("unix://"))
 
-    async def ask(self, request: Callable[..., T], *arguments: Any, **named: Any) -> T:
+    async def request(self, request: Callable[..., T], *arguments: Any, **named: Any) -> T:
         """Call an SDK function in the thread pool. Its exceptions propagate unchanged."""
         loop = asyncio.get_running_loop()
         return await loop.run_in_executor(self._threads, lambda: request(*arguments, **named))
@@ -75,14 +75,14 @@ class Engine:
         self.client.close()
 
 
-def told(trouble: Exception) -> str:
+def explain(error: Exception) -> str:
     """Return the engine's explanation of an error, without the request URL."""
-    return str(getattr(trouble, "explanation", None) or trouble).strip()
+    return str(getattr(error, "explanation", None) or error).strip()
 
 
-def _reason(trouble: Exception) -> str:
+def _reason(error: Exception) -> str:
     """Return the innermost cause of an error, which the SDK wraps several times."""
-    inner: BaseException = trouble
+    inner: BaseException = error
     while (below := inner.__cause__ or inner.__context__) is not None:
         inner = below
-    return os.strerror(inner.errno) if isinstance(inner, OSError) and inner.errno else str(trouble)
+    return os.strerror(inner.errno) if isinstance(inner, OSError) and inner.errno else str(error)

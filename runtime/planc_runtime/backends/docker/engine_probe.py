@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from typing import Any
 
-from planc_runtime.backends.docker.engine_client import Engine
+from planc_runtime.backends.docker.engine_client import EngineClient
 from planc_runtime.errors import CannotRun
 
 
-def examine() -> dict[str, Any]:
+def probe() -> dict[str, Any]:
     """Describe the engine that a run would use, or the reason why there is none and the fix."""
     try:
-        engine = Engine.connect()
-    except CannotRun as trouble:
-        return {"carries": False, "missing": trouble.message, "remedy": trouble.help}
+        engine = EngineClient.connect()
+    except CannotRun as error:
+        return {"carries": False, "missing": error.message, "remedy": error.help}
     try:
         info = engine.info()
     finally:

@@ -9,22 +9,22 @@ from collections.abc import Callable
 from typing import Any
 
 from planc_runtime.backends.docker import labels
-from planc_runtime.backends.docker.engine_client import Engine
+from planc_runtime.backends.docker.engine_client import EngineClient
 from planc_runtime.backends.docker.labels import Labels
 
-Died = Callable[[str, int], None]
+ExitCallback = Callable[[str, int], None]
 """Called in the event loop with the container's id and its status."""
 
 
-class Watch:
+class ExitWatcher:
     """A listener for container exits. It receives every event after its creation."""
 
-    def __init__(self, engine: Engine, marks: Labels, died: Died) -> None:
-        self._died = died
+    def __init__(self, engine: EngineClient, run_labels: Labels, on_exit: ExitCallback) -> None:
+        self._on_exit = on_exit
         self._loop = asyncio.get_running_loop()
         self._events: Any = engine.client.api.events(
             decode=True,
-            filters={"event": "die", "label": f"{labels.RUN}={marks.run}"},
+            filters={"event": "die", "label": f"{labels.RUN}={run_labels.run}"},
         )
         self._thread = threading.Thread(target=self._listen, name="planc-events", daemon=True)
         self._thread.start()
@@ -39,4 +39,4 @@ class Watch:
             for event in self._events:
                 actor = event["Actor"]
                 code = int(actor["Attributes"].get("exitCode", 0))
-                self._loop.call_soon_threadsafe(self._died, actor["ID"], code)
+                self._loop.call_soon_threadsafe(self._on_exit, actor["ID"], code)

@@ -16,7 +16,7 @@ import tarfile
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.backends.docker.engine_client import Engine
+from planc_runtime.backends.docker.engine_client import EngineClient
 
 if TYPE_CHECKING:
     from docker.types import Mount
@@ -39,7 +39,7 @@ _EMPTY = {
 }
 
 
-def bound(source: str | Path, *, writable: bool = False, target: str | None = None) -> Mount:
+def bind_mount(source: str | Path, *, writable: bool = False, target: str | None = None) -> Mount:
     """Return a bind mount of a host path, at the same path unless `target` is given."""
     from docker.types import Mount
 
@@ -48,15 +48,15 @@ def bound(source: str | Path, *, writable: bool = False, target: str | None = No
 
 def mounts() -> list[Mount]:
     """Return the mounts that make up the root file system."""
-    return [bound(source) for source in _sources()]
+    return [bind_mount(source) for source in _sources()]
 
 
-def shows(folder: Path) -> bool:
+def includes(folder: Path) -> bool:
     """Return whether the root file system already includes a directory of this host."""
     return any(folder.is_relative_to(source) for source in _sources())
 
 
-def provide(engine: Engine) -> str:
+def ensure_image(engine: EngineClient) -> str:
     """Import the image into the engine if it is missing, and return its name."""
     from docker.errors import ImageNotFound
 

@@ -28,14 +28,14 @@ class Labels:
         return cls(uuid.uuid4().hex[:12])
 
     def of(self, node: str) -> dict[str, str]:
-        return {RUN: self.run, OWNER: owner(os.getpid()), MACHINE: machine(), NODE: node}
+        return {RUN: self.run, OWNER: owner(os.getpid()), MACHINE: host_id(), NODE: node}
 
 
 def owner(pid: int) -> str:
-    return f"{pid}/{_began(pid)}"
+    return f"{pid}/{_start_time(pid)}"
 
 
-def machine() -> str:
+def host_id() -> str:
     """Identify the scope in which pids are meaningful: one boot and one pid namespace."""
     boot = Path("/proc/sys/kernel/random/boot_id").read_text().strip()
     return f"{boot}/{os.stat('/proc/self/ns/pid').st_ino}"
@@ -43,13 +43,13 @@ def machine() -> str:
 
 def is_orphan(labels: Mapping[str, str]) -> bool:
     """Return whether the process that owned a container is known to have exited."""
-    if labels.get(MACHINE) != machine() or OWNER not in labels:
+    if labels.get(MACHINE) != host_id() or OWNER not in labels:
         return False
     pid, _, began = labels[OWNER].partition("/")
-    return not pid.isdigit() or _began(int(pid)) != began
+    return not pid.isdigit() or _start_time(int(pid)) != began
 
 
-def _began(pid: int) -> str:
+def _start_time(pid: int) -> str:
     try:
         content = Path(f"/proc/{pid}/stat").read_bytes()
     except OSError:

@@ -24,20 +24,20 @@ from typing import Any
 from planc_runtime.backends.docker import seccomp_shim
 from planc_runtime.linux.detection import network_mode
 from planc_runtime.linux.host_faults import feature_probe
-from planc_runtime.linux.host_faults.injector import Machine, State
-from planc_runtime.linux.netns.rpc_server import ROOT, Reply, Station
+from planc_runtime.linux.host_faults.injector import HostFaultInjector, State
+from planc_runtime.linux.netns.rpc_server import ROOT, NetnsServer, Reply
 from planc_runtime.linux.process import libc, procfs
 from planc_runtime.linux.process.cpu_wait import CpuWaitMeter
 
 SOCKET = "lab.sock"
-_BORN_WITHIN = 10.0
+_START_TIMEOUT = 10.0
 """Seconds that a container may take to start the node's program, and the program to identify
 itself. This takes milliseconds unless the host is overloaded.
 """
 _TICK = 0.001
 
 
-class ContainerStation(Station):
+class ContainerNetnsServer(NetnsServer):
     """A netns server that injects into containers what node supervisors inject into their
     children.
     """
@@ -46,62 +46,62 @@ class ContainerStation(Station):
         super().__init__(channel, names)
         self._selector = selector
         self._cpu_meter = CpuWaitMeter()
-        self._machines: dict[int, Machine] = {}
+        self._injectors: dict[int, HostFaultInjector] = {}
         """The injectors by the pid of each container's init process."""
 
-        self._door = _listen()
-        selector.register(self._door, selectors.EVENT_READ)
+        self._shim_listener = _listen()
+        selector.register(self._shim_listener, selectors.EVENT_READ)
 
-    def patience(self) -> float | None:
-        waits = [machine.patience() for machine in self._machines.values()]
+    def timeout(self) -> float | None:
+        waits = [machine.timeout() for machine in self._injectors.values()]
         return min((wait for wait in waits if wait is not None), default=None)
 
-    def attend(self, ready: Set[object]) -> None:
+    def process_events(self, ready: Set[object]) -> None:
         """Accept new programs, and handle pending system calls and clock updates."""
-        if self._door in ready:
-            self._let_in()
-        for machine in self._machines.values():
-            machine.attend(ready)
+        if self._shim_listener in ready:
+            self._accept_shim()
+        for machine in self._injectors.values():
+            machine.process_events(ready)
 
-    def _let_in(self) -> None:
+    def _accept_shim(self) -> None:
         """Accept the listener of a starting program, whose parent is its container's init
         process.
         """
-        line, _ = self._door.accept()
-        line.settimeout(_BORN_WITHIN)
+        line, _ = self._shim_listener.accept()
+        line.settimeout(_START_TIMEOUT)
         with line, contextlib.suppress(OSError):
             files = json.loads(line.recv(4096))
             _, passed, _, _ = socket.recv_fds(line, 1, 1)
             peer = line.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, struct.calcsize("3i"))
             process = procfs.read(struct.unpack("3i", peer)[0])
             if process is not None and passed:
-                self._machine(process.parent).watch(passed[0], files)
+                self._injector(process.parent).watch(passed[0], files)
 
-    def _machine(self, pid: int) -> Machine:
-        return self._machines.setdefault(pid, Machine(self._selector, pid))
+    def _injector(self, pid: int) -> HostFaultInjector:
+        return self._injectors.setdefault(pid, HostFaultInjector(self._selector, pid))
 
     def _do_examine(self) -> Reply:
         """Probe the network and process capabilities of this kernel."""
-        network, nodes = network_mode.probe(ROOT), feature_probe.find()
+        network, nodes = network_mode.probe(ROOT), feature_probe.probe()
         return {
             "capabilities": sorted({*network.capabilities, *nodes.capabilities}),
             "missing": {**network.missing, **nodes.missing},
         }, []
 
     def _do_number(self, name: str) -> Reply:
-        return self._hub.number(name), []
+        return self._bridge.number(name), []
 
     def _do_machine(self, pid: int, state: State) -> Reply:
         """Apply or remove a fault for all descendants of a container's init process."""
-        deadline = time.monotonic() + _BORN_WITHIN
+        deadline = time.monotonic() + _START_TIMEOUT
         while not procfs.descendants(pid) and procfs.read(pid) and time.monotonic() < deadline:
             time.sleep(_TICK)
         with _as_owner_of(pid):
-            return self._machine(pid).obey(state), []
+            return self._injector(pid).apply(state), []
 
     def _do_ended(self, pid: int) -> Reply:
         """Release a container that has exited, and return its effect counters."""
-        machine = self._machines.pop(pid, None)
+        machine = self._injectors.pop(pid, None)
         if machine is None:
             return {}, []
         machine.end()
@@ -148,17 +148,17 @@ def _listen() -> socket.socket:
 
 def main() -> None:
     folder = sys.argv[1]
-    libc.name_process("planc netns")
+    libc.set_process_name("planc netns")
     # A socket path is limited to 107 bytes, so use a relative one.
     os.chdir(folder)
     channel = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     channel.connect(SOCKET)
     with selectors.DefaultSelector() as selector:
-        station = ContainerStation(channel, folder, selector)
-        selector.register(station.channel, selectors.EVENT_READ)
+        server = ContainerNetnsServer(channel, folder, selector)
+        selector.register(server.channel, selectors.EVENT_READ)
         while True:
-            ready = {key.fileobj for key, _ in selector.select(station.patience())}
-            if station.channel in ready and not station.answer():
+            ready = {key.fileobj for key, _ in selector.select(server.timeout())}
+            if server.channel in ready and not server.handle_requests():
                 break
-            station.attend(ready)
-    station.close()
+            server.process_events(ready)
+    server.close()

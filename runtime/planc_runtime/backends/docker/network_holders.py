@@ -12,15 +12,15 @@ import os
 from typing import Any
 
 from planc_runtime.backends.docker import host_image
-from planc_runtime.backends.docker.engine_client import Engine, told
+from planc_runtime.backends.docker.engine_client import EngineClient, explain
 from planc_runtime.backends.docker.labels import Labels
 from planc_runtime.backends.docker.network import ContainerNetwork
 from planc_runtime.errors import CannotRun
 
-_PATIENT = ["sleep", "infinity"]
+_IDLE_COMMAND = ["sleep", "infinity"]
 
 
-def _settings() -> dict[str, str]:
+def _sysctls() -> dict[str, str]:
     """Return the sysctls of a node's network, which allow all ports and enable IPv6 if available.
 
     The engine disables IPv6 in networks to which it assigns no address.
@@ -32,14 +32,14 @@ def _settings() -> dict[str, str]:
     return found
 
 
-class Holders:
+class NetworkHolders:
     """The holders of one world. They start concurrently and are awaited when they are needed."""
 
     def __init__(
-        self, engine: Engine, marks: Labels, image: str, network: ContainerNetwork
+        self, engine: EngineClient, run_labels: Labels, image: str, network: ContainerNetwork
     ) -> None:
         self._engine = engine
-        self._marks = marks
+        self._run_labels = run_labels
         self._image = image
         self._network = network
         self._tasks: dict[str, asyncio.Task[str]] = {}
@@ -64,11 +64,11 @@ class Holders:
         from docker.errors import DockerException
 
         try:
-            container = await self._engine.ask(self._start, node)
-        except DockerException as trouble:
+            container = await self._engine.request(self._start, node)
+        except DockerException as error:
             raise CannotRun(
                 f"the container engine cannot start the network container of {node!r}: "
-                f"{told(trouble)}"
+                f"{explain(error)}"
             ) from None
         self._network.place(node, container.attrs["State"]["Pid"])
         found: str = container.id
@@ -77,13 +77,13 @@ class Holders:
     def _start(self, node: str) -> Any:
         container = self._engine.client.containers.run(
             self._image,
-            command=_PATIENT,
+            command=_IDLE_COMMAND,
             detach=True,
-            labels=self._marks.of(f"network of {node}"),
+            labels=self._run_labels.of(f"network of {node}"),
             mounts=host_image.mounts(),
             network_mode="none",
             hostname=node,
-            sysctls=_settings(),
+            sysctls=_sysctls(),
         )
         container.reload()
         return container

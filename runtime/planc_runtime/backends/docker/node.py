@@ -11,17 +11,17 @@ from typing import NamedTuple
 from planc_runtime.backend_support.launch.config_files import write_files
 from planc_runtime.backend_support.local_storage import LocalFiles, LocalLog
 from planc_runtime.backends.docker.container import Container, status_of
-from planc_runtime.backends.docker.container_spec import Recipes
-from planc_runtime.backends.docker.engine_client import Engine
-from planc_runtime.backends.docker.network_holders import Holders
+from planc_runtime.backends.docker.container_spec import SpecBuilder
+from planc_runtime.backends.docker.engine_client import EngineClient
+from planc_runtime.backends.docker.network_holders import NetworkHolders
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
 from planc_runtime.interfaces.node import Launch, NodeState, Placement, StopPolicy
-from planc_runtime.linux.host_faults.active_rules import Conditions, State
+from planc_runtime.linux.host_faults.active_rules import ActiveRules, State
 
 PERIOD = 100_000
 """The period of the CPU quota in microseconds, which is the kernel's default."""
-_GONE_WITHIN = 10.0
+_EXIT_TIMEOUT = 10.0
 """Seconds within which the engine must report the exit of a killed container."""
 
 
@@ -36,12 +36,12 @@ class Incarnation:
         """The state that the node enters if it exits at planc's request."""
 
 
-class Hands(NamedTuple):
+class HostFaultCalls(NamedTuple):
     """Calls to the netns server that act on a container, identified by the pid of its init
     process.
     """
 
-    tell: Callable[[int, State], Awaitable[State]]
+    send: Callable[[int, State], Awaitable[State]]
     """Applies or removes a fault and returns the values that were read back."""
     forget: Callable[[int], Awaitable[State]]
     """Releases a container that has exited and returns its effect counters."""
@@ -51,27 +51,27 @@ class DockerNode:
     def __init__(
         self,
         placement: Placement,
-        engine: Engine,
-        recipes: Recipes,
-        holders: Holders,
-        hands: Hands,
+        engine: EngineClient,
+        specs: SpecBuilder,
+        holders: NetworkHolders,
+        fault_calls: HostFaultCalls,
     ) -> None:
         self._placement = placement
         self.log = LocalLog(placement)
         self.files = LocalFiles(placement)
         self._engine = engine
-        self._recipes = recipes
+        self._specs = specs
         self._holders = holders
-        self._hands = hands
+        self._fault_calls = fault_calls
         self._starting = asyncio.Lock()
         self._policy = StopPolicy()
-        self._life: Incarnation | None = None
+        self._incarnation: Incarnation | None = None
         self.container: Container | None = None
         self.pauses = 0
         """The number of active pauses."""
         self.met: dict[Hashable, State] = {}
         """The final effect counters of past incarnations."""
-        self.machine = Conditions()
+        self.host_rules = ActiveRules()
         """The active faults of the node's host, which persist across incarnations."""
 
     @property
@@ -79,72 +79,76 @@ class DockerNode:
         return self._placement
 
     @property
-    def life(self) -> Incarnation | None:
+    def incarnation(self) -> Incarnation | None:
         """The running incarnation, if any."""
-        return None if self._life is None or self._life.ended.done() else self._life
+        return (
+            None
+            if self._incarnation is None or self._incarnation.ended.done()
+            else self._incarnation
+        )
 
     @property
     def state(self) -> NodeState:
-        if self._life is None:
+        if self._incarnation is None:
             return NodeState.CREATED
-        if self._life.ended.done():
-            return self._life.asked or NodeState.CRASHED
+        if self._incarnation.ended.done():
+            return self._incarnation.asked or NodeState.CRASHED
         return NodeState.PAUSED if self.pauses else NodeState.RUNNING
 
     @property
     def exit_status(self) -> int | None:
-        if self._life is None or not self._life.ended.done():
+        if self._incarnation is None or not self._incarnation.ended.done():
             return None
-        return self._life.ended.result()
+        return self._incarnation.ended.result()
 
     async def start(self, launch: Launch) -> Evidence:
         """Start a new incarnation; see `Node.start`."""
         async with self._starting:
-            if self.life is not None:
+            if self.incarnation is not None:
                 return skipped(f"{self._placement.name} is already running")
             if launch.stop.signal not in signal.Signals.__members__:
                 raise CannotRun(f"the stop signal {launch.stop.signal!r} does not exist")
             began = time.monotonic()
-            life = await self._begin(launch)
+            incarnation = await self._begin(launch)
             self._policy, self.pauses = launch.stop, 0
-        await self._burden(life)
+        await self._apply_faults(incarnation)
         assert self.container is not None
         return installed(
             f"container {self.container.id[:12]} runs after "
-            f"{(time.monotonic() - began) * 1000:.0f} ms, its init process is {life.pid}",
-            pid=life.pid,
+            f"{(time.monotonic() - began) * 1000:.0f} ms, its init process is {incarnation.pid}",
+            pid=incarnation.pid,
             container=self.container.id,
-            image=self.container.recipe.image,
+            image=self.container.spec.image,
         )
 
     async def _begin(self, launch: Launch) -> Incarnation:
         holder = await self._holders.of(self._placement.name)
-        recipe = self._recipes.make(launch, self._placement, holder)
+        spec = self._specs.make(launch, self._placement, holder)
         write_files(launch, self._placement)
-        if self.container is None or self.container.recipe != recipe:
+        if self.container is None or self.container.spec != spec:
             if self.container is not None:
                 await self.container.remove()
                 self.container = None
-            self.container = await Container.make(self._engine, recipe)
-        before, self._life = self._life, Incarnation()
+            self.container = await Container.make(self._engine, spec)
+        before, self._incarnation = self._incarnation, Incarnation()
         try:
-            self._life.pid = await self.container.start(self.log.path)
+            self._incarnation.pid = await self.container.start(self.log.path)
         except BaseException:
-            self._life = before
+            self._incarnation = before
             raise
-        return self._life
+        return self._incarnation
 
-    async def _burden(self, life: Incarnation) -> None:
+    async def _apply_faults(self, incarnation: Incarnation) -> None:
         """Apply the active host faults to a new incarnation."""
-        for state in self.machine.states():
+        for state in self.host_rules.states():
             if state["what"] == "cpu":
-                await self.grant_cpu()
+                await self.update_cpu_quota()
             else:
-                await self._hands.tell(life.pid, state)
+                await self._fault_calls.send(incarnation.pid, state)
 
-    async def grant_cpu(self) -> int:
+    async def update_cpu_quota(self) -> int:
         """Set the CPU share that the active rules allow, and return the quota in microseconds."""
-        share = self.machine.cpu()["share"]
+        share = self.host_rules.cpu()["share"]
         # The minimum is one millisecond. A quota of 0 would change nothing, and -1 removes the
         # limit.
         quota = -1 if share is None else max(1000, round(share * PERIOD))
@@ -158,57 +162,57 @@ class DockerNode:
 
     async def kill(self) -> Evidence:
         """Send SIGKILL to the container's init process, which terminates all other processes."""
-        return await self._end(NodeState.CRASHED, "SIGKILL", _GONE_WITHIN)
+        return await self._end(NodeState.CRASHED, "SIGKILL", _EXIT_TIMEOUT)
 
     async def signal(self, name: str) -> Evidence:
         """Send a signal to the init process, which forwards it to the node's program."""
-        life, container = self.life, self.container
-        if life is None or container is None or not await container.signal(f"SIG{name}"):
+        incarnation, container = self.incarnation, self.container
+        if incarnation is None or container is None or not await container.signal(f"SIG{name}"):
             return skipped(f"{self._placement.name} was already {self.state.value}")
         return installed(f"container {container.id[:12]} was sent SIG{name}")
 
     async def wait_exit(self) -> int:
         """Wait until the current incarnation exits for any reason."""
-        if self._life is None:
+        if self._incarnation is None:
             raise StepFailed(f"node {self._placement.name!r} was never started")
-        return await asyncio.shield(self._life.ended)
+        return await asyncio.shield(self._incarnation.ended)
 
-    async def died(self, code: int) -> None:
+    async def on_exit(self, code: int) -> None:
         """Handle the engine's report that the container exited."""
-        life = self.life
-        if life is not None:
+        incarnation = self.incarnation
+        if incarnation is not None:
             assert self.container is not None
-            await self.container.heard()
-            self.met[life] = await self._hands.forget(life.pid)
-            if not life.ended.done():
-                life.ended.set_result(status_of(code))
+            await self.container.wait_for_output()
+            self.met[incarnation] = await self._fault_calls.forget(incarnation.pid)
+            if not incarnation.ended.done():
+                incarnation.ended.set_result(status_of(code))
 
     async def _end(self, meaning: NodeState, name: str, within: float) -> Evidence:
-        life, container = self.life, self.container
-        if life is None or container is None:
+        incarnation, container = self.incarnation, self.container
+        if incarnation is None or container is None:
             return skipped(f"{self._placement.name} was already {self.state.value}")
         began = time.monotonic()
-        life.asked = meaning
+        incarnation.asked = meaning
         if not await container.signal(name):
-            life.asked = None
-            status = await asyncio.shield(life.ended)
+            incarnation.asked = None
+            status = await asyncio.shield(incarnation.ended)
             return skipped(f"{self._placement.name} had already exited with status {status}")
-        forced = not await _within(life, within)
+        forced = not await _exits_within(incarnation, within)
         if forced:
             await container.signal("SIGKILL")
-            if not await _within(life, _GONE_WITHIN):
+            if not await _exits_within(incarnation, _EXIT_TIMEOUT):
                 return indeterminate(f"{self._placement.name} was not seen to exit after SIGKILL")
         took = (time.monotonic() - began) * 1000
         return installed(
-            f"container {container.id[:12]} exited with status {life.ended.result()}, {took:.0f} "
+            f"container {container.id[:12]} exited with status {incarnation.ended.result()}, {took:.0f} "
             f"ms after {name}" + (" and SIGKILL" if forced else ""),
             container=container.id,
             milliseconds=took,
             signal="SIGKILL" if forced else name,
-            status=life.ended.result(),
+            status=incarnation.ended.result(),
         )
 
 
-async def _within(life: Incarnation, seconds: float) -> bool:
-    done, _ = await asyncio.wait([asyncio.shield(life.ended)], timeout=seconds)
+async def _exits_within(incarnation: Incarnation, seconds: float) -> bool:
+    done, _ = await asyncio.wait([asyncio.shield(incarnation.ended)], timeout=seconds)
     return bool(done)

@@ -2,32 +2,32 @@
 
 from __future__ import annotations
 
-from planc_runtime.backend_support.pause_handle import PauseLease
+from planc_runtime.backend_support.pause_handle import PauseHandle
 from planc_runtime.backends.docker.node import DockerNode
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
 
 
-async def pause(node: DockerNode) -> PauseLease:
+async def pause(node: DockerNode) -> PauseHandle:
     """Freeze all processes of a node and read the container's state back."""
-    return PauseLease(node, await _freeze(node), lambda: _thaw(node))
+    return PauseHandle(node, await _freeze(node), lambda: _thaw(node))
 
 
 async def _freeze(node: DockerNode) -> Evidence:
     name = node.placement.name
-    if node.life is None or node.container is None:
+    if node.incarnation is None or node.container is None:
         return skipped(f"{name} was already {node.state.value}")
     node.pauses += 1
     if node.pauses == 1 and not await node.container.pause():
         return skipped(f"{name} exited before it could be paused")
-    return await _seen(node, paused=True)
+    return await _read_back(node, paused=True)
 
 
 async def _thaw(node: DockerNode) -> Evidence | None:
     assert node.container is not None
-    return await _seen(node, paused=False) if await node.container.unpause() else None
+    return await _read_back(node, paused=False) if await node.container.unpause() else None
 
 
-async def _seen(node: DockerNode, *, paused: bool) -> Evidence:
+async def _read_back(node: DockerNode, *, paused: bool) -> Evidence:
     assert node.container is not None
     state = await node.container.state()
     words = f"container {node.container.id[:12]} of {node.placement.name}"

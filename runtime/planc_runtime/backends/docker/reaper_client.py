@@ -12,22 +12,22 @@ import sys
 from pathlib import Path
 
 from planc_runtime.backends.docker import labels
-from planc_runtime.backends.docker.engine_client import Engine
+from planc_runtime.backends.docker.engine_client import EngineClient
 from planc_runtime.backends.docker.labels import Labels
 from planc_runtime.backends.docker.reaper_main import ORDERLY
 from planc_runtime.errors import CannotRun
 
 _SCRIPT = Path(__file__).with_name("reaper_main.py")
-_PATIENCE = 30.0
+_TIMEOUT = 30.0
 
 
 class Reaper:
     """A handle to the reaper process, which must be started before the first container."""
 
-    def __init__(self, engine: Engine, marks: Labels) -> None:
+    def __init__(self, engine: EngineClient, run_labels: Labels) -> None:
         self._engine = engine
-        self.marks = marks
-        label = f"{labels.RUN}={marks.run}"
+        self.run_labels = run_labels
+        label = f"{labels.RUN}={run_labels.run}"
         command = [sys.executable, "-I", "-S", str(_SCRIPT), engine.socket, label]
         self._process = subprocess.Popen(
             command,
@@ -43,16 +43,16 @@ class Reaper:
 
     async def finish(self) -> None:
         """Remove all containers of the run. Raises CannotRun if some remain."""
-        self.let_go(orderly=True)
+        self.disconnect(orderly=True)
         try:
-            _, said = await self._engine.ask(self._process.communicate, timeout=_PATIENCE)
+            _, output = await self._engine.request(self._process.communicate, timeout=_TIMEOUT)
         except subprocess.TimeoutExpired:
-            said = b"it takes too long"
+            output = b"it takes too long"
         if self._process.returncode != 0:
-            words = said.decode(errors="replace").strip() or "the reaper process was killed"
+            words = output.decode(errors="replace").strip() or "the reaper process was killed"
             raise CannotRun(f"containers of this run are left behind: {words}")
 
-    def let_go(self, *, orderly: bool = False) -> None:
+    def disconnect(self, *, orderly: bool = False) -> None:
         """Close the reaper's standard input, which starts the cleanup, and return without waiting.
 
         `orderly` means that the engine has responded to all requests.
@@ -63,7 +63,7 @@ class Reaper:
                 line.write(ORDERLY if orderly else b"")
 
 
-def remove_orphans(engine: Engine) -> int:
+def remove_orphans(engine: EngineClient) -> int:
     """Remove the containers of runs whose process is gone; return how many there were."""
     from docker.errors import APIError, NotFound
 

@@ -25,10 +25,10 @@ from urllib.parse import quote
 ORDERLY = b"."
 """Sent before the end of the input if the test process has no pending request to the engine."""
 
-_PATIENCE = 20.0
+_TIMEOUT = 20.0
 """Seconds after which the reaper gives up on containers that cannot be removed."""
-_AGAIN = 0.05
-_STILL_TO_COME = 1.0
+_RETRY_INTERVAL = 0.05
+_GRACE_PERIOD = 1.0
 """Seconds during which the engine may still create a container that was requested before a
 SIGKILL.
 """
@@ -37,7 +37,7 @@ _THREADS = 8
 
 class _Connection(http.client.HTTPConnection):
     def __init__(self, path: str) -> None:
-        super().__init__("localhost", timeout=_PATIENCE)
+        super().__init__("localhost", timeout=_TIMEOUT)
         self._path = path
 
     def connect(self) -> None:
@@ -52,9 +52,9 @@ def remove_all(path: str, label: str, watch: float = 0.0) -> str | None:
     For the first `watch` seconds, keep polling even if there is no container.
     """
     watched = time.monotonic() + watch
-    deadline = watched + _PATIENCE
+    deadline = watched + _TIMEOUT
     while True:
-        trouble = None
+        error = None
         try:
             left = _containers(path, label)
             if not left and time.monotonic() >= watched:
@@ -62,23 +62,23 @@ def remove_all(path: str, label: str, watch: float = 0.0) -> str | None:
             with ThreadPoolExecutor(_THREADS) as threads:
                 list(threads.map(lambda one: _remove(path, one), left))
         except (OSError, http.client.HTTPException, ValueError) as failure:
-            trouble = str(failure)
+            error = str(failure)
         if time.monotonic() > deadline:
-            return trouble or f"{len(left)} containers cannot be removed: {', '.join(left)}"
-        time.sleep(_AGAIN)
+            return error or f"{len(left)} containers cannot be removed: {', '.join(left)}"
+        time.sleep(_RETRY_INTERVAL)
 
 
 def _containers(path: str, label: str) -> list[str]:
     filters = quote(json.dumps({"label": [label]}))
-    found: Any = json.loads(_ask(path, "GET", f"/containers/json?all=1&filters={filters}"))
+    found: Any = json.loads(_request(path, "GET", f"/containers/json?all=1&filters={filters}"))
     return [container["Id"] for container in found]
 
 
 def _remove(path: str, container: str) -> None:
-    _ask(path, "DELETE", f"/containers/{container}?force=1&v=1")
+    _request(path, "DELETE", f"/containers/{container}?force=1&v=1")
 
 
-def _ask(path: str, method: str, url: str) -> bytes:
+def _request(path: str, method: str, url: str) -> bytes:
     connection = _Connection(path)
     try:
         connection.request(method, url)
@@ -92,11 +92,11 @@ def main() -> None:
     # The test process handles Ctrl-C and hangups, and closes the world when it is ready.
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.SIG_IGN)
-    said = b""
+    output = b""
     while chunk := os.read(0, 4096):
-        said += chunk
-    if trouble := remove_all(path, label, 0.0 if said == ORDERLY else _STILL_TO_COME):
-        print(trouble, file=sys.stderr)
+        output += chunk
+    if error := remove_all(path, label, 0.0 if output == ORDERLY else _GRACE_PERIOD):
+        print(error, file=sys.stderr)
         raise SystemExit(1)
 
 

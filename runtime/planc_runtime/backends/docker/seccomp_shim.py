@@ -17,7 +17,7 @@ import socket
 import sys
 
 from planc_runtime.linux.syscalls import seccomp, syscall_sets
-from planc_runtime.linux.syscalls.fd_passing import hand_over
+from planc_runtime.linux.syscalls.fd_passing import send_descriptor
 
 SOCKET = "watch.sock"
 NO_FILES = "null"
@@ -31,10 +31,10 @@ def main() -> None:
     try:
         line = _call(folder)
         line.send(files.encode())
-        hand_over(line, seccomp.listen(watched))
+        send_descriptor(line, seccomp.listen(watched))
         os.execv(program[0], program)
-    except OSError as trouble:
-        sys.exit(f"planc: cannot intercept the program's system calls: {trouble}")
+    except OSError as error:
+        sys.exit(f"planc: cannot intercept the program's system calls: {error}")
 
 
 def _call(folder: str) -> socket.socket:

@@ -11,19 +11,19 @@ from random import Random
 from typing import Any
 
 from planc_runtime.backend_support.file_damage import damage as damaged
-from planc_runtime.backend_support.file_damage import proof
+from planc_runtime.backend_support.file_damage import damage_evidence
 from planc_runtime.backend_support.launch import node_coverage
 from planc_runtime.backends.docker import capabilities, pause_fault
-from planc_runtime.backends.docker.config import Options
-from planc_runtime.backends.docker.container_spec import Recipes
-from planc_runtime.backends.docker.engine_client import Engine
-from planc_runtime.backends.docker.exit_events import Watch
-from planc_runtime.backends.docker.host_faults import Troubles
-from planc_runtime.backends.docker.host_image import provide
+from planc_runtime.backends.docker.config import DockerConfig
+from planc_runtime.backends.docker.container_spec import SpecBuilder
+from planc_runtime.backends.docker.engine_client import EngineClient
+from planc_runtime.backends.docker.exit_events import ExitWatcher
+from planc_runtime.backends.docker.host_faults import DockerHostFaults
+from planc_runtime.backends.docker.host_image import ensure_image
 from planc_runtime.backends.docker.labels import Labels
 from planc_runtime.backends.docker.network import ContainerNetwork, open_network
-from planc_runtime.backends.docker.network_holders import Holders
-from planc_runtime.backends.docker.node import DockerNode, Hands
+from planc_runtime.backends.docker.network_holders import NetworkHolders
+from planc_runtime.backends.docker.node import DockerNode, HostFaultCalls
 from planc_runtime.backends.docker.reaper_client import Reaper, remove_orphans
 from planc_runtime.errors import CannotRun, NotSupported, PlancError
 from planc_runtime.interfaces.backend import Damage, FaultHandle, Settings
@@ -34,7 +34,7 @@ from planc_runtime.linux.host_faults.active_rules import State
 
 _FIRST_PORT = 20000
 """The first port to assign if a plan requests any port. Each node has its own port space."""
-_ENDING = 3.0
+_STOP_TIMEOUT = 3.0
 """Seconds that nodes under coverage get to exit gracefully and save their data."""
 
 
@@ -45,26 +45,26 @@ class DockerWorld:
     real_time = True
 
     def __init__(
-        self, settings: Settings, engine: Engine, reaper: Reaper, options: Options
+        self, settings: Settings, engine: EngineClient, reaper: Reaper, options: DockerConfig
     ) -> None:
         self._settings = settings
         self._engine = engine
         self._reaper = reaper
         self._options = options
-        self._marks = reaper.marks
+        self._run_labels = reaper.run_labels
         self._nodes: dict[str, DockerNode] = {}
         self._ports = itertools.count(_FIRST_PORT)
-        self._troubles = Troubles(self._tell, settings.seed)
-        self._watch = Watch(engine, self._marks, self._died)
+        self._faults = DockerHostFaults(self._send_state, settings.seed)
+        self._watch = ExitWatcher(engine, self._run_labels, self._on_exit)
         self._endings: set[asyncio.Task[None]] = set()
         self._network: ContainerNetwork | None = None
         self._loop = asyncio.get_running_loop()
         self._began = self._loop.time()
 
     @classmethod
-    async def open(cls, settings: Settings, options: Options) -> DockerWorld:
+    async def open(cls, settings: Settings, options: DockerConfig) -> DockerWorld:
         """Connect to the engine and start the test network. Raises CannotRun if either fails."""
-        engine = Engine.connect()
+        engine = EngineClient.connect()
         try:
             world = cls(settings, engine, Reaper(engine, Labels.new()), options)
         except BaseException:
@@ -80,15 +80,17 @@ class DockerWorld:
     async def _set_up(self) -> None:
         for name in ("data", "logs"):
             _make(self._settings.directory / name)
-        await self._engine.ask(remove_orphans, self._engine)
-        image = await self._engine.ask(provide, self._engine)
+        await self._engine.request(remove_orphans, self._engine)
+        image = await self._engine.request(ensure_image, self._engine)
         names = self._settings.directory.absolute() / "names"
-        network = await open_network(self._engine, self._marks, image, names, self._settings.seed)
+        network = await open_network(
+            self._engine, self._run_labels, image, names, self._settings.seed
+        )
         self._network = network
-        self._holders = Holders(self._engine, self._marks, image, network)
-        self._recipes = Recipes(self._settings, self._options, self._marks, image, names)
-        self.capabilities, self.missing = capabilities.of(
-            network.capabilities, network.missing, await self._engine.ask(self._engine.info)
+        self._holders = NetworkHolders(self._engine, self._run_labels, image, network)
+        self._specs = SpecBuilder(self._settings, self._options, self._run_labels, image, names)
+        self.capabilities, self.missing = capabilities.detect(
+            network.capabilities, network.missing, await self._engine.request(self._engine.info)
         )
         self._began = self._loop.time()
 
@@ -119,8 +121,8 @@ class DockerWorld:
             address6=address6,
         )
         self._holders.begin(name)
-        hands = Hands(self._tell, self._forget)
-        node = DockerNode(placement, self._engine, self._recipes, self._holders, hands)
+        fault_calls = HostFaultCalls(self._send_state, self._forget)
+        node = DockerNode(placement, self._engine, self._specs, self._holders, fault_calls)
         self._nodes[name] = node
         return placement
 
@@ -146,26 +148,28 @@ class DockerWorld:
         return await self._nodes[node].signal(name)
 
     async def set_clock(self, node: str, rule: ClockRule) -> FaultHandle:
-        return await self._troubles.set_clock(self._nodes[node], rule)
+        return await self._faults.set_clock(self._nodes[node], rule)
 
     async def set_resources(self, node: str, rule: ResourceRule) -> FaultHandle:
-        return await self._troubles.set_resources(self._nodes[node], rule)
+        return await self._faults.set_resources(self._nodes[node], rule)
 
     async def flip_bits(self, node: str, glob: str, count: int) -> Evidence:
-        return await self._troubles.flip_bits(self._nodes[node], glob, count)
+        return await self._faults.flip_bits(self._nodes[node], glob, count)
 
     async def damage_files(self, node: str, glob: str, damage: Damage, draw: Random) -> Evidence:
         data = self._nodes[node].placement.data
-        return proof(node, glob, await asyncio.to_thread(damaged, data, glob, damage, draw))
+        return damage_evidence(
+            node, glob, await asyncio.to_thread(damaged, data, glob, damage, draw)
+        )
 
     async def set_disk(self, node: str, rule: DiskRule) -> FaultHandle:
         wanted = {"fill_disk": rule.full, "slow_disk": rule.delay, "fail_fsync": rule.fail_sync}
         self._require(node, *(name for name, asked in wanted.items() if asked))
-        return await self._troubles.set_disk(self._nodes[node], rule)
+        return await self._faults.set_disk(self._nodes[node], rule)
 
     async def lose_unsynced(self, node: str) -> Evidence:
         self._require(node, "lose_unsynced")
-        return await self._troubles.cut_power(self._nodes[node], self._recipes.store(node))
+        return await self._faults.cut_power(self._nodes[node], self._specs.store(node))
 
     async def fail_names(self, node: str) -> FaultHandle:
         await self._holders.of(node)
@@ -173,44 +177,50 @@ class DockerWorld:
 
     async def probe(self, node: str) -> dict[str, Any]:
         """Measure all processes of a node together; see `HasProbes`."""
-        life = self._nodes[node].life
-        found: dict[str, Any] = self.network.line.ask("measure", pid=life.pid if life else -1)
+        incarnation = self._nodes[node].incarnation
+        found: dict[str, Any] = self.network.line.request(
+            "measure", pid=incarnation.pid if incarnation else -1
+        )
         return found
 
     def cpu_wait(self) -> float:
         """See `MeasuresCpuWait`."""
-        pids = [node.life.pid for node in self._nodes.values() if node.life and node.life.pid]
-        return float(self.network.line.ask("cpu_wait", pids=pids)["seconds"])
+        pids = [
+            node.incarnation.pid
+            for node in self._nodes.values()
+            if node.incarnation and node.incarnation.pid
+        ]
+        return float(self.network.line.request("cpu_wait", pids=pids)["seconds"])
 
     def _require(self, node: str, *wanted: str) -> None:
         """Raise NotSupported unless the node's program was started with its system calls
         intercepted.
         """
         container = self._nodes[node].container
-        for ability in wanted:
-            reason = self.missing.get(ability, "")
-            if ability not in self._settings.faults:
+        for capability in wanted:
+            reason = self.missing.get(capability, "")
+            if capability not in self._settings.faults:
                 reason = "the fault was not declared before the nodes started (Settings.faults)"
-            elif container is not None and not container.recipe.watched:
-                reason = capabilities.OF_AN_IMAGE
+            elif container is not None and not container.spec.watched:
+                reason = capabilities.IMAGE_REASON
             if reason:
-                raise NotSupported(self.name, f"{ability.replace('_', ' ')} here: {reason}")
+                raise NotSupported(self.name, f"{capability.replace('_', ' ')} here: {reason}")
 
     async def _forget(self, pid: int) -> State:
         """Report a container's exit to the netns server, unless the server has exited too."""
         with contextlib.suppress(CannotRun):
-            found: State = self.network.line.ask("ended", pid=pid)
+            found: State = self.network.line.request("ended", pid=pid)
             return found
         return {}
 
-    async def _tell(self, pid: int, state: State) -> State:
-        found: State = self.network.line.ask("machine", pid=pid, state=state)
+    async def _send_state(self, pid: int, state: State) -> State:
+        found: State = self.network.line.request("machine", pid=pid, state=state)
         return found
 
-    def _died(self, container: str, code: int) -> None:
+    def _on_exit(self, container: str, code: int) -> None:
         for node in self._nodes.values():
             if node.container is not None and node.container.id == container:
-                ending = asyncio.ensure_future(node.died(code))
+                ending = asyncio.ensure_future(node.on_exit(code))
                 self._endings.add(ending)
                 ending.add_done_callback(self._endings.discard)
 
@@ -224,27 +234,27 @@ class DockerWorld:
         finally:
             # Without this, a second Ctrl-C would leave the containers running until this process
             # exits.
-            self._reaper.let_go()
+            self._reaper.disconnect()
             self._watch.close()
             if self._network is not None:
                 self._network.close()
             self._engine.close()
-            node_coverage.tidy(self._settings.directory)
+            node_coverage.remove_partial_data(self._settings.directory)
 
     async def _end_nodes(self) -> None:
         """Kill the nodes, or stop them gracefully if they must save coverage data."""
-        running = [node for node in self._nodes.values() if node.life is not None]
+        running = [node for node in self._nodes.values() if node.incarnation is not None]
         endings = [node.stop() if self._settings.coverage else node.kill() for node in running]
         if endings:
-            _, late = await asyncio.wait(map(asyncio.ensure_future, endings), timeout=_ENDING)
+            _, late = await asyncio.wait(map(asyncio.ensure_future, endings), timeout=_STOP_TIMEOUT)
             for task in late:
                 task.cancel()
         with contextlib.suppress(asyncio.TimeoutError):
-            await asyncio.wait_for(asyncio.gather(*self._endings), _ENDING)
+            await asyncio.wait_for(asyncio.gather(*self._endings), _STOP_TIMEOUT)
 
 
 def _make(folder: Path) -> None:
     try:
         folder.mkdir(parents=True, exist_ok=True)
-    except OSError as trouble:
-        raise CannotRun(f"cannot create the directory {folder}: {trouble.strerror}") from None
+    except OSError as error:
+        raise CannotRun(f"cannot create the directory {folder}: {error.strerror}") from None

@@ -14,12 +14,12 @@ from planc_runtime.interfaces.node import Placement
 from planc_runtime.linux.detection import network_mode
 from planc_runtime.linux.detection.network_mode import NetworkMode
 from planc_runtime.linux.loopback import port_check
-from planc_runtime.linux.loopback.address_ranges import AddressLease
-from planc_runtime.linux.netns.network import LabNetwork
+from planc_runtime.linux.loopback.address_ranges import AddressRange
+from planc_runtime.linux.netns.network import NetnsNetwork
 from planc_runtime.linux.netns.rpc_client import NetnsClient
 from planc_runtime.linux.netns.rpc_server import LOOPBACK, REDIRECT
 from planc_runtime.linux.proxy.network import RedirectNetwork
-from planc_runtime.linux.supervisor.client import Control, Equipment
+from planc_runtime.linux.supervisor.client import SupervisorClient, SupervisorConfig
 
 _NAMES = "names"
 """The subdirectory of the scenario that holds the nodes' hosts files."""
@@ -38,10 +38,10 @@ class Network(Protocol):
     def address6(self, name: str) -> str | None:
         """Return a host's IPv6 address, if it has one."""
 
-    def leads(self, name: str) -> dict[str, str] | None:
+    def proxy_config(self, name: str) -> dict[str, str] | None:
         """Return the proxy configuration of a node, or None if its connections are not proxied."""
 
-    def seats(self) -> int | None:
+    def open_socket_channel(self) -> int | None:
         """See `RunsErrands`."""
 
     def choose_port(self, name: str) -> int:
@@ -64,7 +64,7 @@ class Loopback:
 
     capabilities: frozenset[str] = frozenset()
 
-    def __init__(self, lease: AddressLease, missing: Mapping[str, str]) -> None:
+    def __init__(self, lease: AddressRange, missing: Mapping[str, str]) -> None:
         self.missing = missing
         self.prefix = lease.prefix
         self._lease = lease
@@ -81,10 +81,10 @@ class Loopback:
     def broken(self) -> str | None:
         return None
 
-    def leads(self, name: str) -> dict[str, str] | None:
+    def proxy_config(self, name: str) -> dict[str, str] | None:
         return None
 
-    def seats(self) -> None:
+    def open_socket_channel(self) -> None:
         """Return None, because all code acts as one host."""
 
     def choose_port(self, name: str) -> int:
@@ -100,35 +100,35 @@ class Loopback:
         self._lease.release()
 
 
-async def open_network(settings: Settings, log: Path) -> tuple[Network, Control]:
+async def open_network(settings: Settings, log: Path) -> tuple[Network, SupervisorClient]:
     """Open the best available network and start the supervisor. Raises CannotRun."""
-    rung = network_mode.select()
-    if rung.name == LOOPBACK:
-        return await _open_loopback(rung, settings, log)
-    if rung.name == REDIRECT:
-        return await _open_redirect(rung, settings, log)
-    return await _open_lab(rung, settings, log)
+    mode = network_mode.select()
+    if mode.name == LOOPBACK:
+        return await _open_loopback(mode, settings, log)
+    if mode.name == REDIRECT:
+        return await _open_redirect(mode, settings, log)
+    return await _open_netns(mode, settings, log)
 
 
 async def _open_loopback(
-    rung: NetworkMode, settings: Settings, log: Path
-) -> tuple[Network, Control]:
-    lease = AddressLease.take()
+    mode: NetworkMode, settings: Settings, log: Path
+) -> tuple[Network, SupervisorClient]:
+    lease = AddressRange.take()
     try:
-        control = await _start(lease.socket, rung, settings, log)
+        control = await _start(lease.socket, mode, settings, log)
     except BaseException:
         lease.release()
         raise
-    return Loopback(lease, rung.missing), control
+    return Loopback(lease, mode.missing), control
 
 
 async def _open_redirect(
-    rung: NetworkMode, settings: Settings, log: Path
-) -> tuple[Network, Control]:
-    lease = AddressLease.take()
-    network = RedirectNetwork(lease, rung, str(settings.seed))
+    mode: NetworkMode, settings: Settings, log: Path
+) -> tuple[Network, SupervisorClient]:
+    lease = AddressRange.take()
+    network = RedirectNetwork(lease, mode, str(settings.seed))
     try:
-        control = await _start(lease.socket, rung, settings, log)
+        control = await _start(lease.socket, mode, settings, log)
         try:
             network.begin()
         except BaseException:
@@ -140,20 +140,24 @@ async def _open_redirect(
     return network, control
 
 
-async def _open_lab(rung: NetworkMode, settings: Settings, log: Path) -> tuple[Network, Control]:
+async def _open_netns(
+    mode: NetworkMode, settings: Settings, log: Path
+) -> tuple[Network, SupervisorClient]:
     ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     with theirs:
         try:
-            control = await _start(theirs, rung, settings, log)
+            control = await _start(theirs, mode, settings, log)
         except BaseException:
             ours.close()
             raise
-    return LabNetwork(NetnsClient(ours), rung, str(settings.seed)), control
+    return NetnsNetwork(NetnsClient(ours), mode, str(settings.seed)), control
 
 
-async def _start(kept: socket.socket, rung: NetworkMode, settings: Settings, log: Path) -> Control:
+async def _start(
+    kept: socket.socket, mode: NetworkMode, settings: Settings, log: Path
+) -> SupervisorClient:
     names = settings.directory.absolute() / _NAMES
     try:
-        return await Control.open(Equipment(kept, rung.name, names), log)
-    except OSError as trouble:
-        raise CannotRun(f"cannot start the supervisor of the nodes: {trouble.strerror}") from None
+        return await SupervisorClient.open(SupervisorConfig(kept, mode.name, names), log)
+    except OSError as error:
+        raise CannotRun(f"cannot start the supervisor of the nodes: {error.strerror}") from None

@@ -15,10 +15,10 @@ from planc_runtime.backend_support.local_storage import LocalFiles, LocalLog
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
 from planc_runtime.interfaces.node import Launch, NodeState, Placement, StopPolicy
-from planc_runtime.linux.host_faults.active_rules import Conditions
-from planc_runtime.linux.supervisor.client import Control, Exit, Incarnation
+from planc_runtime.linux.host_faults.active_rules import ActiveRules
+from planc_runtime.linux.supervisor.client import Exit, Incarnation, SupervisorClient
 
-SAVING = 2.0
+COVERAGE_TIMEOUT = 2.0
 """The maximum number of seconds that a kill waits for coverage data to be written."""
 
 
@@ -26,11 +26,11 @@ class LocalNode:
     def __init__(
         self,
         placement: Placement,
-        control: Control,
+        control: SupervisorClient,
         directory: Path,
         require_free: Callable[[Placement], None],
         files: dict[str, Any] | None = None,
-        led: dict[str, str] | None = None,
+        proxy: dict[str, str] | None = None,
     ) -> None:
         self._placement = placement
         self.log = LocalLog(placement)
@@ -39,16 +39,16 @@ class LocalNode:
         self._directory = directory
         self._require_free = require_free
         self._files = files
-        self._led = led
-        self.lives: list[Incarnation] = []
-        self._life: Incarnation | None = None
+        self._proxy = proxy
+        self.incarnations: list[Incarnation] = []
+        self._incarnation: Incarnation | None = None
         self._policy = StopPolicy()
-        self._asked: NodeState = NodeState.CRASHED
+        self._requested_state: NodeState = NodeState.CRASHED
         """The state that the node enters if it exits at planc's request."""
         self._starting = asyncio.Lock()
         self.pauses = 0
         """The number of active pauses."""
-        self.machine = Conditions()
+        self.host_rules = ActiveRules()
         """The active faults of the node's host, which persist across incarnations."""
 
     @property
@@ -56,37 +56,41 @@ class LocalNode:
         return self._placement
 
     @property
-    def life(self) -> Incarnation | None:
+    def incarnation(self) -> Incarnation | None:
         """The running incarnation, if any."""
-        return None if self._life is None or self._life.ended.done() else self._life
+        return (
+            None
+            if self._incarnation is None or self._incarnation.ended.done()
+            else self._incarnation
+        )
 
     @property
     def state(self) -> NodeState:
-        if self._life is None:
+        if self._incarnation is None:
             return NodeState.CREATED
-        if self._life.ended.done():
-            by_itself = self._life.ended.result().milliseconds is None
-            return NodeState.CRASHED if by_itself else self._asked
+        if self._incarnation.ended.done():
+            by_itself = self._incarnation.ended.result().milliseconds is None
+            return NodeState.CRASHED if by_itself else self._requested_state
         return NodeState.PAUSED if self.pauses else NodeState.RUNNING
 
     @property
     def exit_status(self) -> int | None:
-        if self._life is None or not self._life.ended.done():
+        if self._incarnation is None or not self._incarnation.ended.done():
             return None
-        return self._life.ended.result().status
+        return self._incarnation.ended.result().status
 
     async def start(self, launch: Launch) -> Evidence:
         """Start a new incarnation; see `Node.start`."""
         async with self._starting:
-            if self.life is not None:
+            if self.incarnation is not None:
                 return skipped(f"{self._placement.name} is already running", pid=self._pid())
             argv = self._prepare(launch)
             began = time.monotonic()
-            self._life = await self._begin(launch, argv)
+            self._incarnation = await self._begin(launch, argv)
             took = (time.monotonic() - began) * 1000
-        self.lives.append(self._life)
+        self.incarnations.append(self._incarnation)
         self._policy = launch.stop
-        self._asked, self.pauses = NodeState.CRASHED, 0
+        self._requested_state, self.pauses = NodeState.CRASHED, 0
         return installed(f"pid {self._pid()} runs after {took:.0f} ms", pid=self._pid(), argv=argv)
 
     def _prepare(self, launch: Launch) -> list[str]:
@@ -101,7 +105,7 @@ class LocalNode:
 
     async def _begin(self, launch: Launch, argv: list[str]) -> Incarnation:
         place = self._placement
-        key = f"{place.name}#{len(self.lives) + 1}"
+        key = f"{place.name}#{len(self.incarnations) + 1}"
         env = command_line.environment(launch, self._directory)
         folder = launch.cwd or place.data
         try:
@@ -112,43 +116,43 @@ class LocalNode:
                 folder,
                 self.log.path,
                 launch.coverage,
-                self.machine.states(),
+                self.host_rules.states(),
                 self._files,
-                self._led,
+                self._proxy,
             )
-        except CannotRun as trouble:
-            raise CannotRun(f"node {place.name!r}: {trouble.message}") from None
+        except CannotRun as error:
+            raise CannotRun(f"node {place.name!r}: {error.message}") from None
 
     async def stop(self) -> Evidence:
         """Stop the node according to its StopPolicy; see `Node.stop`."""
-        life = self.life
-        if life is None:
+        incarnation = self.incarnation
+        if incarnation is None:
             return self._down_already()
-        self._asked = NodeState.STOPPED
+        self._requested_state = NodeState.STOPPED
         number = signal.Signals[self._policy.signal]
-        await self._control.tell(
-            life, "stop", signal=int(number), kill_after=self._policy.kill_after
+        await self._control.send(
+            incarnation, "stop", signal=int(number), kill_after=self._policy.kill_after
         )
-        end = await asyncio.shield(life.ended)
+        end = await asyncio.shield(incarnation.ended)
         took = "SIGKILL" if end.forced else number.name
         return self._ended(end, took)
 
     async def kill(self) -> Evidence:
         """Send SIGKILL to all processes of the node; see `Node.kill`."""
-        life = self.life
-        if life is None:
+        incarnation = self.incarnation
+        if incarnation is None:
             return self._down_already()
-        self._asked = NodeState.CRASHED
-        await self._control.tell(life, "kill", save=SAVING)
-        return self._ended(await asyncio.shield(life.ended), "SIGKILL")
+        self._requested_state = NodeState.CRASHED
+        await self._control.send(incarnation, "kill", save=COVERAGE_TIMEOUT)
+        return self._ended(await asyncio.shield(incarnation.ended), "SIGKILL")
 
     async def signal(self, name: str) -> Evidence:
         """Send a signal to the node's main process."""
-        life = self.life
-        if life is None:
+        incarnation = self.incarnation
+        if incarnation is None:
             return self._down_already()
         number = signal.Signals[f"SIG{name}"]
-        reply = await self._control.ask(life, "signal", signal=int(number))
+        reply = await self._control.request(incarnation, "signal", signal=int(number))
         if reply is None or not reply["pids"]:
             return skipped(f"{self._placement.name} exited before it received SIG{name}")
         pids = reply["pids"]
@@ -156,13 +160,13 @@ class LocalNode:
 
     async def wait_exit(self) -> int:
         """Wait until the current incarnation exits for any reason."""
-        if self._life is None:
+        if self._incarnation is None:
             raise StepFailed(f"node {self._placement.name!r} was never started")
-        return (await asyncio.shield(self._life.ended)).status
+        return (await asyncio.shield(self._incarnation.ended)).status
 
     def _pid(self) -> int:
-        assert self._life is not None
-        return self._life.started.result().pid
+        assert self._incarnation is not None
+        return self._incarnation.started.result().pid
 
     def _down_already(self) -> Evidence:
         return skipped(f"{self._placement.name} was already {self.state.value}")
@@ -186,4 +190,4 @@ class LocalNode:
         )
 
     def _first_signal(self) -> str:
-        return self._policy.signal if self._asked is NodeState.STOPPED else "SIGKILL"
+        return self._policy.signal if self._requested_state is NodeState.STOPPED else "SIGKILL"

@@ -4,26 +4,26 @@ from __future__ import annotations
 
 from typing import Any
 
-from planc_runtime.backend_support.pause_handle import PauseLease
+from planc_runtime.backend_support.pause_handle import PauseHandle
 from planc_runtime.backends.local.node import LocalNode
 from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, installed, skipped
-from planc_runtime.linux.supervisor.client import Control
+from planc_runtime.linux.supervisor.client import SupervisorClient
 
-_WITHIN = 5.0
+_TIMEOUT = 5.0
 """Seconds within which every process must be seen stopped, or running again."""
 
 
-async def pause(node: LocalNode, control: Control) -> PauseLease:
+async def pause(node: LocalNode, control: SupervisorClient) -> PauseHandle:
     """Send SIGSTOP to all processes of the node and read their state back."""
-    return PauseLease(node, await _stop(node, control), lambda: _go_on(node, control))
+    return PauseHandle(node, await _stop(node, control), lambda: _resume(node, control))
 
 
-async def _stop(node: LocalNode, control: Control) -> Evidence:
+async def _stop(node: LocalNode, control: SupervisorClient) -> Evidence:
     name = node.placement.name
-    if node.life is None:
+    if node.incarnation is None:
         return skipped(f"{name} was already {node.state.value}")
     node.pauses += 1
-    reply = await control.ask(node.life, "pause", within=_WITHIN)
+    reply = await control.request(node.incarnation, "pause", within=_TIMEOUT)
     if reply is None:
         return skipped(f"{name} exited before it could be paused")
     if not reply["done"]:
@@ -31,14 +31,14 @@ async def _stop(node: LocalNode, control: Control) -> Evidence:
     return installed(f"{_pids(reply)} in state T", pids=reply["pids"])
 
 
-async def _go_on(node: LocalNode, control: Control) -> Evidence | None:
-    assert node.life is not None
-    reply = await control.ask(node.life, "resume", within=_WITHIN)
+async def _resume(node: LocalNode, control: SupervisorClient) -> Evidence | None:
+    assert node.incarnation is not None
+    reply = await control.request(node.incarnation, "resume", within=_TIMEOUT)
     if reply is None:
         return None
     if not reply["done"]:
-        told = f"{node.placement.name} was sent SIGCONT but is still stopped"
-        return indeterminate(told, pids=reply["pids"])
+        description = f"{node.placement.name} was sent SIGCONT but is still stopped"
+        return indeterminate(description, pids=reply["pids"])
     return installed(f"{_pids(reply)} seen running again", pids=reply["pids"])
 
 

@@ -13,11 +13,11 @@ from random import Random
 from typing import Any
 
 from planc_runtime.backend_support.file_damage import damage as damaged
-from planc_runtime.backend_support.file_damage import proof
+from planc_runtime.backend_support.file_damage import damage_evidence
 from planc_runtime.backend_support.launch import node_coverage
 from planc_runtime.backends.local import pause_fault
-from planc_runtime.backends.local.host_commands import Errands, RunningErrand
-from planc_runtime.backends.local.host_faults import Machines
+from planc_runtime.backends.local.host_commands import CommandLauncher, SupervisedCommand
+from planc_runtime.backends.local.host_faults import LocalHostFaults
 from planc_runtime.backends.local.network_setup import Network, open_network
 from planc_runtime.backends.local.node import LocalNode
 from planc_runtime.errors import CannotRun, NotSupported, PlancError
@@ -25,34 +25,34 @@ from planc_runtime.interfaces.backend import Damage, FaultHandle, HostCommand, S
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, LinkRule, Pairs, ResourceRule
 from planc_runtime.interfaces.node import Placement
-from planc_runtime.linux.netns.network import LabNetwork
+from planc_runtime.linux.netns.network import NetnsNetwork
 from planc_runtime.linux.process import procfs
 from planc_runtime.linux.process.cpu_wait import CpuWaitMeter
 from planc_runtime.linux.proxy.network import RedirectNetwork
-from planc_runtime.linux.supervisor.client import Control
+from planc_runtime.linux.supervisor.client import SupervisorClient
 
 ON_ANY_NETWORK = frozenset({"crash", "stop", "restart", "pause", "signal", "probe"})
 """The capabilities that every host and network mode has."""
 
-_WATCHING = frozenset({"fill_disk", "lose_unsynced"})
+_NEED_FILE_INTERCEPTION = frozenset({"fill_disk", "lose_unsynced"})
 """Faults that require all changes to a node's files to be intercepted."""
 
 LIMITS = frozenset({"exhaust_files", "limit_memory"})
 """Faults whose effect is a refused request for a resource."""
 
-_ROOMY = 60
+_MAX_DATA_PATH = 60
 """The longest data path that leaves 47 of the 107 bytes of a Unix socket path to the node."""
 
 _STORES = "unsynced"
 """The subdirectory of the scenario for the write journals."""
 
-_WARDEN_LOG = "warden.log"
+_SUPERVISOR_LOG = "warden.log"
 
-_ENDING = 3.0
+_KILL_TIMEOUT = 3.0
 """Seconds allowed for saving coverage data and killing the nodes."""
-_CLOSING = 1.5
+_CLOSE_TIMEOUT = 1.5
 """Seconds that the supervisor gets to clean up before it is killed, plus any time left over."""
-_DYING = 0.5
+_EXIT_TIMEOUT = 0.5
 """Seconds within which killed processes must be gone, plus any time left over."""
 
 
@@ -62,17 +62,17 @@ class LocalWorld:
     name = "local"
     real_time = True
 
-    def __init__(self, settings: Settings, network: Network, control: Control) -> None:
+    def __init__(self, settings: Settings, network: Network, control: SupervisorClient) -> None:
         self.capabilities = ON_ANY_NETWORK | network.capabilities | control.capabilities
         self.missing = {**network.missing, **control.missing}
         self._settings = settings
         self._network = network
         self._control = control
-        self._machines = Machines(control, settings.seed)
-        self._errands = Errands(control, settings.directory)
+        self._host_faults = LocalHostFaults(control, settings.seed)
+        self._commands = CommandLauncher(control, settings.directory)
         self._cpu_meter = CpuWaitMeter()
         self._nodes: dict[str, LocalNode] = {}
-        self._data = _named_shortly(settings)
+        self._data = _short_data_path(settings)
         self._loop = asyncio.get_running_loop()
         self._began = self._loop.time()
 
@@ -82,7 +82,7 @@ class LocalWorld:
         logs = settings.directory / "logs"
         _make(settings.directory / "data")
         _make(logs)
-        network, control = await open_network(settings, logs / _WARDEN_LOG)
+        network, control = await open_network(settings, logs / _SUPERVISOR_LOG)
         return cls(settings, network, control)
 
     def now(self) -> float:
@@ -93,7 +93,7 @@ class LocalWorld:
         """A description of the failure if the supervisor or the proxy was terminated externally."""
         if self._control.lost:
             return (
-                f"the supervisor of the nodes (pid {self._control.warden_pid}) was terminated "
+                f"the supervisor of the nodes (pid {self._control.supervisor_pid}) was terminated "
                 "externally"
             )
         return self._network.broken
@@ -122,7 +122,7 @@ class LocalWorld:
             self._settings.directory,
             self._require_free,
             self._watched_files(placement),
-            self._network.leads(name),
+            self._network.proxy_config(name),
         )
         return placement
 
@@ -133,19 +133,19 @@ class LocalWorld:
         """Return a context of this process whose sockets belong to a separate host, if possible."""
         return self._network.host(name)
 
-    async def exec_command(self, host: str, errand: HostCommand) -> RunningErrand:
+    async def exec_command(self, host: str, command: HostCommand) -> SupervisedCommand:
         """Run a program on a host, with the same network, names and clock as the host's node."""
         self._network.host(host)
         node = self._nodes.get(host)
-        clock = [node.machine.clock()] if node is not None and node.machine.clocks else []
-        return await self._errands.run(host, errand, clock, self._network.leads(host))
+        clock = [node.host_rules.clock()] if node is not None and node.host_rules.clocks else []
+        return await self._commands.run(host, command, clock, self._network.proxy_config(host))
 
-    def seats(self) -> int | None:
+    def open_socket_channel(self) -> int | None:
         """See `RunsErrands`."""
-        return self._network.seats()
+        return self._network.open_socket_channel()
 
     async def impair(self, pairs: Pairs, rule: LinkRule) -> FaultHandle:
-        if not isinstance(self._network, LabNetwork | RedirectNetwork):
+        if not isinstance(self._network, NetnsNetwork | RedirectNetwork):
             raise self._cannot("partition")
         return await self._network.impair(pairs, rule)
 
@@ -156,26 +156,28 @@ class LocalWorld:
         return await self._nodes[node].signal(name)
 
     async def set_clock(self, node: str, rule: ClockRule) -> FaultHandle:
-        return await self._machines.set_clock(self._nodes[node], rule)
+        return await self._host_faults.set_clock(self._nodes[node], rule)
 
     async def set_disk(self, node: str, rule: DiskRule) -> FaultHandle:
         if rule.full:
             self._require("fill_disk")
-        return await self._machines.set_disk(self._nodes[node], rule)
+        return await self._host_faults.set_disk(self._nodes[node], rule)
 
     async def set_resources(self, node: str, rule: ResourceRule) -> FaultHandle:
-        return await self._machines.set_resources(self._nodes[node], rule)
+        return await self._host_faults.set_resources(self._nodes[node], rule)
 
     async def flip_bits(self, node: str, glob: str, count: int) -> Evidence:
-        return await self._machines.flip_bits(self._nodes[node], glob, count)
+        return await self._host_faults.flip_bits(self._nodes[node], glob, count)
 
     async def damage_files(self, node: str, glob: str, damage: Damage, draw: Random) -> Evidence:
         data = self._nodes[node].placement.data
-        return proof(node, glob, await asyncio.to_thread(damaged, data, glob, damage, draw))
+        return damage_evidence(
+            node, glob, await asyncio.to_thread(damaged, data, glob, damage, draw)
+        )
 
     async def lose_unsynced(self, node: str) -> Evidence:
         self._require("lose_unsynced")
-        return await self._machines.cut_power(self._nodes[node], self._store(node))
+        return await self._host_faults.cut_power(self._nodes[node], self._store(node))
 
     def _watched_files(self, placement: Placement) -> dict[str, Any] | None:
         """Return the calls that a node's supervisor must intercept, or None if no fault needs any.
@@ -184,7 +186,7 @@ class LocalWorld:
         """
         asked = self._settings.faults & self.capabilities
         seen: dict[str, Any] = dict.fromkeys(asked & LIMITS, True)
-        if asked & _WATCHING:
+        if asked & _NEED_FILE_INTERCEPTION:
             store = str(self._store(placement.name)) if "lose_unsynced" in asked else None
             seen.update(data=str(placement.data.resolve()), store=store)
         return seen or None
@@ -192,16 +194,16 @@ class LocalWorld:
     def _store(self, node: str) -> Path:
         return self._settings.directory.absolute() / _STORES / node
 
-    def _require(self, ability: str) -> None:
-        if ability not in self.capabilities:
-            raise self._cannot(ability)
-        if ability not in self._settings.faults:
+    def _require(self, capability: str) -> None:
+        if capability not in self.capabilities:
+            raise self._cannot(capability)
+        if capability not in self._settings.faults:
             reason = "the fault was not declared before the nodes started (Settings.faults)"
-            raise NotSupported(self.name, ability.replace("_", " "), help=reason)
+            raise NotSupported(self.name, capability.replace("_", " "), help=reason)
 
-    def _cannot(self, ability: str) -> NotSupported:
-        reason = self.missing.get(ability, "")
-        return NotSupported(self.name, ability.replace("_", " "), help=reason)
+    def _cannot(self, capability: str) -> NotSupported:
+        reason = self.missing.get(capability, "")
+        return NotSupported(self.name, capability.replace("_", " "), help=reason)
 
     async def probe(self, node: str) -> dict[str, Any]:
         """Measure all processes of a node together; see `HasProbes`."""
@@ -215,9 +217,13 @@ class LocalWorld:
 
     def cpu_wait(self) -> float:
         """See `MeasuresCpuWait`."""
-        starts = [node.life.started for node in self._nodes.values() if node.life is not None]
+        starts = [
+            node.incarnation.started
+            for node in self._nodes.values()
+            if node.incarnation is not None
+        ]
         running = (s for s in starts if s.done() and not s.cancelled() and s.exception() is None)
-        return self._cpu_meter.read(started.result().keeper for started in running)
+        return self._cpu_meter.read(started.result().node_supervisor for started in running)
 
     def listeners(self, node: str) -> list[str]:
         """See `TellsListeners`."""
@@ -225,7 +231,7 @@ class LocalWorld:
         return sorted({endpoint for endpoints in found for endpoint in endpoints})
 
     async def fail_names(self, node: str) -> FaultHandle:
-        if not isinstance(self._network, LabNetwork):
+        if not isinstance(self._network, NetnsNetwork):
             raise self._cannot("fail_names")
         return await self._network.fail_names(node)
 
@@ -238,10 +244,10 @@ class LocalWorld:
         return next(mine, None)
 
     def _pids(self, node: LocalNode) -> list[int]:
-        if node.life is None:
+        if node.incarnation is None:
             return []
-        keeper = node.life.started.result().keeper
-        return [process.pid for process in procfs.descendants(keeper)]
+        node_supervisor = node.incarnation.started.result().node_supervisor
+        return [process.pid for process in procfs.descendants(node_supervisor)]
 
     async def close(self) -> None:
         """Terminate all nodes and the supervisor, in bounded time.
@@ -249,23 +255,23 @@ class LocalWorld:
         Raises CannotRun if a process survives, because that matters more than any verdict.
         """
         running = {name: self._pids(node) for name, node in self._nodes.items()}
-        until = time.monotonic() + _ENDING + _CLOSING
+        until = time.monotonic() + _KILL_TIMEOUT + _CLOSE_TIMEOUT
         try:
             await self._end_nodes()
-            await self._control.close(max(_CLOSING, until - time.monotonic()))
-            await _require_ended(running, max(until, time.monotonic() + _DYING))
+            await self._control.close(max(_CLOSE_TIMEOUT, until - time.monotonic()))
+            await _require_ended(running, max(until, time.monotonic() + _EXIT_TIMEOUT))
         finally:
             # Without this, a second Ctrl-C would leave the nodes running until this process exits.
             self._control.drop()
             self._network.close()
-            node_coverage.tidy(self._settings.directory)
+            node_coverage.remove_partial_data(self._settings.directory)
             shutil.rmtree(self._settings.directory / _STORES, ignore_errors=True)
-            _remove_empty(self._settings.directory / "logs" / _WARDEN_LOG)
+            _remove_empty(self._settings.directory / "logs" / _SUPERVISOR_LOG)
 
     async def _end_nodes(self) -> None:
-        kills = [node.kill() for node in self._nodes.values() if node.life is not None]
+        kills = [node.kill() for node in self._nodes.values() if node.incarnation is not None]
         if kills:
-            _, late = await asyncio.wait(map(asyncio.ensure_future, kills), timeout=_ENDING)
+            _, late = await asyncio.wait(map(asyncio.ensure_future, kills), timeout=_KILL_TIMEOUT)
             for task in late:
                 task.cancel()
 
@@ -274,9 +280,11 @@ async def _require_ended(running: dict[str, list[int]], deadline: float) -> None
     """Wait for processes to exit. Raises CannotRun with those that miss the deadline."""
     while left := {name: alive for name, pids in running.items() if (alive := _alive(pids))}:
         if time.monotonic() > deadline:
-            told = ", ".join(f"{name} (pid {', '.join(map(str, p))})" for name, p in left.items())
+            description = ", ".join(
+                f"{name} (pid {', '.join(map(str, p))})" for name, p in left.items()
+            )
             raise CannotRun(
-                f"some processes could not be terminated: {told}",
+                f"some processes could not be terminated: {description}",
                 help="a process in uninterruptible sleep survives SIGKILL; check its disk",
             )
         await asyncio.sleep(0.01)
@@ -294,10 +302,10 @@ def _remove_empty(log: Path) -> None:
             log.unlink()
 
 
-def _named_shortly(settings: Settings) -> Path:
+def _short_data_path(settings: Settings) -> Path:
     """Return a path to the data directories that is short enough for Unix sockets inside them."""
     data = settings.directory.absolute() / "data"
-    if settings.alias is None or len(os.fsencode(data)) <= _ROOMY:
+    if settings.alias is None or len(os.fsencode(data)) <= _MAX_DATA_PATH:
         return data
     _make(settings.alias.parent)
     settings.alias.unlink(missing_ok=True)
@@ -308,5 +316,5 @@ def _named_shortly(settings: Settings) -> Path:
 def _make(folder: Path) -> None:
     try:
         folder.mkdir(parents=True, exist_ok=True)
-    except OSError as trouble:
-        raise CannotRun(f"cannot create the directory {folder}: {trouble.strerror}") from None
+    except OSError as error:
+        raise CannotRun(f"cannot create the directory {folder}: {error.strerror}") from None

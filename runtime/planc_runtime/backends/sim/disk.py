@@ -27,7 +27,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import BinaryIO
 
-from planc_runtime.backend_support.file_damage import Change, opened
+from planc_runtime.backend_support.file_damage import SizeChange, open_writable
 from planc_runtime.backends.sim.disk_entries import (
     Entries,
     Entry,
@@ -334,7 +334,7 @@ class Disk:
             flipped.append((name, bit))
         return flipped
 
-    def damaged(self, changes: Sequence[Change]) -> None:
+    def damaged(self, changes: Sequence[SizeChange]) -> None:
         """Apply file damage that was done to the real files to the durable state as well."""
         for change in changes:
             path = os.path.join(self.root, change.file)
@@ -356,7 +356,7 @@ class Disk:
 
     @contextmanager
     def _injecting(self, path: str) -> Iterator[BinaryIO]:
-        with opened(Path(path)) as handle, REAL_OPEN(handle, "r+b", closefd=False) as stream:
+        with open_writable(Path(path)) as handle, REAL_OPEN(handle, "r+b", closefd=False) as stream:
             yield stream
         self._injected(path)
 

@@ -59,7 +59,7 @@ def impair_links(
         healed = installed(
             f"{_names(links)} healed at {network.loop.now:.3f} s; packets: {text}", **counts
         )
-        effect = fault_effects.of_links(rule, _names(links), {**counts, "reset": reset})
+        effect = fault_effects.link_effect(rule, _names(links), {**counts, "reset": reset})
         return replace(healed, effect=effect)
 
     return SimFaultHandle(installed(proof, links=len(links), reset=reset), undo)

@@ -14,7 +14,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
-from planc_runtime.backend_support.delay_threshold import FELT
+from planc_runtime.backend_support.delay_threshold import DELAY_THRESHOLD
 from planc_runtime.interfaces.fault_rules import LinkRule
 
 RTO = 0.2
@@ -99,7 +99,7 @@ class Link:
             if self.rate is not None:
                 self._free_at = max(now, self._free_at) + size * 8 / self.rate
                 seconds += self._free_at - now
-                self.counts["held up"] += self._free_at - now >= FELT
+                self.counts["held up"] += self._free_at - now >= DELAY_THRESHOLD
         return seconds
 
     def segment(self, now: float, size: int) -> float:

@@ -199,7 +199,7 @@ class UserCode:
             env = {**_TALKATIVE, FILES_VARIABLE: place}
             return await world.exec_command(host, HostCommand(argv, log, env=env))
 
-        await door.open(stage.folder, begin, world.seats())
+        await door.open(stage.folder, begin, world.open_socket_channel())
         return door
 
 

@@ -29,7 +29,7 @@ _START = (
     "import sys; sys.path.insert(0, sys.argv.pop(1));"
     "from planc_runtime.linux.detection.network_probe import main; main()"
 )
-_PATIENCE = 60.0
+_TIMEOUT = 60.0
 """Timeout of a probe in seconds. It takes about 0.1 s unless the host is overloaded."""
 _SHAPES = ("slow", "drop", "duplicate", "reorder", "corrupt", "limit")
 """The capabilities that the switch provides."""
@@ -43,7 +43,7 @@ PROXY_CAPABILITIES = frozenset({"partition", "slow", "limit", "refuse", "cut"})
 MODES = (ROOT, USERNS, REDIRECT, LOOPBACK)
 """The modes in order of preference."""
 _NO_PACKETS = "the proxy forwards TCP streams and does not see packets"
-_UNLED = {
+_PROXY_LIMITS = {
     "fail_names": "nodes read the hosts file of this host",
     "ipv6": "the addresses in 127.0.0.0/8 are IPv4 only",
     "multicast": "all nodes share one interface and its multicast groups",
@@ -74,14 +74,14 @@ def select(wanted: str | None = None) -> NetworkMode:
             f"there is no network mode {wanted!r}",
             help=f"{VARIABLE} is one of {', '.join(MODES)}",
         )
-    rung = probe(wanted)
-    if wanted != LOOPBACK and not rung.capabilities:
+    mode = probe(wanted)
+    if wanted != LOOPBACK and not mode.capabilities:
         raise CannotRun(
             f"{VARIABLE} selects the network mode {wanted!r}, which this host does not allow: "
-            f"{rung.missing['partition']}",
+            f"{mode.missing['partition']}",
             help="unset it and run `planc doctor` for a fix",
         )
-    return rung
+    return mode
 
 
 @functools.cache
@@ -89,14 +89,14 @@ def probe(name: str) -> NetworkMode:
     """Probe a mode. A mode that is not available has no capabilities."""
     if name == LOOPBACK:
         return NetworkMode(LOOPBACK, missing=dict.fromkeys(NETWORK_CAPABILITIES, _SHARED))
-    if name == ROOT and not namespaces.may_administer():
-        return NetworkMode(name, missing={"partition": _without_power()})
-    missing: dict[str, str] = _run_trial(name)["missing"]
+    if name == ROOT and not namespaces.has_sys_admin():
+        return NetworkMode(name, missing={"partition": _missing_privilege()})
+    missing: dict[str, str] = _run_probe(name)["missing"]
     if "partition" in missing:
         return NetworkMode(name, missing=missing)
     if name == REDIRECT:
         missing |= {
-            what: _UNLED.get(what, _NO_PACKETS)
+            what: _PROXY_LIMITS.get(what, _NO_PACKETS)
             for what in NETWORK_CAPABILITIES - PROXY_CAPABILITIES
         }
     if "slow" in missing:
@@ -104,7 +104,7 @@ def probe(name: str) -> NetworkMode:
     return NetworkMode(name, NETWORK_CAPABILITIES - set(missing), missing)
 
 
-def _without_power() -> str:
+def _missing_privilege() -> str:
     if os.geteuid() == 0:
         return "this process is root but lacks CAP_SYS_ADMIN, which is the default in containers"
     return "this process is not root (CAP_SYS_ADMIN)"
@@ -112,11 +112,11 @@ def _without_power() -> str:
 
 @functools.cache
 def _best() -> NetworkMode:
-    order = (ROOT, USERNS) if namespaces.may_administer() else (USERNS,)
+    order = (ROOT, USERNS) if namespaces.has_sys_admin() else (USERNS,)
     rungs = [probe(name) for name in order]
-    carrying = [rung for rung in rungs if rung.capabilities]
+    carrying = [mode for mode in rungs if mode.capabilities]
     if carrying:
-        return max(carrying, key=lambda rung: len(rung.capabilities))
+        return max(carrying, key=lambda mode: len(mode.capabilities))
     redirect = probe(REDIRECT)
     if redirect.capabilities:
         reason = f"no network namespaces: {rungs[-1].missing['partition']}"
@@ -127,11 +127,11 @@ def _best() -> NetworkMode:
     )
 
 
-def _run_trial(rung: str) -> dict[str, Any]:
-    command = [sys.executable, "-I", "-S", "-X", "utf8", "-c", _START, str(_PACKAGE_ROOT), rung]
+def _run_probe(mode: str) -> dict[str, Any]:
+    command = [sys.executable, "-I", "-S", "-X", "utf8", "-c", _START, str(_PACKAGE_ROOT), mode]
     try:
-        ended = subprocess.run(command, capture_output=True, timeout=_PATIENCE, check=True)
+        ended = subprocess.run(command, capture_output=True, timeout=_TIMEOUT, check=True)
         found: dict[str, Any] = json.loads(ended.stdout)
-    except (OSError, subprocess.SubprocessError, ValueError) as trouble:
-        return {"missing": {"partition": f"the probe failed: {trouble}"}}
+    except (OSError, subprocess.SubprocessError, ValueError) as error:
+        return {"missing": {"partition": f"the probe failed: {error}"}}
     return found

@@ -16,8 +16,8 @@ from collections.abc import Callable
 from typing import Any
 
 from planc_runtime.linux.netns import tcp_reset
-from planc_runtime.linux.netns.bridge import BACKOFF, Hub
-from planc_runtime.linux.netns.rpc_server import REDIRECT, enter_lab
+from planc_runtime.linux.netns.bridge import BACKOFF, Bridge
+from planc_runtime.linux.netns.rpc_server import REDIRECT, enter_namespaces
 from planc_runtime.linux.netns.traffic_steering import Steering
 from planc_runtime.linux.proxy import feature_probe as redirect
 
@@ -28,46 +28,46 @@ def main() -> None:
     print(json.dumps(_try(sys.argv[1])))
 
 
-def _try(rung: str) -> dict[str, Any]:
+def _try(mode: str) -> dict[str, Any]:
     """Return the missing capabilities, each with its reason."""
-    if rung == REDIRECT:
+    if mode == REDIRECT:
         return _try_redirect()
     try:
-        enter_lab(rung)
-        hub = Hub()
+        enter_namespaces(mode)
+        bridge = Bridge()
         for name in _PAIR:
-            hub.add(name)
-    except OSError as trouble:
-        what = trouble.filename or "namespaces"
-        return {"missing": {"partition": _reason(what, trouble)}}
+            bridge.add(name)
+    except OSError as error:
+        what = error.filename or "namespaces"
+        return {"missing": {"partition": _reason(what, error)}}
     steps: dict[str, Callable[[], object]] = {
-        "partition": lambda: hub.cut([_PAIR], []),
-        "refuse": lambda: hub.refuse([_PAIR], []),
-        "cut": lambda: tcp_reset.sever(hub, *_PAIR),
-        "retransmit": lambda: hub.limit_backoff(_PAIR[0], 1.0),
-        "slow": lambda: Steering(hub).shape([(_PAIR, {"delay": 0.001})], "trial"),
+        "partition": lambda: bridge.cut([_PAIR], []),
+        "refuse": lambda: bridge.refuse([_PAIR], []),
+        "cut": lambda: tcp_reset.reset_connections(bridge, *_PAIR),
+        "retransmit": lambda: bridge.limit_backoff(_PAIR[0], 1.0),
+        "slow": lambda: Steering(bridge).shape([(_PAIR, {"delay": 0.001})], "trial"),
     }
     missing: dict[str, str] = {}
-    for ability, step in steps.items():
+    for capability, step in steps.items():
         try:
             step()
-        except OSError as trouble:
-            missing[ability] = _reason(trouble.filename or ability, trouble)
-    if hub.without_ipv6:
-        missing["ipv6"] = hub.without_ipv6
+        except OSError as error:
+            missing[capability] = _reason(error.filename or capability, error)
+    if bridge.without_ipv6:
+        missing["ipv6"] = bridge.without_ipv6
     return {"missing": missing}
 
 
 def _try_redirect() -> dict[str, Any]:
     try:
-        redirect.attempt()
-    except OSError as trouble:
-        return {"missing": {"partition": _reason(trouble.filename or "seccomp", trouble)}}
+        redirect.probe()
+    except OSError as error:
+        return {"missing": {"partition": _reason(error.filename or "seccomp", error)}}
     return {"missing": {}}
 
 
-def _reason(what: str, trouble: OSError) -> str:
-    if what == BACKOFF and trouble.errno == errno.ENOENT:
+def _reason(what: str, error: OSError) -> str:
+    if what == BACKOFF and error.errno == errno.ENOENT:
         return f"this kernel has no {BACKOFF}, which was added in Linux 6.15"
-    code = trouble.errno or 0
+    code = error.errno or 0
     return f"{what}: {os.strerror(code)}"

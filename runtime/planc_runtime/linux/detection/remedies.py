@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-_SWITCHES = {
+_SYSCTLS = {
     "kernel/apparmor_restrict_unprivileged_userns": ("1", "0"),
     "kernel/unprivileged_userns_clone": ("0", "1"),
     "user/max_user_namespaces": ("0", "15000"),
@@ -25,7 +25,7 @@ def remedies(reasons: list[str], root: Path = Path("/proc")) -> list[str]:
         return []
     found = [
         f"`sudo sysctl -w {name.replace('/', '.')}={allows}`"
-        for name, (refuses, allows) in _SWITCHES.items()
+        for name, (refuses, allows) in _SYSCTLS.items()
         if _text(root / "sys" / name) == refuses
     ]
     text = " ".join(reasons)

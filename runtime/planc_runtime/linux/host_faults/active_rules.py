@@ -17,7 +17,7 @@ _NANO = 10**9
 _RATE = 1 << 32
 
 
-class Conditions:
+class ActiveRules:
     def __init__(self) -> None:
         self.clocks: list[ClockRule] = []
         self.disks: list[DiskRule] = []

@@ -8,7 +8,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
-from planc_runtime.backend_support.file_damage import matching, opened
+from planc_runtime.backend_support.file_damage import matching_files, open_writable
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
 from planc_runtime.interfaces.node import Placement
 
@@ -24,7 +24,7 @@ class Flip(NamedTuple):
     bit: int
 
 
-class Flips:
+class BitFlipper:
     """An injector of bit flips, whose positions are derived from the seed of the run."""
 
     def __init__(self, seed: int) -> None:
@@ -58,7 +58,7 @@ def flip(data: Path, pattern: str, count: int, draw: random.Random) -> list[Flip
     """
     flipped: dict[Flip, None] = {}
     for _ in range(_ROUNDS):
-        sizes = matching(data, pattern)
+        sizes = matching_files(data, pattern)
         total = sum(sizes.values()) * 8
         if (wanted := min(count, total) - len(flipped)) <= 0:
             break
@@ -78,7 +78,7 @@ def _place(sizes: dict[str, int], bit: int) -> Flip:
 
 def _flip(data: Path, place: Flip) -> bool:
     """Flip one bit and return whether that worked. The file may have been removed or truncated."""
-    with suppress(FileNotFoundError), opened(data / place.file) as handle:
+    with suppress(FileNotFoundError), open_writable(data / place.file) as handle:
         if byte := os.pread(handle, 1, place.offset):
             changed = bytes([byte[0] ^ 1 << place.bit])
             os.pwrite(handle, changed, place.offset)

@@ -16,21 +16,21 @@ from planc_runtime.linux.process import process_tree, procfs
 
 _TICK = 0.002
 """The minimum number of seconds between two checks of the CPU usage."""
-_SAVED_UP = 0.1
+_BURST_WINDOW = 0.1
 """The seconds for which an idle node can accumulate its share, as in the kernel's throttling."""
 _SLICE = 0.002
 """The seconds of CPU time that must accumulate before a stopped node is resumed."""
-_LOOKING = 0.25
+_SCAN_INTERVAL = 0.25
 """The interval in seconds at which newly forked processes are found."""
 
 
-class Governor:
+class CpuThrottle:
     def __init__(self) -> None:
         self._share: float | None = None
         self._granted = self._used = 0.0
         self._clocks: dict[int, float] = {}
         self._groups: set[int] = set()
-        self._began = self._counted = self._looked = 0.0
+        self._began = self._counted = self._scanned_at = 0.0
         self._stopped = False
         self._paused = False
         self.stops = 0
@@ -49,14 +49,14 @@ class Governor:
         """
         account = self.account()
         if self._stopped:
-            self._let_go()
+            self._resume()
         self._share = share
         self._granted = self._used = 0.0
         self.stops = 0
         self._began = self._counted = time.monotonic()
         self._clocks.clear()
         if share is not None:
-            self._look()
+            self._scan()
         return account
 
     def account(self) -> dict[str, float]:
@@ -66,7 +66,7 @@ class Governor:
         passed = time.monotonic() - self._began
         return {"seconds": passed, "used": self._used, "stops": self.stops}
 
-    def patience(self) -> float | None:
+    def timeout(self) -> float | None:
         """Return the seconds until the next check is due."""
         if self._share is None or self._paused:
             return None
@@ -80,14 +80,14 @@ class Governor:
             return
         self._count()
         if self._stopped and self._granted >= _SLICE:
-            self._let_go()
+            self._resume()
         elif not self._stopped and self._granted < 0:
             self._stopped = True
             self.stops += 1
             self.all_stops += 1
             self._send(signal.SIGSTOP)
 
-    def _let_go(self) -> None:
+    def _resume(self) -> None:
         self._stopped = False
         if not self._paused:
             self._send(signal.SIGCONT)
@@ -98,22 +98,22 @@ class Governor:
 
     def _count(self) -> None:
         now = time.monotonic()
-        if now - self._looked > _LOOKING:
-            self._look()
+        if now - self._scanned_at > _SCAN_INTERVAL:
+            self._scan()
         used = 0.0
         for pid, before in list(self._clocks.items()):
-            if (clock := processor_time(pid)) is None:
+            if (clock := cpu_time(pid)) is None:
                 del self._clocks[pid]
             else:
                 used += clock - before
                 self._clocks[pid] = clock
         self._used += used
         share = self._share or 0.0
-        limit = max(_SLICE, share * _SAVED_UP)
+        limit = max(_SLICE, share * _BURST_WINDOW)
         self._granted = min(limit, self._granted + share * (now - self._counted) - used)
         self._counted = now
 
-    def _look(self) -> None:
+    def _scan(self) -> None:
         """Scan for processes. Those that started after the first scan are charged from their
         start.
         """
@@ -122,14 +122,14 @@ class Governor:
         self._groups = {process.group for process in processes} - {os.getpgrp()}
         for process in processes:
             if process.pid not in self._clocks:
-                begin = processor_time(process.pid) if first else 0.0
+                begin = cpu_time(process.pid) if first else 0.0
                 self._clocks[process.pid] = begin or 0.0
         if self._stopped:
             self._send(signal.SIGSTOP)
-        self._looked = time.monotonic()
+        self._scanned_at = time.monotonic()
 
 
-def processor_time(pid: int) -> float | None:
+def cpu_time(pid: int) -> float | None:
     """Return the CPU time of all threads of a process in seconds, or None if it has exited."""
     with contextlib.suppress(OSError):
         # The id of another process' CPU clock, as clock_getcpuclockid(3) computes it.

@@ -13,7 +13,7 @@ from collections.abc import Hashable, Mapping
 Counts = Mapping[str, int]
 
 
-class Meter:
+class EffectCounter:
     def __init__(self) -> None:
         self._before: Counter[str] = Counter()
 
@@ -36,8 +36,8 @@ class Meter:
 def _total(ended: Mapping[Hashable, Counts], asked: Hashable, reply: Counts | None) -> Counter[str]:
     """Return the totals at the time of a response, or the final totals if there was no response."""
     total: Counter[str] = Counter()
-    for life, counts in ended.items():
-        if reply is None or life != asked:
+    for incarnation, counts in ended.items():
+        if reply is None or incarnation != asked:
             total.update(counts)
     total.update(reply or {})
     return total

@@ -10,7 +10,7 @@ from planc_runtime.interfaces.fault_evidence import Evidence
 Undo = Callable[[], Awaitable[Evidence]]
 
 
-class MachineLease:
+class HostFaultHandle:
     """A handle whose `heal` is idempotent and always returns the same evidence."""
 
     def __init__(self, evidence: Evidence, undo: Undo) -> None:
@@ -28,21 +28,21 @@ class MachineLease:
         return self._healed
 
 
-def on_nothing(evidence: Evidence) -> MachineLease:
+def inactive_handle(evidence: Evidence) -> HostFaultHandle:
     """Return a handle for a fault that was not injected. Healing it repeats the reason."""
 
     async def undo() -> Evidence:
         return evidence
 
-    return MachineLease(evidence, undo)
+    return HostFaultHandle(evidence, undo)
 
 
-async def lay(
+async def inject(
     rules: list[Any],
     rule: object,
     begin: Callable[[], Awaitable[Evidence]],
     end: Undo | None = None,
-) -> MachineLease:
+) -> HostFaultHandle:
     """Add a rule to the active ones, apply them, and return a handle that removes the rule.
 
     `begin` and `end` each send the rules that are active at that time to the injector. `end`
@@ -55,7 +55,7 @@ async def lay(
         return await (end or begin)()
 
     try:
-        return MachineLease(await begin(), undo)
+        return HostFaultHandle(await begin(), undo)
     except BaseException:
         await undo()
         raise

@@ -20,38 +20,38 @@ from typing import NamedTuple, NoReturn
 
 from planc_runtime.linux.host_faults import cpu_throttle, rlimits, wall_clock
 from planc_runtime.linux.host_faults.rlimits import Limits
-from planc_runtime.linux.host_faults.sync_faults import Syncs
+from planc_runtime.linux.host_faults.sync_faults import SyncHandler
 from planc_runtime.linux.host_faults.vdso_patch import Unpatchable
 from planc_runtime.linux.process import libc
 from planc_runtime.linux.syscalls import seccomp, syscall_sets
-from planc_runtime.linux.syscalls.broker import Desk
+from planc_runtime.linux.syscalls.broker import SyscallBroker
 from planc_runtime.linux.syscalls.caller_state import Caller
 from planc_runtime.linux.syscalls.seccomp import Call
 
-_WITHIN = 30.0
+_TIMEOUT = 30.0
 """Timeout in seconds. A kernel that refuses something does so immediately."""
 _SKEW = 3600
-_ROOM = 64 << 20
+_ALLOCATION = 64 << 20
 _SLACK = 16 << 20
 """The bytes that the child may still allocate under the memory limit, so that it can respond."""
 
 
-class Findings(NamedTuple):
+class ProbeResult(NamedTuple):
     capabilities: list[str]
     missing: dict[str, str]
     """The reason for each missing capability."""
 
 
-NOTHING = Findings([], {})
+NOTHING = ProbeResult([], {})
 
 
-class Useless(Exception):
+class NoEffect(Exception):
     """The kernel accepted a mechanism, but it had no effect."""
 
 
-def find() -> Findings:
+def probe() -> ProbeResult:
     """Test every fault on a child of this process, which must be single-threaded."""
-    guinea_pig = _Child()
+    child = _Child()
     try:
         trials: list[tuple[tuple[str, ...], Callable[[_Child], None]]] = [
             (("slow_disk", "fail_fsync"), _try_syncs),
@@ -59,23 +59,23 @@ def find() -> Findings:
             (("skew", "jump", "drift"), _try_clock),
             (("exhaust_files",), _try_files),
             (("limit_memory",), _try_memory),
-            (("throttle_cpu",), _try_processor),
+            (("throttle_cpu",), _try_cpu),
         ]
-        findings = Findings(["flip_bits"], {})
+        findings = ProbeResult(["flip_bits"], {})
         for capabilities, attempt in trials:
             try:
-                attempt(guinea_pig)
-            except (OSError, Unpatchable, Useless, ValueError) as trouble:
-                findings.missing.update(dict.fromkeys(capabilities, _reason(trouble)))
+                attempt(child)
+            except (OSError, Unpatchable, NoEffect, ValueError) as error:
+                findings.missing.update(dict.fromkeys(capabilities, _reason(error)))
             else:
                 findings.capabilities.extend(capabilities)
     finally:
-        guinea_pig.end()
+        child.end()
     return findings
 
 
-def _reason(trouble: Exception) -> str:
-    return f"this host does not allow it: {getattr(trouble, 'strerror', None) or trouble}"
+def _reason(error: Exception) -> str:
+    return f"this host does not allow it: {getattr(error, 'strerror', None) or error}"
 
 
 class _Child:
@@ -83,16 +83,16 @@ class _Child:
 
     def __init__(self) -> None:
         self._line, theirs = socket.socketpair()
-        self._line.settimeout(_WITHIN)
+        self._line.settimeout(_TIMEOUT)
         self.pid = os.fork()
         if self.pid == 0:
-            _be_tried(theirs)
+            _run_child(theirs)
         theirs.close()
         words, passed, _, _ = socket.recv_fds(self._line, 64, 1)
         self.listener = passed[0] if passed else None
         self.refusal = words.decode()
 
-    def ask(self, request: bytes) -> float:
+    def request(self, request: bytes) -> float:
         self._line.sendall(request)
         return float(self._line.recv(64))
 
@@ -113,10 +113,10 @@ class _Child:
     def calls(self) -> None:
         """Wait for an intercepted call, or for the result of a call that was not intercepted."""
         assert self.listener is not None
-        select.select([self.listener, self._line.fileno()], [], [], _WITHIN)
+        select.select([self.listener, self._line.fileno()], [], [], _TIMEOUT)
 
 
-def _be_tried(line: socket.socket) -> NoReturn:
+def _run_child(line: socket.socket) -> NoReturn:
     try:
         libc.die_with_parent()
         # Create it before the first message, after which the parent may lower the descriptor limit.
@@ -125,14 +125,14 @@ def _be_tried(line: socket.socket) -> NoReturn:
             socket.send_fds(
                 line, [b"watched"], [seccomp.listen(syscall_sets.SYNCS + syscall_sets.FILES)]
             )
-        except OSError as trouble:
-            line.sendall((trouble.strerror or str(trouble)).encode())
+        except OSError as error:
+            line.sendall((error.strerror or str(error)).encode())
         acts: dict[bytes, Callable[[], float]] = {
             b"sync": lambda: _errno(lambda: os.fsync(line.fileno())),
             b"write": lambda: _errno(lambda: os.writev(file, [b"some", b"words"])),
             b"clock": time.time,
             b"open": lambda: _errno(lambda: os.close(os.dup(line.fileno()))),
-            b"memory": lambda: _errno(lambda: mmap.mmap(-1, _ROOM, mmap.MAP_PRIVATE).close()),
+            b"memory": lambda: _errno(lambda: mmap.mmap(-1, _ALLOCATION, mmap.MAP_PRIVATE).close()),
         }
         while request := line.recv(64):
             line.sendall(str(acts[request]()).encode())
@@ -143,73 +143,73 @@ def _be_tried(line: socket.socket) -> NoReturn:
 def _errno(attempt: Callable[[], object]) -> int:
     try:
         attempt()
-    except OSError as trouble:
-        return trouble.errno or 0
+    except OSError as error:
+        return error.errno or 0
     return 0
 
 
 def _try_syncs(child: _Child) -> None:
     if child.listener is None:
-        raise Useless(child.refusal)
-    desk = Desk(child.listener)
-    syncs = Syncs(desk)
+        raise NoEffect(child.refusal)
+    broker = SyscallBroker(child.listener)
+    syncs = SyncHandler(broker)
     syncs.set(0.0, True)
     child.begin(b"sync")
     child.calls()
-    desk.take()
+    broker.take()
     if syncs.failed != 1 or child.answer() != 5:
-        raise Useless("a sync that should have failed succeeded")
+        raise NoEffect("a sync that should have failed succeeded")
 
 
 def _try_writes(child: _Child) -> None:
     """Check that a write can be inspected and made to fail."""
     if child.listener is None:
-        raise Useless(child.refusal)
+        raise NoEffect(child.refusal)
     seen = []
 
     def refuse(call: Call) -> None:
         caller, (descriptor, vector, count) = Caller(call.thread), call.arguments[:3]
         seen.append((caller.target(descriptor), caller.vector_length(vector, count)))
         caller.cursor(descriptor)
-        desk.answer(call, errno.ENOSPC)
+        broker.answer(call, errno.ENOSPC)
 
-    desk = Desk(child.listener)
-    desk.handle(syscall_sets.WRITES, refuse)
+    broker = SyscallBroker(child.listener)
+    broker.handle(syscall_sets.WRITES, refuse)
     child.begin(b"write")
     child.calls()
-    desk.take()
+    broker.take()
     if child.answer() != errno.ENOSPC or not seen[0][0].startswith("/memfd:trial"):
-        raise Useless("a write that should have failed succeeded")
+        raise NoEffect("a write that should have failed succeeded")
     if seen[0][1] != len(b"somewords"):
-        raise Useless("the arguments of a write cannot be read")
+        raise NoEffect("the arguments of a write cannot be read")
 
 
 def _try_clock(child: _Child) -> None:
-    wall_clock.tell(child.pid, (0, 0, _SKEW * 10**9))
-    if abs(child.ask(b"clock") - time.time() - _SKEW) > _SKEW / 2:
-        raise Useless("programs do not read the clock through the vDSO")
+    wall_clock.set_clock(child.pid, (0, 0, _SKEW * 10**9))
+    if abs(child.request(b"clock") - time.time() - _SKEW) > _SKEW / 2:
+        raise NoEffect("programs do not read the clock through the vDSO")
 
 
 def _try_files(child: _Child) -> None:
     files = Limits(rlimits.FILES)
     files.lower(child.pid, rlimits.lowest_free_descriptor(child.pid))
-    if child.ask(b"open") == 0:
-        raise Useless("the descriptor limit is not enforced")
+    if child.request(b"open") == 0:
+        raise NoEffect("the descriptor limit is not enforced")
     files.restore(child.pid, 0)
-    if child.ask(b"open") != 0:
-        raise Useless("the descriptor limit cannot be raised again")
+    if child.request(b"open") != 0:
+        raise NoEffect("the descriptor limit cannot be raised again")
 
 
 def _try_memory(child: _Child) -> None:
     memory = Limits(rlimits.MEMORY)
     memory.lower(child.pid, rlimits.private_memory(child.pid) + _SLACK)
-    if child.ask(b"memory") == 0:
-        raise Useless("the memory limit is not enforced")
+    if child.request(b"memory") == 0:
+        raise NoEffect("the memory limit is not enforced")
     memory.restore(child.pid, 0)
-    if child.ask(b"memory") != 0:
-        raise Useless("the memory limit cannot be raised again")
+    if child.request(b"memory") != 0:
+        raise NoEffect("the memory limit cannot be raised again")
 
 
-def _try_processor(child: _Child) -> None:
-    if cpu_throttle.processor_time(child.pid) is None:
-        raise Useless("the CPU time of a process cannot be read")
+def _try_cpu(child: _Child) -> None:
+    if cpu_throttle.cpu_time(child.pid) is None:
+        raise NoEffect("the CPU time of a process cannot be read")

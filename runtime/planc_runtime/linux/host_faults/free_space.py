@@ -11,8 +11,8 @@ import os
 import struct
 
 from planc_runtime.linux.syscalls import syscall_sets
-from planc_runtime.linux.syscalls.broker import Desk
-from planc_runtime.linux.syscalls.caller_state import HERE, Caller
+from planc_runtime.linux.syscalls.broker import SyscallBroker
+from planc_runtime.linux.syscalls.caller_state import AT_FDCWD, Caller
 from planc_runtime.linux.syscalls.seccomp import Call
 
 _SIZE = 120
@@ -23,23 +23,23 @@ _FREE_AT = 24
 _libc = ctypes.CDLL(None, use_errno=True)
 
 
-class Room:
+class FreeSpaceHandler:
     """The handler for free space queries in a node's data directory."""
 
-    def __init__(self, desk: Desk, data: str) -> None:
-        self._desk = desk
+    def __init__(self, broker: SyscallBroker, data: str) -> None:
+        self._broker = broker
         self._data = os.path.realpath(data)
-        self._names = syscall_sets.numbers(syscall_sets.ROOM)
+        self._names = syscall_sets.numbers(syscall_sets.FREE_SPACE)
         self.full = False
         self.asked = 0
         """The number of queries that found no free space."""
-        desk.handle(syscall_sets.ROOM, self._on_ask)
+        broker.handle(syscall_sets.FREE_SPACE, self._on_ask)
 
     def _on_ask(self, call: Call) -> None:
         if self.full and self._deny(call):
-            self.asked += self._desk.finish(call, 0)
+            self.asked += self._broker.finish(call, 0)
         else:
-            self._desk.answer(call)
+            self._broker.respond(call)
 
     def _deny(self, call: Call) -> bool:
         """Write a result without free space. Return False if the path is outside the data
@@ -50,25 +50,25 @@ class Room:
             if self._names[call.number] == "fstatfs":
                 where, way = caller.target(what), caller.opened(what)
             else:
-                where = way = os.path.realpath(caller.path(HERE, what))
+                where = way = os.path.realpath(caller.path(AT_FDCWD, what))
             if where != self._data and not where.startswith(f"{self._data}/"):
                 return False
-            self._desk.write(call, buffer, without_room(_asked(way)))
+            self._broker.write(call, buffer, without_free_space(_statfs(way)))
         except OSError:
             # The caller has exited or the path does not exist, so let the kernel handle the call.
             return False
         return True
 
 
-def without_room(words: bytes) -> bytes:
+def without_free_space(words: bytes) -> bytes:
     """Return a struct statfs with the free block counts set to zero."""
     return words[:_FREE_AT] + _FREE.pack(0, 0) + words[_FREE_AT + _FREE.size :]
 
 
-def _asked(path: str) -> bytes:
+def _statfs(path: str) -> bytes:
     """Return the kernel's struct statfs for a path."""
     buffer = ctypes.create_string_buffer(_SIZE)
-    number = syscall_sets.kind().numbers["statfs"]
+    number = syscall_sets.architecture().numbers["statfs"]
     if _libc.syscall(ctypes.c_long(number), os.fsencode(path), buffer) != 0:
         code = ctypes.get_errno()
         raise OSError(code, os.strerror(code), path)

@@ -14,40 +14,40 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from planc_runtime.linux.host_faults import rlimits
-from planc_runtime.linux.host_faults.cpu_throttle import Governor
-from planc_runtime.linux.host_faults.free_space import Room
-from planc_runtime.linux.host_faults.rlimit_hits import Shortage
+from planc_runtime.linux.host_faults.cpu_throttle import CpuThrottle
+from planc_runtime.linux.host_faults.free_space import FreeSpaceHandler
+from planc_runtime.linux.host_faults.rlimit_hits import RlimitHitCounter
 from planc_runtime.linux.host_faults.rlimits import Limits
-from planc_runtime.linux.host_faults.sync_faults import Syncs
+from planc_runtime.linux.host_faults.sync_faults import SyncHandler
 from planc_runtime.linux.host_faults.wall_clock import TreeClock
-from planc_runtime.linux.host_faults.write_interceptor import Writing
+from planc_runtime.linux.host_faults.write_interceptor import WriteInterceptor
 from planc_runtime.linux.host_faults.write_journal import Journal
 from planc_runtime.linux.process import procfs
-from planc_runtime.linux.proxy.route_resolver import Guide
+from planc_runtime.linux.proxy.route_resolver import RouteResolver
 from planc_runtime.linux.proxy.syscall_redirector import Redirector
-from planc_runtime.linux.syscalls.broker import Desk
+from planc_runtime.linux.syscalls.broker import SyscallBroker
 
 State = dict[str, Any]
 
 
-class Machine:
+class HostFaultInjector:
     def __init__(self, selector: selectors.BaseSelector, root: int | None = None) -> None:
         self._selector = selector
         self._root = os.getpid() if root is None else root
         """The process whose descendants are the node: this node supervisor or a container's
         init.
         """
-        self._desk: Desk | None = None
-        self._syncs: Syncs | None = None
-        self._writing: Writing | None = None
-        self._room: Room | None = None
+        self._broker: SyscallBroker | None = None
+        self._syncs: SyncHandler | None = None
+        self._writes: WriteInterceptor | None = None
+        self._free_space: FreeSpaceHandler | None = None
         self._journal: Journal | None = None
-        self._shortage: Shortage | None = None
+        self._rlimit_hits: RlimitHitCounter | None = None
         self._first_disk: State | None = None
         """The initial disk state, kept until the seccomp listener is available."""
         self._short_of_memory = False
         self._clock = TreeClock(self._root)
-        self._governor = Governor()
+        self._throttle = CpuThrottle()
         self._files = Limits(rlimits.FILES)
         self._memory = Limits(rlimits.MEMORY)
 
@@ -58,44 +58,44 @@ class Machine:
         directory, "store": directory or None}, and refused requests, as "exhaust_files" or
         "limit_memory". See `syscall_sets.calls_for`.
         """
-        self._desk = Desk(listener)
-        self._syncs = Syncs(self._desk)
-        self._shortage = Shortage(self._desk, files or {})
+        self._broker = SyscallBroker(listener)
+        self._syncs = SyncHandler(self._broker)
+        self._rlimit_hits = RlimitHitCounter(self._broker, files or {})
         if files is not None and "data" in files:
             if files["store"] is not None:
                 self._journal = Journal.open(files["data"], files["store"])
-            self._writing = Writing(self._desk, files["data"], self._journal)
-            self._room = Room(self._desk, files["data"])
-            self._syncs.told = self._writing.syncing
-            self._syncs.on_failure = self._writing.failing
-        self._shortage.memory = self._short_of_memory
+            self._writes = WriteInterceptor(self._broker, files["data"], self._journal)
+            self._free_space = FreeSpaceHandler(self._broker, files["data"])
+            self._syncs.on_sync = self._writes.record_sync
+            self._syncs.on_failure = self._writes.record_failed_sync
+        self._rlimit_hits.memory = self._short_of_memory
         if self._first_disk is not None:
-            self._obey_disk(self._first_disk)
-        self._selector.register(self._desk, selectors.EVENT_READ)
+            self._apply_disk(self._first_disk)
+        self._selector.register(self._broker, selectors.EVENT_READ)
 
-    def lead(self, prefix: str, address: str) -> None:
+    def use_proxy(self, prefix: str, address: str) -> None:
         """Route the node's connections through the proxy of an address range."""
-        assert self._desk is not None
-        Redirector(self._desk, Guide(prefix, address))
+        assert self._broker is not None
+        Redirector(self._broker, RouteResolver(prefix, address))
 
-    def patience(self) -> float | None:
+    def timeout(self) -> float | None:
         """Return the seconds until `process_events` has scheduled work."""
-        waits = [self._clock.patience(), self._governor.patience()]
+        waits = [self._clock.timeout(), self._throttle.timeout()]
         if self._syncs is not None:
-            waits.append(self._syncs.patience())
+            waits.append(self._syncs.timeout())
         return min((wait for wait in waits if wait is not None), default=None)
 
-    def attend(self, ready: Iterable[object]) -> None:
+    def process_events(self, ready: Iterable[object]) -> None:
         """Handle pending calls and due timers. Call this after every wait of the event loop."""
-        if self._desk is not None and self._desk in ready and not self._desk.take():
-            self._selector.unregister(self._desk)
+        if self._broker is not None and self._broker in ready and not self._broker.take():
+            self._selector.unregister(self._broker)
         if self._syncs is not None:
             self._syncs.finish_due()
         self._clock.tick()
-        self._governor.tick()
+        self._throttle.tick()
 
     def paused(self, paused: bool) -> None:
-        self._governor.pause(paused)
+        self._throttle.pause(paused)
 
     def prepare(self, pid: int, states: list[State]) -> None:
         """Apply faults to a program that is stopped before its first instruction."""
@@ -104,21 +104,21 @@ class Machine:
                 base, rate, offset = state["words"]
                 self._clock.hold(pid, (base, rate, offset))
             else:
-                self.obey(state)
+                self.apply(state)
 
-    def obey(self, state: State) -> State:
+    def apply(self, state: State) -> State:
         """Apply the state of one kind of fault, and return the values read back."""
         obeyed: dict[str, Callable[[State], State]] = {
-            "clock": self._obey_clock,
-            "disk": self._obey_disk,
-            "files": self._obey_files,
-            "memory": self._obey_memory,
-            "cpu": lambda state: dict(self._governor.set(state["share"])),
-            "account": lambda state: dict(self._governor.account()),
+            "clock": self._apply_clock,
+            "disk": self._apply_disk,
+            "files": self._apply_files,
+            "memory": self._apply_memory,
+            "cpu": lambda state: dict(self._throttle.set(state["share"])),
+            "account": lambda state: dict(self._throttle.account()),
         }
         return {**obeyed[state["what"]](state), "met": self.syncs()}
 
-    def _obey_clock(self, state: State) -> State:
+    def _apply_clock(self, state: State) -> State:
         base, rate, offset = state["words"]
         return self._clock.set((base, rate, offset))
 
@@ -127,15 +127,15 @@ class Machine:
 
         `asked` counts queries that found no free space, and `stopped` counts CPU throttling.
         """
-        met = {"stopped": self._governor.all_stops}
+        met = {"stopped": self._throttle.all_stops}
         if self._syncs is not None:
             met["seen"] = self._syncs.seen
             met["delayed"] = self._syncs.delayed
             met["failed"] = self._syncs.failed
-            met["refused"] = 0 if self._writing is None else self._writing.refused
-            met["asked"] = 0 if self._room is None else self._room.asked
-        if self._shortage is not None:
-            met.update(self._shortage.counts())
+            met["refused"] = 0 if self._writes is None else self._writes.refused
+            met["asked"] = 0 if self._free_space is None else self._free_space.asked
+        if self._rlimit_hits is not None:
+            met.update(self._rlimit_hits.counts())
         return met
 
     def end(self) -> None:
@@ -147,24 +147,24 @@ class Machine:
 
     def close(self) -> None:
         """Close the listener after all filtered processes have exited."""
-        if self._desk is not None:
+        if self._broker is not None:
             with contextlib.suppress(KeyError):
-                self._selector.unregister(self._desk)
-            self._desk.close()
-            self._desk = None
+                self._selector.unregister(self._broker)
+            self._broker.close()
+            self._broker = None
 
-    def _obey_disk(self, state: State) -> State:
+    def _apply_disk(self, state: State) -> State:
         if self._syncs is None:
             self._first_disk = state
         else:
             self._syncs.set(state["delay"], state["fails"])
-            if self._writing is not None and self._room is not None:
-                self._writing.full = self._room.full = state["full"]
+            if self._writes is not None and self._free_space is not None:
+                self._writes.full = self._free_space.full = state["full"]
         return {}
 
-    def _obey_files(self, state: State) -> State:
-        if self._shortage is not None:
-            self._shortage.files = state["low"]
+    def _apply_files(self, state: State) -> State:
+        if self._rlimit_hits is not None:
+            self._rlimit_hits.files = state["low"]
         if not state["low"]:
             return self._restore(self._files)
         found = []
@@ -178,10 +178,10 @@ class Machine:
                 continue
         return {"limits": found}
 
-    def _obey_memory(self, state: State) -> State:
+    def _apply_memory(self, state: State) -> State:
         self._short_of_memory = state["limit"] is not None
-        if self._shortage is not None:
-            self._shortage.memory = self._short_of_memory
+        if self._rlimit_hits is not None:
+            self._rlimit_hits.memory = self._short_of_memory
         if state["limit"] is None:
             return self._restore(self._memory)
         found = []

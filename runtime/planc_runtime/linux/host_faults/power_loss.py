@@ -10,9 +10,9 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from planc_runtime.linux.host_faults.unsynced_contents import Before, copy
-from planc_runtime.linux.host_faults.unsynced_names import Entry, Identity, Names
-from planc_runtime.linux.host_faults.write_journal import Journal, files_below, saved
+from planc_runtime.linux.host_faults.unsynced_contents import DurableState, copy
+from planc_runtime.linux.host_faults.unsynced_names import Entry, Identity, UnsyncedNames
+from planc_runtime.linux.host_faults.write_journal import Journal, files_below, journal_path
 
 
 class Loss(NamedTuple):
@@ -26,15 +26,15 @@ class Loss(NamedTuple):
     """Untracked writes, which make the result uncertain."""
 
 
-def cut(data: Path, store: Path) -> Loss | None:
+def roll_back(data: Path, store: Path) -> Loss | None:
     """Roll back unsynced changes and reset the journal. Return None if there is no journal."""
-    if not saved(store).exists():
+    if not journal_path(store).exists():
         return None
     # The node may use a symbolic link to its directory, but the journal has resolved paths.
     data = data.resolve()
     journal = Journal.open(str(data), str(store))
     files, lost = _count(journal)
-    names = _Restored(journal).restore()
+    names = _NameRestorer(journal).restore()
     inodes = {os.lstat(path).st_ino: path for path in files_below(journal.data)}
     for inode, before in journal.contents.changed.items():
         if inode in inodes:
@@ -59,7 +59,7 @@ def _count(journal: Journal) -> tuple[int, int]:
     return sum(map(bool, losses)), sum(losses)
 
 
-def _restore(path: str, old: Path, before: Before) -> None:
+def _restore(path: str, old: Path, before: DurableState) -> None:
     mode = stat.S_IMODE(os.stat(path).st_mode)
     if not os.access(path, os.W_OK):
         os.chmod(path, mode | stat.S_IWUSR)
@@ -69,13 +69,13 @@ def _restore(path: str, old: Path, before: Before) -> None:
     os.chmod(path, mode)
 
 
-class _Restored:
+class _NameRestorer:
     """A restorer of directory entries. It moves conflicts aside, then restores directories and
     files.
     """
 
     def __init__(self, journal: Journal) -> None:
-        self._names: Names = journal.names
+        self._names: UnsyncedNames = journal.names
         self._data = journal.data
         self._aside = journal.store / "aside"
         self._aside.mkdir()
@@ -105,7 +105,7 @@ class _Restored:
         for entry, identity in names:
             if identity > 0 and (path := self._path(entry)) is not None:
                 with contextlib.suppress(FileNotFoundError):
-                    os.link(self._names.kept(identity), path, follow_symlinks=False)
+                    os.link(self._names.link_path(identity), path, follow_symlinks=False)
 
     def _place_folder(self, entry: Entry, number: int) -> None:
         path = self._path(entry)

@@ -22,25 +22,25 @@ _FULL = "refused with ENOSPC if they need space"
 _LATER = "is not running; the fault applies from the first instruction of its next process"
 
 
-def of_clock(name: str, state: State, reply: State | None) -> Evidence:
+def clock_set(name: str, state: State, reply: State | None) -> Evidence:
     wanted = state["words"]
     _, rate, offset = wanted
-    told = f"wall clock {offset / 1e9:+.3f} s" + (
+    description = f"wall clock {offset / 1e9:+.3f} s" + (
         f", gaining {rate / 2**32:+.2%} (timers are not affected)" if rate else ""
     )
     if reply is None:
-        return installed(f"{name} is not running; its next process starts with its {told}")
+        return installed(f"{name} is not running; its next process starts with its {description}")
     pids = reply["pids"]
     if reply["refused"] or not pids or any(words != wanted for words in reply["read"]):
         why = "; ".join(reply["refused"]) or "another value was read back"
-        return indeterminate(f"{name}: {told} is not certain: {why}", pids=pids)
+        return indeterminate(f"{name}: {description} is not certain: {why}", pids=pids)
     return installed(
-        f"{name}: {told}, read back from the memory of {_pids(pids)}",
+        f"{name}: {description}, read back from the memory of {_pids(pids)}",
         pids=pids, offset=offset / 1e9, drift=rate / 2**32,
     )  # fmt: skip
 
 
-def of_disk_begun(name: str, rule: DiskRule, reply: State | None) -> Evidence:
+def disk_fault_applied(name: str, rule: DiskRule, reply: State | None) -> Evidence:
     if reply is None:
         return installed(f"{name} {_LATER}")
     if rule.full:
@@ -48,20 +48,20 @@ def of_disk_begun(name: str, rule: DiskRule, reply: State | None) -> Evidence:
     return installed(f"all syncs of {name} are intercepted and {_disk(rule)}")
 
 
-def of_disk_healed(name: str, rule: DiskRule, met: Counter[str]) -> Evidence:
+def disk_fault_healed(name: str, rule: DiskRule, met: Counter[str]) -> Evidence:
     """Describe the calls that the fault affected while it was active."""
     if rule.full:
         words = f"{met['refused']} writes of {name} during the fault were refused with ENOSPC"
         if met["asked"]:
             words += f"; {met['asked']} queries found no free space"
     else:
-        felt = met["failed"] if rule.fail_sync else met["delayed"]
-        words = f"{met['seen']} syncs of {name} during the fault, {felt} of them {_disk(rule)}"
+        affected = met["failed"] if rule.fail_sync else met["delayed"]
+        words = f"{met['seen']} syncs of {name} during the fault, {affected} of them {_disk(rule)}"
     data = {what: met[what] for what in ("seen", "delayed", "failed", "refused", "asked")}
-    return replace(installed(words, **data), effect=fault_effects.of_disk(rule, name, met))
+    return replace(installed(words, **data), effect=fault_effects.disk_effect(rule, name, met))
 
 
-def of_cut(name: str, loss: Loss | None) -> Evidence:
+def power_cut(name: str, loss: Loss | None) -> Evidence:
     """Return the evidence for a power cut."""
     if loss is None:
         return indeterminate(f"there is no journal of the unsynced writes of {name}")
@@ -75,7 +75,7 @@ def of_cut(name: str, loss: Loss | None) -> Evidence:
     return installed(words, **data) if loss.seen else indeterminate(words, **data)
 
 
-def of_limit(name: str, state: State, reply: State | None) -> Evidence:
+def limit_applied(name: str, state: State, reply: State | None) -> Evidence:
     """Return the evidence for a limit that was applied."""
     if reply is None:
         return installed(f"{name} {_LATER}")
@@ -83,22 +83,22 @@ def of_limit(name: str, state: State, reply: State | None) -> Evidence:
         case "cpu":
             return installed(f"{name} is stopped whenever it has used more than {_share(state)}")
         case "files":
-            return _of_files(name, reply["limits"])
+            return _descriptor_limit(name, reply["limits"])
         case _:
-            return _of_memory(name, reply["limits"], state["limit"])
+            return _memory_limit(name, reply["limits"], state["limit"])
 
 
-def of_relief(name: str, rule: ResourceRule, what: str, reply: State | None) -> Evidence:
+def limit_removed(name: str, rule: ResourceRule, what: str, reply: State | None) -> Evidence:
     """Return the evidence for a limit that was removed."""
     if reply is None:
         return skipped(f"{name} is no longer running")
     if what == "cpu":
-        return _of_share(name, rule.cpu or 0.0, reply)
+        return _cpu_share(name, rule.cpu or 0.0, reply)
     limits = ", ".join(f"{row[0]}: {row[1]}" for row in reply["limits"])
     return installed(f"{name}: limits read back {limits or 'as they were'}")
 
 
-def together(proofs: list[Evidence]) -> Evidence:
+def weakest(proofs: list[Evidence]) -> Evidence:
     """Combine several pieces of evidence into one, which has the weakest status among them."""
     if not proofs:
         return skipped("nothing was requested")
@@ -109,22 +109,28 @@ def together(proofs: list[Evidence]) -> Evidence:
     return Evidence(weakest, "; ".join(proof.proof for proof in proofs), data, effect)
 
 
-def _of_files(name: str, rows: list[list[int]]) -> Evidence:
+def _descriptor_limit(name: str, rows: list[list[int]]) -> Evidence:
     """Check the kernel's condition: an open fails unless the lowest free number is below the
     limit.
     """
-    told = ", ".join(f"pid {pid} may have {limit} and has them" for pid, limit, _ in rows)
+    description = ", ".join(f"pid {pid} may have {limit} and has them" for pid, limit, _ in rows)
     holds = bool(rows) and all(limit <= lowest for _, limit, lowest in rows)
-    return (installed if holds else indeterminate)(f"{name}: descriptors: {told}", limits=rows)
+    return (installed if holds else indeterminate)(
+        f"{name}: descriptors: {description}", limits=rows
+    )
 
 
-def _of_memory(name: str, rows: list[list[int]], wanted: int) -> Evidence:
-    told = ", ".join(f"pid {p} has {used >> 20} of {limit >> 20} MiB" for p, limit, used in rows)
+def _memory_limit(name: str, rows: list[list[int]], wanted: int) -> Evidence:
+    description = ", ".join(
+        f"pid {p} has {used >> 20} of {limit >> 20} MiB" for p, limit, used in rows
+    )
     holds = bool(rows) and all(0 <= limit <= wanted for _, limit, _ in rows)
-    return (installed if holds else indeterminate)(f"{name}: private memory: {told}", limits=rows)
+    return (installed if holds else indeterminate)(
+        f"{name}: private memory: {description}", limits=rows
+    )
 
 
-def _of_share(name: str, share: float, reply: State) -> Evidence:
+def _cpu_share(name: str, share: float, reply: State) -> Evidence:
     """Report the CPU share that was reached. A node without stops needed less than its share."""
     reached = reply["used"] / reply["seconds"] if reply["seconds"] else 0.0
     words = (
@@ -135,12 +141,12 @@ def _of_share(name: str, share: float, reply: State) -> Evidence:
 
 
 def _disk(rule: DiskRule) -> str:
-    troubles = []
+    faults = []
     if rule.delay:
-        troubles.append(f"delayed by {rule.delay * 1000:g} ms")
+        faults.append(f"delayed by {rule.delay * 1000:g} ms")
     if rule.fail_sync:
-        troubles.append("failed with EIO")
-    return " and ".join(troubles)
+        faults.append("failed with EIO")
+    return " and ".join(faults)
 
 
 def _share(state: State) -> str:

@@ -10,15 +10,15 @@ from collections.abc import Container
 
 from planc_runtime.linux.host_faults import rlimits
 from planc_runtime.linux.syscalls import syscall_sets
-from planc_runtime.linux.syscalls.broker import Desk
+from planc_runtime.linux.syscalls.broker import SyscallBroker
 from planc_runtime.linux.syscalls.caller_state import Caller
 from planc_runtime.linux.syscalls.seccomp import Call
 
 
-class Shortage:
+class RlimitHitCounter:
     """An observer of one incarnation's calls, which runs before their handlers."""
 
-    def __init__(self, desk: Desk, seen: Container[str]) -> None:
+    def __init__(self, broker: SyscallBroker, seen: Container[str]) -> None:
         self._seen = seen
         self._names = syscall_sets.numbers(syscall_sets.MEMORY)
         self.files = self.memory = False
@@ -27,8 +27,8 @@ class Shortage:
         """Calls that got no descriptor."""
         self.short = 0
         """Calls that got no memory."""
-        desk.overhear(syscall_sets.DESCRIPTORS, self._on_open)
-        desk.overhear(syscall_sets.MEMORY, self._on_grow)
+        broker.observe(syscall_sets.DESCRIPTORS, self._on_open)
+        broker.observe(syscall_sets.MEMORY, self._on_grow)
 
     def counts(self) -> dict[str, int]:
         """Return the counters of the limits whose calls are intercepted."""

@@ -14,20 +14,20 @@ import time
 from collections.abc import Callable
 
 from planc_runtime.linux.syscalls import syscall_sets
-from planc_runtime.linux.syscalls.broker import Desk
+from planc_runtime.linux.syscalls.broker import SyscallBroker
 from planc_runtime.linux.syscalls.seccomp import Call
 
 
-class Syncs:
+class SyncHandler:
     """The handler for the sync calls of one incarnation."""
 
-    def __init__(self, desk: Desk) -> None:
-        self._desk = desk
-        self.told: Callable[[Call], None] = lambda call: None
+    def __init__(self, broker: SyscallBroker) -> None:
+        self._broker = broker
+        self.on_sync: Callable[[Call], None] = lambda call: None
         """Called for a sync that is about to execute."""
         self.on_failure: Callable[[Call], None] = lambda call: None
         """Called for a sync that is about to fail."""
-        desk.handle(syscall_sets.SYNCS, self._admit)
+        broker.handle(syscall_sets.SYNCS, self._admit)
         self._delay = 0.0
         self._fails = False
         self._waiting: list[tuple[float, int]] = []
@@ -48,14 +48,14 @@ class Syncs:
             self.delayed += self._finish(thread)
         self._waiting.clear()
 
-    def patience(self) -> float | None:
+    def timeout(self) -> float | None:
         """Return the seconds until the next delayed call is due."""
         return max(0.0, self._waiting[0][0] - time.monotonic()) if self._waiting else None
 
     def _admit(self, call: Call) -> None:
         self.seen += 1
         if self._delay <= 0:
-            self._answer(call)
+            self._respond(call)
             return
         due = time.monotonic() + self._delay
         if (again := self._calls.get(call.thread)) is not None and _same(again[0], call):
@@ -82,13 +82,13 @@ class Syncs:
 
     def _finish(self, thread: int) -> bool:
         call, _ = self._calls.pop(thread)
-        return self._answer(call)
+        return self._respond(call)
 
-    def _answer(self, call: Call) -> bool:
+    def _respond(self, call: Call) -> bool:
         with contextlib.suppress(OSError):
             # The callback raises if the caller has exited.
-            (self.on_failure if self._fails else self.told)(call)
-        answered = self._desk.answer(call, errno.EIO if self._fails else 0)
+            (self.on_failure if self._fails else self.on_sync)(call)
+        answered = self._broker.respond(call, errno.EIO if self._fails else 0)
         self.failed += answered and self._fails
         return answered
 

@@ -26,7 +26,7 @@ Range = tuple[int, int]
 
 
 @dataclass(slots=True)
-class Before:
+class DurableState:
     """The state of a file that would survive a power cut."""
 
     size: int
@@ -59,18 +59,18 @@ class Before:
         return gaps
 
 
-class Contents:
+class UnsyncedContents:
     """The unsynced changes of all files of one disk, by inode."""
 
     def __init__(self, store: Path) -> None:
         self._store = store
-        self.changed: dict[int, Before] = {}
+        self.changed: dict[int, DurableState] = {}
 
     def changing(self, file: str, now: os.stat_result, low: int, high: int) -> None:
         """Save a range that is about to be overwritten. `file` is a path that opens the file."""
         before = self.changed.get(now.st_ino)
         if before is None:
-            before = self.changed[now.st_ino] = Before(now.st_size)
+            before = self.changed[now.st_ino] = DurableState(now.st_size)
         if gaps := before.missing(low, high):
             copy(file, self.saved(now.st_ino), gaps)
         if high == END:
@@ -118,7 +118,7 @@ class Contents:
         last = (size - 1) // PAGE
         while last in pages:
             size, last = max(last * PAGE, min(before.size, before.floor)), last - 1
-        after = self.changed[inode] = Before(size, dropped=before.dropped)
+        after = self.changed[inode] = DurableState(size, dropped=before.dropped)
         with _writable(self.saved(inode)) as store:
             for page, data in pages.items():
                 after.missing(page * PAGE, (page + 1) * PAGE)

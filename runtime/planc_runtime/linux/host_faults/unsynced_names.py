@@ -17,7 +17,7 @@ Identity = int
 """The inode of a file, or the negated number of a directory."""
 
 
-class Names:
+class UnsyncedNames:
     def __init__(self, data: Path, store: Path) -> None:
         self._data = data
         self._store = store
@@ -39,7 +39,7 @@ class Names:
             self.paths[entry] = path
         if now is not None and now > 0 and now in self.durable.values():
             with contextlib.suppress(FileExistsError):
-                os.link(path, self.kept(now), follow_symlinks=False)
+                os.link(path, self.link_path(now), follow_symlinks=False)
 
     def making_folder(self, path: str) -> None:
         """Record a new directory, which is durable at once, as is the rename that freed its
@@ -97,7 +97,7 @@ class Names:
             return None
         return -self._number(found.st_ino) if stat.S_ISDIR(found.st_mode) else found.st_ino
 
-    def kept(self, inode: int) -> Path:
+    def link_path(self, inode: int) -> Path:
         """Return the path of the hard link that keeps a file alive."""
         return self._store / f"{inode}.link"
 
@@ -141,4 +141,4 @@ class Names:
         """Remove the hard link to a file unless a durable entry still needs it."""
         if was is not None and was > 0 and was not in self.durable.values():
             with contextlib.suppress(FileNotFoundError):
-                self.kept(was).unlink()
+                self.link_path(was).unlink()

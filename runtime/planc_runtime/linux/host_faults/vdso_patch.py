@@ -21,7 +21,7 @@ MACHINE = "x86_64"
 _JUMP = 5
 """The length of the jump instruction at the start of each patched function."""
 _MARK = CODE[min(ENTRIES.values()) :]
-_WORDS = struct.Struct("<qqq")
+_PARAMETERS = struct.Struct("<qqq")
 
 
 class Unpatchable(Exception):
@@ -40,11 +40,11 @@ class Clock:
         try:
             self._begin, end = _mapping(pid)
             self._memory = os.open(f"/proc/{pid}/mem", os.O_RDWR | os.O_CLOEXEC)
-        except OSError as trouble:
-            raise Unpatchable(f"the memory of pid {pid}: {trouble.strerror}") from None
+        except OSError as error:
+            raise Unpatchable(f"the memory of pid {pid}: {error.strerror}") from None
         try:
             image = self._read(self._begin, end - self._begin)
-            self._data = self._begin + _cave(image)
+            self._data = self._begin + _code_offset(image)
             self._routines = _routines(image, self._begin)
         except BaseException:
             self.close()
@@ -70,13 +70,13 @@ class Clock:
         """Set the clock parameters; see `vdso_code` for their meaning."""
         (slot,) = struct.unpack("<q", self._read(self._data, 8))
         other = SLOT_BYTES - slot
-        self._write(self._data + 8 + other, _WORDS.pack(base, rate, offset))
+        self._write(self._data + 8 + other, _PARAMETERS.pack(base, rate, offset))
         self._write(self._data, struct.pack("<q", other))
 
     def words(self) -> tuple[int, int, int]:
         """Read base, rate and offset back out of the process."""
         (slot,) = struct.unpack("<q", self._read(self._data, 8))
-        base, rate, offset = _WORDS.unpack(self._read(self._data + 8 + slot, _WORDS.size))
+        base, rate, offset = _PARAMETERS.unpack(self._read(self._data + 8 + slot, _PARAMETERS.size))
         return base, rate, offset
 
     def close(self) -> None:
@@ -85,14 +85,14 @@ class Clock:
     def _read(self, address: int, count: int) -> bytes:
         try:
             return os.pread(self._memory, count, address)
-        except OSError as trouble:
-            raise Unpatchable(f"reading pid {self.pid}: {trouble.strerror}") from None
+        except OSError as error:
+            raise Unpatchable(f"reading pid {self.pid}: {error.strerror}") from None
 
     def _write(self, address: int, content: bytes) -> None:
         try:
             os.pwrite(self._memory, content, address)
-        except OSError as trouble:
-            raise Unpatchable(f"writing to the vDSO of {self.pid}: {trouble.strerror}") from None
+        except OSError as error:
+            raise Unpatchable(f"writing to the vDSO of {self.pid}: {error.strerror}") from None
 
 
 def _mapping(pid: int) -> tuple[int, int]:
@@ -104,7 +104,7 @@ def _mapping(pid: int) -> tuple[int, int]:
     raise Unpatchable(f"pid {pid} has no vDSO")
 
 
-def _cave(image: bytes) -> int:
+def _code_offset(image: bytes) -> int:
     """Return the offset for the replacement code, after the end of the kernel's content."""
     if (patched := image.find(_MARK)) >= 0:
         return patched - (len(CODE) - len(_MARK))

@@ -10,62 +10,66 @@ from collections.abc import Iterable
 from planc_runtime.linux.host_faults.vdso_patch import Clock, Unpatchable
 from planc_runtime.linux.process import process_tree, procfs
 
-Words = tuple[int, int, int]
+ClockParameters = tuple[int, int, int]
 """The base, rate and offset of a clock; see `vdso_code`."""
-RIGHT: Words = (0, 0, 0)
+REAL_TIME: ClockParameters = (0, 0, 0)
 
-_LOOKING = 0.25
+_SCAN_INTERVAL = 0.25
 """The interval in seconds at which newly executed programs are found."""
-_STOPPING = 5.0
+_STOP_TIMEOUT = 5.0
 _TICK = 0.0002
 
 
 class TreeClock:
     def __init__(self, root: int | None = None) -> None:
         self._root = os.getpid() if root is None else root
-        self._words = RIGHT
-        self._looked = 0.0
+        self._parameters = REAL_TIME
+        self._scanned_at = 0.0
 
-    def set(self, words: Words) -> dict[str, object]:
+    def set(self, words: ClockParameters) -> dict[str, object]:
         """Set the clock of all processes. Return the values read back and the failures."""
-        self._words = words
-        return self._spread()
+        self._parameters = words
+        return self._apply_to_all()
 
-    def patience(self) -> float | None:
-        if self._words == RIGHT:
+    def timeout(self) -> float | None:
+        if self._parameters == REAL_TIME:
             return None
-        return max(0.0, self._looked + _LOOKING - time.monotonic())
+        return max(0.0, self._scanned_at + _SCAN_INTERVAL - time.monotonic())
 
     def tick(self) -> None:
         """Set the clock of the programs that were executed since the last scan."""
-        if self.patience() == 0.0:
-            self._spread()
+        if self.timeout() == 0.0:
+            self._apply_to_all()
 
-    def hold(self, pid: int, words: Words) -> None:
+    def hold(self, pid: int, words: ClockParameters) -> None:
         """Set the clock of a program that is stopped before its first instruction."""
-        self._words = words
-        tell(pid, words, stopped=True)
+        self._parameters = words
+        set_clock(pid, words, stopped=True)
 
-    def _spread(self) -> dict[str, object]:
-        told: dict[int, Words] = {}
+    def _apply_to_all(self) -> dict[str, object]:
+        description: dict[int, ClockParameters] = {}
         refused: dict[int, str] = {}
         for process in procfs.descendants(self._root):
             try:
-                told[process.pid] = tell(process.pid, self._words)
-            except Unpatchable as trouble:
+                description[process.pid] = set_clock(process.pid, self._parameters)
+            except Unpatchable as error:
                 if procfs.read(process.pid) is not None:
-                    refused[process.pid] = str(trouble)
-        self._looked = time.monotonic()
-        return {"pids": list(told), "read": list(told.values()), "refused": list(refused.values())}
+                    refused[process.pid] = str(error)
+        self._scanned_at = time.monotonic()
+        return {
+            "pids": list(description),
+            "read": list(description.values()),
+            "refused": list(refused.values()),
+        }
 
 
-def tell(pid: int, words: Words, *, stopped: bool = False) -> Words:
+def set_clock(pid: int, words: ClockParameters, *, stopped: bool = False) -> ClockParameters:
     """Set the clock of one process and return the parameters read back from its memory."""
     clock = Clock(pid)
     try:
         if not clock.patched:
-            if words == RIGHT:
-                return RIGHT
+            if words == REAL_TIME:
+                return REAL_TIME
             if stopped:
                 clock.patch()
             else:
@@ -80,7 +84,7 @@ def tell(pid: int, words: Words, *, stopped: bool = False) -> Words:
 def _patch_running(clock: Clock) -> None:
     """Patch a running process. It is stopped briefly, when no thread is in the patched code."""
     held = procfs.is_stopped(clock.pid)
-    deadline = time.monotonic() + _STOPPING
+    deadline = time.monotonic() + _STOP_TIMEOUT
     while True:
         process_tree.send(clock.pid, signal.SIGSTOP)
         while not procfs.is_stopped(clock.pid) and time.monotonic() < deadline:
@@ -88,7 +92,7 @@ def _patch_running(clock: Clock) -> None:
         try:
             if not procfs.is_stopped(clock.pid):
                 raise Unpatchable(f"pid {clock.pid} does not stop")
-            if not _stands_in(clock.pid, clock.entries):
+            if not _is_executing(clock.pid, clock.entries):
                 clock.patch()
                 return
         finally:
@@ -99,7 +103,7 @@ def _patch_running(clock: Clock) -> None:
         time.sleep(_TICK)
 
 
-def _stands_in(pid: int, places: Iterable[range]) -> bool:
+def _is_executing(pid: int, places: Iterable[range]) -> bool:
     """Return whether the instruction pointer of any thread is in one of the ranges."""
     for thread in os.listdir(f"/proc/{pid}/task"):
         try:

@@ -14,8 +14,8 @@ from typing import NamedTuple
 from planc_runtime.linux.host_faults.unsynced_contents import END
 from planc_runtime.linux.host_faults.write_journal import Journal
 from planc_runtime.linux.syscalls import syscall_sets
-from planc_runtime.linux.syscalls.broker import Desk
-from planc_runtime.linux.syscalls.caller_state import HERE, Caller, Cursor
+from planc_runtime.linux.syscalls.broker import SyscallBroker
+from planc_runtime.linux.syscalls.caller_state import AT_FDCWD, Caller, Cursor
 from planc_runtime.linux.syscalls.seccomp import Call
 
 _REMOVE_FOLDER = 0x200
@@ -32,25 +32,25 @@ class Write(NamedTuple):
     descriptor: int
     low: int
     high: int
-    needs_room: bool = True
+    needs_space: bool = True
     syncs: bool = False
 
 
-class Writing:
+class WriteInterceptor:
     """The handler for calls that change files. It records them in the journal, if there is one."""
 
-    def __init__(self, desk: Desk, data: str, journal: Journal | None) -> None:
-        self._desk = desk
+    def __init__(self, broker: SyscallBroker, data: str, journal: Journal | None) -> None:
+        self._broker = broker
         self._below = os.path.realpath(data) + "/"
         self._journal = journal
         self._names = syscall_sets.numbers(syscall_sets.FILES)
         self.full = False
         self.refused = 0
-        desk.handle(syscall_sets.WRITES, self._on_write)
-        desk.handle(syscall_sets.NAMES, self._on_name)
-        desk.handle((syscall_sets.SYNC,), self._on_sync)
+        broker.handle(syscall_sets.WRITES, self._on_write)
+        broker.handle(syscall_sets.NAMES, self._on_name)
+        broker.handle((syscall_sets.SYNC,), self._on_sync)
 
-    def syncing(self, call: Call) -> None:
+    def record_sync(self, call: Call) -> None:
         """Record a sync that is about to execute."""
         if (journal := self._journal) is None:
             return
@@ -68,10 +68,10 @@ class Writing:
                 path, inode = caller.mapped(call.arguments[0])
                 if journal.holds(path):
                     # A removed file stays in the store while a durable entry needs it.
-                    kept = journal.names.kept(inode)
-                    journal.synced_file(str(kept) if kept.exists() else path, path)
+                    link_path = journal.names.link_path(inode)
+                    journal.synced_file(str(link_path) if link_path.exists() else path, path)
 
-    def failing(self, call: Call) -> None:
+    def record_failed_sync(self, call: Call) -> None:
         """Record a sync that is about to fail with EIO."""
         if (journal := self._journal) is None:
             return
@@ -90,15 +90,15 @@ class Writing:
     def _on_sync(self, call: Call) -> None:
         if self._journal is not None:
             self._journal.synced()
-        self._desk.answer(call)
+        self._broker.respond(call)
 
     def _on_write(self, call: Call) -> None:
-        self._answer(call, self._judge_write)
+        self._respond(call, self._check_write)
 
     def _on_name(self, call: Call) -> None:
-        self._answer(call, self._judge_name)
+        self._respond(call, self._check_name)
 
-    def _answer(self, call: Call, judge: Callable[[Caller, str, tuple[int, ...]], int]) -> None:
+    def _respond(self, call: Call, judge: Callable[[Caller, str, tuple[int, ...]], int]) -> None:
         try:
             if self._journal is not None:
                 self._journal.notice_new_files()
@@ -106,12 +106,12 @@ class Writing:
         except OSError:
             # The caller has exited or the file does not exist, so let the kernel handle the call.
             error = 0
-        if self._desk.answer(call, error):
+        if self._broker.respond(call, error):
             self.refused += error == errno.ENOSPC
 
     # --- contents -----------------------------------------------------------------------------
 
-    def _judge_write(self, caller: Caller, name: str, arguments: tuple[int, ...]) -> int:
+    def _check_write(self, caller: Caller, name: str, arguments: tuple[int, ...]) -> int:
         if name == "io_uring_setup":
             # Writes through io_uring could not be tracked, and programs fall back to ordinary
             # calls.
@@ -120,7 +120,7 @@ class Writing:
             return self._truncate(caller, arguments)
         if name == "io_submit":
             if self._journal is not None:
-                self._journal.pass_unseen("written by io_submit")
+                self._journal.record_untracked("written by io_submit")
             return 0
         descriptor = arguments[_DESCRIPTOR.get(name, 0)]
         path = caller.target(descriptor)
@@ -132,7 +132,7 @@ class Writing:
                 self._journal.mapping(caller.opened(descriptor), now)
             return 0
         write = _EXTENTS[name](caller, arguments, now.st_size)
-        if self.full and write.needs_room and write.high > now.st_size:
+        if self.full and write.needs_space and write.high > now.st_size:
             return errno.ENOSPC
         if self._journal is not None:
             self._journal.seen += 1
@@ -145,17 +145,17 @@ class Writing:
         return 0
 
     def _truncate(self, caller: Caller, arguments: tuple[int, ...]) -> int:
-        path = os.path.realpath(caller.path(HERE, arguments[0]))
+        path = os.path.realpath(caller.path(AT_FDCWD, arguments[0]))
         if self._journal is not None and path.startswith(self._below):
             self._journal.contents.changing(path, os.stat(path), arguments[1], END)
         return 0
 
     # --- names --------------------------------------------------------------------------------
 
-    def _judge_name(self, caller: Caller, name: str, arguments: tuple[int, ...]) -> int:
+    def _check_name(self, caller: Caller, name: str, arguments: tuple[int, ...]) -> int:
         if name in _MAKING:
             folder, place = _MAKING[name]
-            path = caller.path(HERE if folder is None else arguments[folder], arguments[place])
+            path = caller.path(AT_FDCWD if folder is None else arguments[folder], arguments[place])
             if not path.startswith(self._below) or os.path.lexists(path):
                 return 0
             if self._journal is not None and not self.full:
@@ -168,7 +168,7 @@ class Writing:
             self._open(caller, name, arguments)
             return 0
         paths = [
-            caller.path(HERE if descriptor is None else arguments[descriptor], arguments[place])
+            caller.path(AT_FDCWD if descriptor is None else arguments[descriptor], arguments[place])
             for descriptor, place in _TOUCHED[name]
         ]
         for path in paths:
@@ -186,7 +186,7 @@ class Writing:
     def _open(self, caller: Caller, name: str, arguments: tuple[int, ...]) -> None:
         assert self._journal is not None
         folder, place = _OPENING[name]
-        path = caller.path(HERE if folder is None else arguments[folder], arguments[place])
+        path = caller.path(AT_FDCWD if folder is None else arguments[folder], arguments[place])
         if os.path.islink(path):
             path = os.path.realpath(path)
         if not path.startswith(self._below):
@@ -276,7 +276,7 @@ def _at_pointer(caller: Caller, arguments: tuple[int, ...], size: int) -> Write:
 
 def _ftruncate(caller: Caller, arguments: tuple[int, ...], size: int) -> Write:
     """Return the range of a truncation. A hole needs no space."""
-    return Write(arguments[0], arguments[1], END, needs_room=False)
+    return Write(arguments[0], arguments[1], END, needs_space=False)
 
 
 def _fallocate(caller: Caller, arguments: tuple[int, ...], size: int) -> Write:

@@ -18,12 +18,12 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.linux.host_faults.unsynced_contents import Before, Contents, Range
-from planc_runtime.linux.host_faults.unsynced_names import Names
+from planc_runtime.linux.host_faults.unsynced_contents import DurableState, Range, UnsyncedContents
+from planc_runtime.linux.host_faults.unsynced_names import UnsyncedNames
 
 _LARGEST_MAP = 64 << 20
 """The maximum size of a memory-mapped file, which must be copied at every sync."""
-_LOOKS = 100
+_MAX_CHECKS = 100
 """The number of calls from other threads within which an open() must have created its file."""
 
 
@@ -34,8 +34,8 @@ class Journal:
 
     def __init__(self, data: Path, store: Path) -> None:
         self.data, self.store = data, store
-        self.contents = Contents(store)
-        self.names = Names(data, store)
+        self.contents = UnsyncedContents(store)
+        self.names = UnsyncedNames(data, store)
         self.unseen: list[str] = []
         """Descriptions of untracked writes, which may or may not survive a power cut."""
         self.seen = 0
@@ -53,7 +53,7 @@ class Journal:
         """Create a journal, or continue the one that the previous node supervisor saved."""
         journal = cls(Path(os.path.realpath(data)), Path(store))
         journal.store.mkdir(parents=True, exist_ok=True)
-        if (file := saved(journal.store)).exists():
+        if (file := journal_path(journal.store)).exists():
             journal._load(json.loads(file.read_text()))
             # A saved journal must always come from a node supervisor that exited cleanly.
             file.unlink()
@@ -65,12 +65,12 @@ class Journal:
     def mapping(self, file: str, now: os.stat_result) -> None:
         """Track a file that is about to be memory-mapped for writing, by copying its content."""
         if now.st_size > _LARGEST_MAP:
-            self.pass_unseen(f"{now.st_size >> 20} MiB mapped into memory")
+            self.record_untracked(f"{now.st_size >> 20} MiB mapped into memory")
             return
         self._mapped.add(now.st_ino)
         self.contents.changing(file, now, 0, now.st_size)
 
-    def pass_unseen(self, what: str) -> None:
+    def record_untracked(self, what: str) -> None:
         if what not in self.unseen:
             self.unseen.append(what)
 
@@ -87,7 +87,7 @@ class Journal:
             if (inode := self.names.identity(path)) is not None:
                 self.contents.forget(inode)
                 self._mapped.discard(inode)
-            if inode is not None or looks == _LOOKS:
+            if inode is not None or looks == _MAX_CHECKS:
                 del self._new[path]
 
     def sync_failed(self, file: str) -> None:
@@ -114,7 +114,7 @@ class Journal:
         self.contents.dirtying(now.st_ino, *written)
         self.contents.synced(now.st_ino, max(now.st_size, written[1]))
         if now.st_ino in self._uncertain:
-            self.pass_unseen("a sync of a mapped file was retried after it had failed")
+            self.record_untracked("a sync of a mapped file was retried after it had failed")
         self.names.synced_file(path, now.st_ino)
         if now.st_ino in self._mapped:
             # The copy is made before the write, so it leaves out what that is about to replace.
@@ -128,7 +128,7 @@ class Journal:
         for found in map(os.lstat, self.changed_files()):
             self.contents.synced(found.st_ino, found.st_size)
         if self._mapped:
-            self.pass_unseen("changed through memory after a sync of the whole disk")
+            self.record_untracked("changed through memory after a sync of the whole disk")
 
     def save(self) -> None:
         self.notice_new_files()
@@ -146,12 +146,12 @@ class Journal:
         }
         new = self.store / "new"
         new.write_text(json.dumps(state))
-        new.rename(saved(self.store))
+        new.rename(journal_path(self.store))
 
     def _load(self, state: dict[str, Any]) -> None:
         for inode, size, pieces, floor, dropped in state["changed"]:
             ranges = [(low, high) for low, high in pieces]
-            self.contents.changed[inode] = Before(size, ranges, floor, set(dropped))
+            self.contents.changed[inode] = DurableState(size, ranges, floor, set(dropped))
         for folder, name, path, identity in state["durable"]:
             self.names.durable[folder, name] = identity
             self.names.paths[folder, name] = path
@@ -168,6 +168,6 @@ def files_below(root: Path) -> Iterator[str]:
                 yield path
 
 
-def saved(store: Path) -> Path:
+def journal_path(store: Path) -> Path:
     """Return the path of the journal between two incarnations."""
     return store / "journal.json"

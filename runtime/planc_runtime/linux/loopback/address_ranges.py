@@ -21,7 +21,7 @@ _FIRST, _LAST = 64, 127
 _NODES = 254
 
 
-class AddressLease:
+class AddressRange:
     """A reserved prefix. `socket` is the lock, which child processes inherit to keep it
     reserved.
     """
@@ -32,7 +32,7 @@ class AddressLease:
         self._given = 0
 
     @classmethod
-    def take(cls) -> AddressLease:
+    def take(cls) -> AddressRange:
         """Reserve a free prefix. Raises CannotRun if there is none.
 
         The search starts at a random position. A prefix is therefore rarely reused at once, and
@@ -61,9 +61,9 @@ def _try(prefix: str) -> socket.socket | None:
     lock = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
     try:
         lock.bind(f"\0planc/{prefix}")
-    except OSError as trouble:
+    except OSError as error:
         lock.close()
-        if trouble.errno != errno.EADDRINUSE:
+        if error.errno != errno.EADDRINUSE:
             raise
         return None
     return lock

@@ -42,8 +42,8 @@ def require_free(
                     f"node {node!r} may not listen on port {port} ({name}): it is privileged",
                     help="choose a port above 1023 in the service's `ports`",
                 ) from None
-            except OSError as trouble:
-                if trouble.errno != errno.EADDRINUSE:
+            except OSError as error:
+                if error.errno != errno.EADDRINUSE:
                     raise
                 what = f"port {port} ({name}) of node {node!r} at {address}"
                 raise _taken(what, _listener(address, port), owner) from None

@@ -26,14 +26,14 @@ NETWORK6 = ipaddress.ip_network("fd77::/64")
 _LINK_LOCAL = ipaddress.ip_network("fe80::/64")
 INTERFACE = "eth0"
 _BRIDGE = "hub"
-_TO_ALL = (("224.0.0.0", 4), ("255.255.255.255", 32))
+_MULTICAST_ROUTES = (("224.0.0.0", 4), ("255.255.255.255", 32))
 """The routes for multicast and broadcast. Any other address is immediately unreachable."""
 BACKOFF = "net.ipv4.tcp_rto_max_ms"
 _BACKOFF_FILE = "/proc/sys/net/ipv4/tcp_rto_max_ms"
 _BACKOFFS = (1.0, 120.0)
 _USUAL_BACKOFF = 120.0
 """The range that the kernel accepts and its default (TCP_RTO_MAX), in seconds."""
-_SETTLING = 10.0
+_LINK_UP_TIMEOUT = 10.0
 """Seconds that a link may take to come up."""
 _TICK = 0.0002
 
@@ -49,7 +49,7 @@ class Host:
     mac: bytes
     network: int
     """Descriptor of its network namespace."""
-    cable: str
+    veth: str
     """The name of the bridge-side end of its veth pair. `port` is the index of that interface."""
     port: int
     interfaces: Interfaces
@@ -63,7 +63,7 @@ class Host:
         return (self.address,) if self.address6 is None else (self.address, self.address6)
 
 
-class Hub:
+class Bridge:
     """The bridge and its hosts. Create it inside the network namespace that it should occupy."""
 
     def __init__(self) -> None:
@@ -74,7 +74,7 @@ class Hub:
         """The reason why hosts have no IPv6 address, or an empty string if they have one."""
         self._interfaces = Interfaces()
         self._bridge = self._interfaces.add_bridge(_BRIDGE)
-        self._quieten(self._interfaces, self._bridge)
+        self._disable_autoconf(self._interfaces, self._bridge)
         self._interfaces.up(LOOPBACK)
         self._interfaces.up(self._bridge)
         self.links = _link_table()
@@ -96,38 +96,38 @@ class Hub:
         address = str(NETWORK[number])
         mac = b"\x02\x00" + ipaddress.ip_address(address).packed
         network = namespaces.new_network() if network is None else network
-        cable = f"v{number}"
-        port = self._interfaces.add_veth(cable, INTERFACE, mac, network)
+        veth = f"v{number}"
+        port = self._interfaces.add_veth(veth, INTERFACE, mac, network)
         with namespaces.inside(network):
             interfaces = Interfaces()
-            _let_anybody_listen_anywhere()
-            _ask_for_no_router()
+            _allow_low_ports()
+            _disable_router_solicitation()
         index = interfaces.index(INTERFACE)
         interfaces.up(LOOPBACK)
         interfaces.add_address(index, address, NETWORK.prefixlen)
         address6 = self._add_ipv6(interfaces, index, number)
         interfaces.up(index)
-        for network_of_all, prefix in _TO_ALL:
+        for network_of_all, prefix in _MULTICAST_ROUTES:
             interfaces.add_route(index, network_of_all, prefix)
-        host = Host(name, address, address6, mac, network, cable, port, interfaces, index)
-        self._quieten(self._interfaces, port)
+        host = Host(name, address, address6, mac, network, veth, port, interfaces, index)
+        self._disable_autoconf(self._interfaces, port)
         self._interfaces.up(port, bridge=self._bridge)
-        self._introduce(host)
-        _settle(interfaces, host.index)
-        _settle(self._interfaces, port)
+        self._add_neighbours(host)
+        _wait_until_up(interfaces, host.index)
+        _wait_until_up(self._interfaces, port)
         self._interfaces.forward(port)
         self.hosts[name] = host
         return host
 
-    def add_cable(self, name: str, other: str) -> int:
+    def add_veth_pair(self, name: str, other: str) -> int:
         """Create a veth pair with both ends in this namespace, and return the index of the first
         end.
         """
         index = self._interfaces.add_veth(name, other, b"\x02" + bytes(5), self.network)
         for end in (index, self._interfaces.index(other)):
-            self._quieten(self._interfaces, end)
+            self._disable_autoconf(self._interfaces, end)
             self._interfaces.up(end)
-        _settle(self._interfaces, index)
+        _wait_until_up(self._interfaces, index)
         return index
 
     def limit_backoff(self, name: str, seconds: float | None) -> float:
@@ -146,8 +146,8 @@ class Hub:
                     file.write(str(milliseconds))
                 with open(_BACKOFF_FILE) as file:
                     return int(file.read()) / 1000
-            except OSError as trouble:
-                raise OSError(trouble.errno, trouble.strerror, BACKOFF) from None
+            except OSError as error:
+                raise OSError(error.errno, error.strerror, BACKOFF) from None
 
     def cut(self, add: Iterable[Pair], remove: Iterable[Pair]) -> None:
         """Start dropping the packets of the pairs in `add`, and stop for those in `remove`."""
@@ -192,23 +192,23 @@ class Hub:
         try:
             # An address is useless if a seccomp filter forbids IPv6 sockets.
             socket.socket(socket.AF_INET6, socket.SOCK_DGRAM).close()
-            interfaces.give_no_address(index)
+            interfaces.disable_address_generation(index)
             address = str(NETWORK6[number])
             interfaces.add_address(index, address, NETWORK6.prefixlen)
             interfaces.add_address(index, str(_LINK_LOCAL[number]), _LINK_LOCAL.prefixlen)
-        except OSError as trouble:
-            self.without_ipv6 = f"the kernel assigns no IPv6 address: {trouble.strerror}"
+        except OSError as error:
+            self.without_ipv6 = f"the kernel assigns no IPv6 address: {error.strerror}"
             return None
         return address
 
-    def _quieten(self, interfaces: Interfaces, index: int) -> None:
+    def _disable_autoconf(self, interfaces: Interfaces, index: int) -> None:
         """Prevent an infrastructure interface from sending IPv6 autoconfiguration traffic."""
         try:
-            interfaces.give_no_address(index)
-        except OSError as trouble:
-            self.without_ipv6 = f"the kernel has no IPv6: {trouble.strerror}"
+            interfaces.disable_address_generation(index)
+        except OSError as error:
+            self.without_ipv6 = f"the kernel has no IPv6: {error.strerror}"
 
-    def _introduce(self, new: Host) -> None:
+    def _add_neighbours(self, new: Host) -> None:
         others = list(self.hosts.values())
         new.interfaces.add_neighbours(
             new.index, [(address, other.mac) for other in others for address in other.addresses]
@@ -241,15 +241,15 @@ def _link_table() -> nftables.Table:
     for name in ("cut", "led"):
         table.add_set(name, 8)
     igmp, mld = (
-        nftables.carries(protocol, header, nftables.register(0))
-        for protocol, header in ethernet_frames.OF_GROUPS
+        nftables.match_header(protocol, header, nftables.register(0))
+        for protocol, header in ethernet_frames.MEMBERSHIP_REPORTS
     )
     table.add_chain("forward", nftables.FORWARD, *igmp, nftables.drop())
     table.add_rule("forward", *mld, nftables.drop())
     table.add_rule("forward", *ports, nftables.lookup("cut", nftables.register(0)), nftables.drop())
     table.add_rule(
         "forward",
-        *nftables.to_a_group(nftables.register(2)),
+        *nftables.match_multicast(nftables.register(2)),
         *ports,
         nftables.lookup("led", nftables.register(0)),
         nftables.drop(),
@@ -257,9 +257,9 @@ def _link_table() -> nftables.Table:
     return table
 
 
-def _settle(interfaces: Interfaces, index: int) -> None:
+def _wait_until_up(interfaces: Interfaces, index: int) -> None:
     """Wait until an interface is up. Packets that are sent earlier would be lost."""
-    deadline = time.monotonic() + _SETTLING
+    deadline = time.monotonic() + _LINK_UP_TIMEOUT
     while not interfaces.is_up(index):
         if time.monotonic() > deadline:
             raise OSError(errno.ENETDOWN, "the link stays down", INTERFACE)
@@ -290,7 +290,7 @@ def _refusing_table() -> nftables.Table:
     return table
 
 
-def _ask_for_no_router() -> None:
+def _disable_router_solicitation() -> None:
     """Disable router solicitations, which would be counted as traffic of the system."""
     path = f"/proc/sys/net/ipv6/conf/{INTERFACE}/router_solicitations"
     if os.access(path, os.W_OK):
@@ -298,7 +298,7 @@ def _ask_for_no_router() -> None:
             file.write("0")
 
 
-def _let_anybody_listen_anywhere() -> None:
+def _allow_low_ports() -> None:
     """Allow unprivileged processes in this namespace to bind ports below 1024."""
     path = "/proc/sys/net/ipv4/ip_unprivileged_port_start"
     if os.access(path, os.W_OK):

@@ -21,20 +21,20 @@ arrives.
 """
 _PROTOCOL = slice(VNET_HEADER + 12, VNET_HEADER + 14)
 _NETWORK = VNET_HEADER + 14
-OF_GROUPS = ((b"\x08\x00", (9, 2)), (b"\x86\xdd", (6, 0)))
+MEMBERSHIP_REPORTS = ((b"\x08\x00", (9, 2)), (b"\x86\xdd", (6, 0)))
 """IGMP in IPv4 and MLD in IPv6, as an EtherType with the offset and value of a header byte. In
 IPv6, only MLD messages have hop-by-hop options.
 """
 
 
-def is_of_groups(frame: bytes) -> bool:
+def is_membership_report(frame: bytes) -> bool:
     """Return whether a frame is an IGMP or MLD membership report.
 
     The kernel sends these when an interface comes up, so they are not traffic of the system.
     """
     return any(
         frame[_PROTOCOL] == protocol and frame[_NETWORK + offset] == number
-        for protocol, (offset, number) in OF_GROUPS
+        for protocol, (offset, number) in MEMBERSHIP_REPORTS
     )
 
 
@@ -48,7 +48,7 @@ def checksum(data: bytes) -> int:
     return total
 
 
-def damaged(frame: bytes, random: Random) -> bytes | None:
+def corrupt(frame: bytes, random: Random) -> bytes | None:
     """Return the frame with one bit flipped, or None if it is a batch of several segments.
 
     As on a real link, it is up to the receiver's checksums to detect the corruption.

@@ -28,8 +28,8 @@ def main() -> None:
             sys.exit(f"cannot enter the test network: {os.strerror(ctypes.get_errno())}")
     try:
         os.execvp(program[0], program)
-    except OSError as trouble:
-        print(f"{program[0]}: {trouble.strerror}", file=sys.stderr)
+    except OSError as error:
+        print(f"{program[0]}: {error.strerror}", file=sys.stderr)
         sys.exit(127)
 
 

@@ -24,9 +24,9 @@ from planc_runtime.linux.netns.bridge import Pair
 from planc_runtime.linux.netns.link_rules import shape_of
 
 if TYPE_CHECKING:
-    from planc_runtime.linux.netns.network import LabNetwork
+    from planc_runtime.linux.netns.network import NetnsNetwork
 
-WITHIN = 5.0
+PROBE_TIMEOUT = 5.0
 """Seconds within which a probe must be dropped or arrive. It normally takes microseconds, but the
 host may be busy, and only a failed verification waits this long.
 """
@@ -35,58 +35,64 @@ _DISCARD = 9
 """The port for connection attempts. It does not matter whether anything listens on it."""
 
 
-async def prove(network: LabNetwork, pairs: Pairs, rule: LinkRule, laid: Evidence) -> Evidence:
+async def verify(
+    network: NetnsNetwork, pairs: Pairs, rule: LinkRule, injected: Evidence
+) -> Evidence:
     """Verify that a rule was applied. `laid` is the evidence from the injection itself."""
-    proofs = [laid] if rule.reset or rule.retransmit is not None else []
+    proofs = [injected] if rule.reset or rule.retransmit is not None else []
     if rule.cut:
-        proofs.append(await _see_drops(network, pairs))
+        proofs.append(await _verify_drops(network, pairs))
     if rule.refuse:
-        proofs.append(await _see_refusals(network, pairs))
+        proofs.append(await _verify_refusals(network, pairs))
     if shape_of(rule):
-        proofs.append(await _see_shape(network, pairs))
-    return combine_evidence(proofs or [laid])
+        proofs.append(await _verify_impairment(network, pairs))
+    return combine_evidence(proofs or [injected])
 
 
-async def _see_drops(network: LabNetwork, pairs: Pairs) -> Evidence:
+async def _verify_drops(network: NetnsNetwork, pairs: Pairs) -> Evidence:
     before = counts(network, "cut")
     for source, target in pairs:
         network.prober.send(source, target)
     missing = await _until_counted(network, "cut", before, pairs)
-    return judged("packets are dropped", f"{len(pairs)} probes dropped", pairs, missing)
+    return link_evidence("packets are dropped", f"{len(pairs)} probes dropped", pairs, missing)
 
 
-async def _see_refusals(network: LabNetwork, pairs: Pairs) -> Evidence:
+async def _verify_refusals(network: NetnsNetwork, pairs: Pairs) -> Evidence:
     before = counts(network, "refuse")
     asked = [pair for pair in sorted(pairs) if network.rules.of(pair) == LinkRule(refuse=True)]
-    knocks = [knock for pair in asked for knock in _knocks(network, *pair)]
+    attempts = [knock for pair in asked for knock in _connection_attempts(network, *pair)]
     try:
         missing = await _until_counted(network, "refuse", before, asked, network.protocols)
     finally:
-        for knock in knocks:
+        for knock in attempts:
             knock.close()
     more = len(pairs) - len(asked)
     also = f", {more} links with other faults not tested" if more else ""
-    return judged("connections refused", f"{len(asked)} attempts reset{also}", pairs, missing)
+    return link_evidence(
+        "connections refused", f"{len(asked)} attempts reset{also}", pairs, missing
+    )
 
 
-def _knocks(network: LabNetwork, source: str, target: str) -> Iterator[socket.socket]:
+def _connection_attempts(
+    network: NetnsNetwork, source: str, target: str
+) -> Iterator[socket.socket]:
     """Start one connection attempt for each IP version that both hosts have."""
     for address in (network.address(target), network.address6(target)):
         if address is not None:
             family = socket.AF_INET6 if ":" in address else socket.AF_INET
             knock = network.socket(source, socket.SOCK_STREAM, family)
             knock.setblocking(False)
-            network.prober.knocks[source, target] += 1
+            network.prober.attempts[source, target] += 1
             knock.connect_ex((address, _DISCARD))
             yield knock
 
 
-async def _see_shape(network: LabNetwork, pairs: Pairs) -> Evidence:
+async def _verify_impairment(network: NetnsNetwork, pairs: Pairs) -> Evidence:
     """Verify that probes pass through the switch and are delayed enough."""
     rules = {pair: rule for pair in sorted(pairs) if not (rule := network.rules.of(pair)).cut}
-    before = {pair: state.get("probes", 0) for pair, state in shaped(network).items()}
+    before = {pair: state.get("probes", 0) for pair, state in switch_counts(network).items()}
     times = await asyncio.gather(*(_timed(network, *row) for row in rules.items()))
-    after = shaped(network)
+    after = switch_counts(network)
     wrong = []
     for (pair, rule), seconds in zip(rules.items(), times, strict=True):
         now = network.rules.of(pair)
@@ -99,15 +105,17 @@ async def _see_shape(network: LabNetwork, pairs: Pairs) -> Evidence:
             wrong.append(pair)
     took = [seconds for seconds in times if seconds is not None]
     worst = f", a probe took {max(took) * 1000:.1f} ms" if took else ""
-    return judged("routed through the switch", f"{len(took)} probes seen{worst}", pairs, wrong)
+    return link_evidence(
+        "routed through the switch", f"{len(took)} probes seen{worst}", pairs, wrong
+    )
 
 
-async def _timed(network: LabNetwork, pair: Pair, rule: LinkRule) -> float | None:
-    return await network.prober.probe(*pair, within=rule.delay + rule.jitter + WITHIN)
+async def _timed(network: NetnsNetwork, pair: Pair, rule: LinkRule) -> float | None:
+    return await network.prober.probe(*pair, within=rule.delay + rule.jitter + PROBE_TIMEOUT)
 
 
 async def _until_counted(
-    network: LabNetwork,
+    network: NetnsNetwork,
     what: str,
     before: Counter[Pair],
     pairs: Collection[Pair],
@@ -115,7 +123,7 @@ async def _until_counted(
 ) -> list[Pair]:
     """Return the pairs whose counter does not increase by `least` in time."""
     loop = asyncio.get_running_loop()
-    deadline = loop.time() + WITHIN
+    deadline = loop.time() + PROBE_TIMEOUT
     while True:
         last = loop.time() > deadline
         now = counts(network, what)
@@ -128,29 +136,33 @@ async def _until_counted(
 # --- counters and messages ---
 
 
-def counts(network: LabNetwork, what: str) -> Counter[Pair]:
-    return Counter({(a, b): count for a, b, count in network.line.ask("counts", what=what)})
+def counts(network: NetnsNetwork, what: str) -> Counter[Pair]:
+    return Counter({(a, b): count for a, b, count in network.line.request("counts", what=what)})
 
 
-def shaped(network: LabNetwork) -> dict[Pair, dict[str, int]]:
-    return {(a, b): state for a, b, state in network.line.ask("shaped")}
+def switch_counts(network: NetnsNetwork) -> dict[Pair, dict[str, int]]:
+    return {(a, b): state for a, b, state in network.line.request("shaped")}
 
 
-def names(pairs: Iterable[Pair]) -> str:
+def describe_links(pairs: Iterable[Pair]) -> str:
     ordered = sorted(pairs)
     if len(ordered) > _SHOWN:
         return f"{len(ordered)} links"
     return ", ".join(f"{a}->{b}" for a, b in ordered)
 
 
-def arrivals_told(sent: int, lost: int) -> str:
+def describe_arrivals(sent: int, lost: int) -> str:
     """Describe the result of probes. None are sent on links with another active fault."""
     if not sent:
         return "no probe was sent, because other faults are active"
     return f"{sent - lost} probe{'s' if sent - lost != 1 else ''} arrived"
 
 
-def judged(what: str, proof: str, pairs: Pairs, wrong: list[Pair], **data: object) -> Evidence:
+def link_evidence(
+    what: str, proof: str, pairs: Pairs, wrong: list[Pair], **data: object
+) -> Evidence:
     if wrong:
-        return indeterminate(f"{names(pairs)}: not verified on {names(wrong)}", **data)
-    return installed(f"{names(pairs)}: {what} ({proof})", links=len(pairs), **data)
+        return indeterminate(
+            f"{describe_links(pairs)}: not verified on {describe_links(wrong)}", **data
+        )
+    return installed(f"{describe_links(pairs)}: {what} ({proof})", links=len(pairs), **data)

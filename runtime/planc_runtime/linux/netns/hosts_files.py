@@ -14,7 +14,7 @@ from collections.abc import Iterable
 from planc_runtime.linux.netns import namespaces
 
 _HOSTS = "/etc/hosts"
-_SWITCH = "/etc/nsswitch.conf"
+_NSSWITCH = "/etc/nsswitch.conf"
 _PREFERENCES = "/etc/gai.conf"
 _PREFERRED = """\
 precedence ::1/128 50
@@ -28,14 +28,14 @@ addresses.
 _OWN = ("127.0.0.1 localhost", "::1 ip6-localhost ip6-loopback")
 
 
-class Names:
+class HostsFiles:
     def __init__(self, folder: str) -> None:
         self._folder = folder
         self._addresses: dict[str, tuple[str, ...]] = {}
         self._hides: Counter[str] = Counter()
         """The number of active faults that hide the other names from each node."""
         os.makedirs(folder, exist_ok=True)
-        self._write(os.path.basename(_SWITCH), _switch())
+        self._write(os.path.basename(_NSSWITCH), _nsswitch())
         self._write(os.path.basename(_PREFERENCES), _PREFERRED)
 
     def add(self, name: str, *addresses: str) -> None:
@@ -66,7 +66,7 @@ class Names:
     def show(self, node: str) -> None:
         """Mount a node's files over those in /etc, in the mount namespace of this process."""
         covers = {_HOSTS: f"{node}.hosts"}
-        covers |= {path: os.path.basename(path) for path in (_SWITCH, _PREFERENCES)}
+        covers |= {path: os.path.basename(path) for path in (_NSSWITCH, _PREFERENCES)}
         for target, name in covers.items():
             if os.path.exists(target):
                 namespaces.bind(self._path(name), target)
@@ -92,10 +92,10 @@ class Names:
             file.write(text)
 
 
-def _switch() -> str:
+def _nsswitch() -> str:
     """Return this host's nsswitch.conf, changed to resolve host names only from files."""
     try:
-        with open(_SWITCH, encoding="utf-8", errors="replace") as file:
+        with open(_NSSWITCH, encoding="utf-8", errors="replace") as file:
             lines = [line for line in file if not line.startswith("hosts:")]
     except OSError:
         lines = []

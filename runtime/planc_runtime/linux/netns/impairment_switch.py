@@ -44,7 +44,7 @@ class Route:
     def __init__(self, link: Link, port: socket.socket) -> None:
         self.link = link
         self.port = port
-        self.troubled = False
+        self.impaired = False
         """True if the link is steered through the switch, which then delivers its multicast
         frames.
         """
@@ -61,7 +61,7 @@ class Switch:
         """The routes by source address."""
         self._waiting: list[Waiting] = []
         self._order = 0
-        self._alarm = Alarm()
+        self._timer = Timer()
         self._failed = 0
         """The number of frames that the kernel did not accept."""
         self._overrun = 0
@@ -70,20 +70,20 @@ class Switch:
     def run(self) -> None:
         """Forward frames until the control channel closes."""
         poll = select.epoll()
-        for source in (self._frames, self._channel, self._alarm):
+        for source in (self._frames, self._channel, self._timer):
             poll.register(source, select.EPOLLIN)
         while True:
             for descriptor, _ in poll.poll():
                 if descriptor == self._channel.fileno():
-                    if not self._obey():
+                    if not self._handle():
                         return
-                elif descriptor == self._alarm.fileno():
-                    self._alarm.clear()
+                elif descriptor == self._timer.fileno():
+                    self._timer.clear()
                 else:
-                    self._take_in()
+                    self._receive()
             self._send_due()
 
-    def _take_in(self) -> None:
+    def _receive(self) -> None:
         receive, routes = self._frames.recv, self._routes
         for _ in range(_BATCH):
             try:
@@ -95,13 +95,13 @@ class Switch:
             if route is not None:
                 carry = route.link.probe if frame[_TYPE] == _PROBE else route.link.carry
                 self._dispatch(route, carry(frame, now), now)
-            elif frame[_RECEIVER] & _GROUP and not ethernet_frames.is_of_groups(frame):
+            elif frame[_RECEIVER] & _GROUP and not ethernet_frames.is_membership_report(frame):
                 self._spread(frame, now)
 
     def _spread(self, frame: bytes, now: float) -> None:
         """Send a multicast frame over each impaired link of its sender."""
         for route in self._from.get(frame[_SENDER], ()):
-            if route.troubled:
+            if route.impaired:
                 self._dispatch(route, route.link.carry(frame, now), now)
 
     def _dispatch(self, route: Route, departures: Departures, now: float) -> None:
@@ -121,7 +121,7 @@ class Switch:
             if epoch == route.link.epoch:
                 self._send(route, frame)
         if waiting:
-            self._alarm.set(waiting[0][0])
+            self._timer.set(waiting[0][0])
 
     def _send(self, route: Route, frame: bytes) -> None:
         try:
@@ -131,7 +131,7 @@ class Switch:
 
     # --- control channel ---
 
-    def _obey(self) -> bool:
+    def _handle(self) -> bool:
         """Handle one request. Return False if the channel has closed."""
         try:
             words = self._channel.recv(1 << 17)
@@ -163,7 +163,7 @@ class Switch:
             self._routes[addresses] = made
             self._from.setdefault(addresses[6:], []).append(made)
         route = self._routes[addresses]
-        link, route.troubled = route.link, bool(rule)
+        link, route.impaired = route.link, bool(rule)
         if rule is None:
             link.epoch += 1
         else:
@@ -176,7 +176,7 @@ class Switch:
         return self._overrun + self._failed
 
 
-class Alarm:
+class Timer:
     """A timerfd, which can be polled like a socket and has microsecond precision."""
 
     _libc = ctypes.CDLL(None, use_errno=True)

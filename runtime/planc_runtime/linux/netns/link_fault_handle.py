@@ -16,7 +16,7 @@ from planc_runtime.interfaces.fault_evidence import Evidence, indeterminate, ski
 from planc_runtime.linux.netns.rpc_client import NetnsError
 
 
-class LinkLease:
+class LinkFaultHandle:
     """A handle whose `heal` is idempotent and always returns the same evidence.
 
     `lift` removes the fault immediately. `see` receives its result and verifies the removal.
@@ -24,7 +24,7 @@ class LinkLease:
 
     def __init__(
         self,
-        laid: Evidence,
+        injected: Evidence,
         lift: Callable[[], Any],
         see: Callable[[Any], Awaitable[Evidence]],
         proof: Coroutine[Any, Any, Evidence] | None = None,
@@ -32,10 +32,10 @@ class LinkLease:
         self._loop = asyncio.get_running_loop()
         self.since = self._loop.time()
         self.until: float | None = None
-        self._laid = laid
+        self._laid = injected
         self._lift = lift
         self._see = see
-        self._proof = None if proof is None else self._loop.create_task(_looked(proof))
+        self._proof = None if proof is None else self._loop.create_task(_verify(proof))
         self._healed: asyncio.Task[Evidence] | None = None
 
     @property
@@ -65,21 +65,21 @@ class LinkLease:
                 self._proof.cancel()
                 await asyncio.wait([self._proof])
             return await self._see(lifted)
-        except (CannotRun, NetnsError) as trouble:
-            return indeterminate(f"could not verify that it was healed: {trouble}")
+        except (CannotRun, NetnsError) as error:
+            return indeterminate(f"could not verify that it was healed: {error}")
 
 
-async def _looked(proof: Coroutine[Any, Any, Evidence]) -> Evidence:
+async def _verify(proof: Coroutine[Any, Any, Evidence]) -> Evidence:
     try:
         return await proof
-    except (CannotRun, NetnsError) as trouble:
-        return indeterminate(f"could not verify that it was applied: {trouble}")
+    except (CannotRun, NetnsError) as error:
+        return indeterminate(f"could not verify that it was applied: {error}")
 
 
-def on_nothing(evidence: Evidence) -> LinkLease:
+def inactive_handle(evidence: Evidence) -> LinkFaultHandle:
     """Return a handle for a fault that was not injected. Healing it repeats the reason."""
 
     async def say(_: None) -> Evidence:
         return skipped(evidence.proof)
 
-    return LinkLease(evidence, lambda: None, say)
+    return LinkFaultHandle(evidence, lambda: None, say)

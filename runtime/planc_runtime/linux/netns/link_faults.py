@@ -22,134 +22,141 @@ from planc_runtime.interfaces.fault_evidence import (
 from planc_runtime.interfaces.fault_rules import LinkRule, Pairs
 from planc_runtime.linux.netns.bridge import Pair
 from planc_runtime.linux.netns.fault_verification import (
-    WITHIN,
-    arrivals_told,
+    PROBE_TIMEOUT,
     counts,
-    judged,
-    names,
-    prove,
-    shaped,
+    describe_arrivals,
+    describe_links,
+    link_evidence,
+    switch_counts,
+    verify,
 )
-from planc_runtime.linux.netns.link_fault_handle import LinkLease as LinkLease
-from planc_runtime.linux.netns.link_fault_handle import on_nothing
+from planc_runtime.linux.netns.link_fault_handle import LinkFaultHandle as LinkFaultHandle
+from planc_runtime.linux.netns.link_fault_handle import inactive_handle
 from planc_runtime.linux.netns.link_rules import shape_of
 from planc_runtime.linux.netns.rpc_client import NetnsError
 
 if TYPE_CHECKING:
-    from planc_runtime.linux.netns.network import LabNetwork
+    from planc_runtime.linux.netns.network import NetnsNetwork
 
 Changes = dict[Pair, tuple[LinkRule, LinkRule]]
 
 
-async def impair(network: LabNetwork, pairs: Pairs, rule: LinkRule) -> LinkLease:
+async def impair(network: NetnsNetwork, pairs: Pairs, rule: LinkRule) -> LinkFaultHandle:
     """Apply a rule to links. It is active on return and is verified in the background."""
     if not pairs:
-        return on_nothing(skipped("there is no link between these hosts"))
+        return inactive_handle(skipped("there is no link between these hosts"))
     changes = network.rules.add(pairs, rule)
     try:
         _apply(network, changes)
-        laid, ends = _once(network, pairs, rule)
-        before = _met(network, pairs, rule)
-    except NetnsError as trouble:
+        injected, ends = _apply_once(network, pairs, rule)
+        before = _packet_counts(network, pairs, rule)
+    except NetnsError as error:
         _apply(network, network.rules.remove(pairs, rule))
-        return on_nothing(indeterminate(f"the kernel refused it: {trouble.strerror}"))
+        return inactive_handle(indeterminate(f"the kernel refused it: {error.strerror}"))
 
     def lift() -> tuple[Counter[str], Changes]:
-        met = _met(network, pairs, rule) - before
+        met = _packet_counts(network, pairs, rule) - before
         if rule.retransmit is not None:
-            network.line.ask("backoff", names=sorted({a for a, _ in pairs}), seconds=None)
+            network.line.request("backoff", names=sorted({a for a, _ in pairs}), seconds=None)
         changes = network.rules.remove(pairs, rule)
         _apply(network, changes)
         return met, changes
 
     async def see(lifted: tuple[Counter[str], Changes]) -> Evidence:
         met, changes = lifted
-        healed = await _see_healed(network, pairs, met, changes)
+        healed = await _verify_healed(network, pairs, met, changes)
         return replace(
-            healed, effect=fault_effects.of_links(rule, names(pairs), {**met, "reset": ends})
+            healed,
+            effect=fault_effects.link_effect(rule, describe_links(pairs), {**met, "reset": ends}),
         )
 
-    return LinkLease(laid, lift, see, prove(network, pairs, rule, laid))
+    return LinkFaultHandle(injected, lift, see, verify(network, pairs, rule, injected))
 
 
-async def hide_names(network: LabNetwork, node: str) -> LinkLease:
+async def hide_names(network: NetnsNetwork, node: str) -> LinkFaultHandle:
     """Remove all names except its own from a node's hosts file."""
-    left = network.line.ask("hide_names", name=node, hidden=True)
+    left = network.line.request("hide_names", name=node, hidden=True)
 
     def lift() -> int:
-        return int(network.line.ask("hide_names", name=node, hidden=False))
+        return int(network.line.request("hide_names", name=node, hidden=False))
 
     async def see(known: int) -> Evidence:
         return installed(f"{node} knows {known} names again", names=known)
 
-    return LinkLease(installed(f"{node} knows {left} name, its own", names=left), lift, see)
+    return LinkFaultHandle(installed(f"{node} knows {left} name, its own", names=left), lift, see)
 
 
-def _apply(network: LabNetwork, changes: Changes) -> None:
+def _apply(network: NetnsNetwork, changes: Changes) -> None:
     """Send only the changed rules to the netns server."""
     for op in ("cut", "refuse"):
         add = [pair for pair, (old, new) in changes.items() if getattr(new, op) > getattr(old, op)]
         gone = [pair for pair, (old, new) in changes.items() if getattr(new, op) < getattr(old, op)]
         if add or gone:
-            network.line.ask(op, add=add, remove=gone)
+            network.line.request(op, add=add, remove=gone)
     shapes = [
         (*pair, shape_of(new))
         for pair, (old, new) in changes.items()
         if shape_of(old) != shape_of(new)
     ]
     if shapes:
-        network.line.ask("shape", rules=shapes, seed=network.seed)
+        network.line.request("shape", rules=shapes, seed=network.seed)
 
 
-def _once(network: LabNetwork, pairs: Pairs, rule: LinkRule) -> tuple[Evidence, int]:
+def _apply_once(network: NetnsNetwork, pairs: Pairs, rule: LinkRule) -> tuple[Evidence, int]:
     """Apply the one-time parts of a rule. Return the evidence and the number of reset endpoints."""
-    laid, ends = [], 0
+    injected, ends = [], 0
     if rule.reset:
-        ends = network.line.ask("sever", pairs=sorted({_unordered(pair) for pair in pairs}))
-        laid.append(installed(f"{ends} connection endpoints on {names(pairs)} reset", ends=ends))
-    if rule.retransmit is not None:
-        laid.append(_limit_backoff(network, pairs, rule.retransmit))
-    if not laid:
-        laid.append(
-            installed(f"applied to {names(pairs)}, as confirmed by the kernel", links=len(pairs))
+        ends = network.line.request("sever", pairs=sorted({_unordered(pair) for pair in pairs}))
+        injected.append(
+            installed(f"{ends} connection endpoints on {describe_links(pairs)} reset", ends=ends)
         )
-    return combine_evidence(laid), ends
+    if rule.retransmit is not None:
+        injected.append(_limit_backoff(network, pairs, rule.retransmit))
+    if not injected:
+        injected.append(
+            installed(
+                f"applied to {describe_links(pairs)}, as confirmed by the kernel", links=len(pairs)
+            )
+        )
+    return combine_evidence(injected), ends
 
 
-def _limit_backoff(network: LabNetwork, pairs: Pairs, seconds: float) -> Evidence:
+def _limit_backoff(network: NetnsNetwork, pairs: Pairs, seconds: float) -> Evidence:
     """Limit TCP's retransmission timeout on every source host. It affects only new sockets."""
     hosts = sorted({source for source, _ in pairs})
-    reached = network.line.ask("backoff", names=hosts, seconds=seconds)
+    reached = network.line.request("backoff", names=hosts, seconds=seconds)
     asked = "" if max(reached) == seconds else f", the minimum; {seconds:g} s was requested"
     proof = f"{len(hosts)} hosts: TCP retransmits every {max(reached):g} s at the latest{asked}"
     return installed(proof, retransmit=max(reached))
 
 
-async def _see_healed(
-    network: LabNetwork, pairs: Pairs, met: Counter[str], changes: Changes
+async def _verify_healed(
+    network: NetnsNetwork, pairs: Pairs, met: Counter[str], changes: Changes
 ) -> Evidence:
     whole = sorted(pair for pair, (_, now) in changes.items() if now == LinkRule())
-    arrivals = await asyncio.gather(*(network.prober.probe(*p, within=WITHIN) for p in whole))
+    arrivals = await asyncio.gather(
+        *(network.prober.probe(*p, within=PROBE_TIMEOUT) for p in whole)
+    )
     lost = [pair for pair, seconds in zip(whole, arrivals, strict=True) if seconds is None]
-    told = ", ".join(f"{count} {name}" for name, count in sorted(met.items()) if count)
-    arrived = arrivals_told(len(whole), len(lost))
-    proof = f"{arrived}; packets during the fault: {told or 'none'}"
+    description = ", ".join(f"{count} {name}" for name, count in sorted(met.items()) if count)
+    arrived = describe_arrivals(len(whole), len(lost))
+    proof = f"{arrived}; packets during the fault: {description or 'none'}"
     if met.get("overrun"):
         return indeterminate(f"{met['overrun']} packets were lost by the switch itself", **met)
-    return judged("healed", proof, pairs, lost, **met)
+    return link_evidence("healed", proof, pairs, lost, **met)
 
 
-def _met(network: LabNetwork, pairs: Pairs, rule: LinkRule) -> Counter[str]:
+def _packet_counts(network: NetnsNetwork, pairs: Pairs, rule: LinkRule) -> Counter[str]:
     """Return the packet counters of the kernel and the switch for these links."""
     met: Counter[str] = Counter()
-    own = {"cut": network.prober.sent, "refuse": network.prober.knocks}
+    own = {"cut": network.prober.sent, "refuse": network.prober.attempts}
     for op, word in (("cut", "cut off"), ("refuse", "refused")):
         if getattr(rule, op):
             found = counts(network, op)
             met[word] = sum(found[pair] - own[op][pair] for pair in pairs)
     if shape_of(rule):
         overrun = 0
-        for pair, state in shaped(network).items():
+        for pair, state in switch_counts(network).items():
             overrun = max(overrun, state.pop("overrun"))
             if pair in pairs:
                 met.update(state)

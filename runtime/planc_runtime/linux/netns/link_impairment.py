@@ -10,7 +10,7 @@ from collections import Counter
 from random import Random
 from typing import Any
 
-from planc_runtime.backend_support.delay_threshold import FELT
+from planc_runtime.backend_support.delay_threshold import DELAY_THRESHOLD
 from planc_runtime.linux.netns import ethernet_frames
 
 QUEUE = 1000
@@ -57,7 +57,7 @@ class Link:
             return []
         if self._corrupt and self._hit(self._corrupt):
             self.counts["corrupted"] += 1
-            changed = ethernet_frames.damaged(frame, self._random)
+            changed = ethernet_frames.corrupt(frame, self._random)
             if changed is None:
                 return []
             frame = changed
@@ -82,7 +82,7 @@ class Link:
             self._free_at = max(self._free_at, now)
             self._free_at += (len(frame) - ethernet_frames.VNET_HEADER) * 8 / self._rate
             due = self._free_at
-            self.counts["held up"] += due - now >= FELT
+            self.counts["held up"] += due - now >= DELAY_THRESHOLD
         due += self._latency()
         if self._reorder and self._hit(self._reorder):
             self.counts["reordered"] += 1

@@ -29,7 +29,7 @@ def open_probe_socket(interface: str) -> socket.socket:
 
 
 @dataclass(slots=True)
-class Post:
+class ProbeEndpoint:
     """The MAC address and socket with which a host sends and receives probes."""
 
     mac: bytes
@@ -40,12 +40,12 @@ class Prober:
     """A sender of probes between hosts, which measures whether and when they arrive."""
 
     def __init__(self) -> None:
-        self._posts: dict[str, Post] = {}
+        self._posts: dict[str, ProbeEndpoint] = {}
         self._numbers = itertools.count(1)
         self._expected: dict[int, asyncio.Future[float]] = {}
         self.sent: Counter[tuple[str, str]] = Counter()
         """The number of probes sent, by pair of hosts."""
-        self.knocks: Counter[tuple[str, str]] = Counter()
+        self.attempts: Counter[tuple[str, str]] = Counter()
         """The number of connection attempts that were made to verify a refusal, by pair of
         hosts.
         """
@@ -53,7 +53,7 @@ class Prober:
 
     def add(self, name: str, mac: bytes, probes: socket.socket) -> None:
         probes.setblocking(False)
-        self._posts[name] = Post(mac, probes)
+        self._posts[name] = ProbeEndpoint(mac, probes)
         self._loop.add_reader(probes, self._receive, probes)
 
     async def probe(self, source: str, target: str, within: float) -> float | None:

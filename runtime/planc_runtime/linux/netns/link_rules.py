@@ -14,10 +14,10 @@ from typing import Any
 from planc_runtime.interfaces.fault_rules import LinkRule, Pairs
 from planc_runtime.linux.netns.bridge import Pair
 
-_CHANCES = ("loss", "duplicate", "reorder", "corrupt")
+_PROBABILITIES = ("loss", "duplicate", "reorder", "corrupt")
 
 
-class Rules:
+class ActiveLinkRules:
     """The active rules by pair of hosts."""
 
     def __init__(self) -> None:
@@ -62,7 +62,9 @@ def total(rules: Iterable[LinkRule]) -> LinkRule:
 def shape_of(rule: LinkRule) -> dict[str, Any] | None:
     """Return the fields of a rule that the switch applies, or None if there are none."""
     fields = asdict(rule)
-    shape = {name: fields[name] for name in ("delay", "jitter", *_CHANCES, "rate") if fields[name]}
+    shape = {
+        name: fields[name] for name in ("delay", "jitter", *_PROBABILITIES, "rate") if fields[name]
+    }
     return shape or None
 
 

@@ -65,7 +65,7 @@ def new_network() -> int:
         os.close(back)
 
 
-def become_owner() -> None:
+def enter_user_namespace() -> None:
     """Move this process into a new user namespace, with full capabilities and an unchanged uid.
 
     This works for unprivileged users, but only in a single-threaded process. Programs that are
@@ -84,7 +84,7 @@ def private_mounts() -> None:
     _check(_libc.mount(None, b"/", None, ctypes.c_ulong(_MS_REC | _MS_PRIVATE), None), "mount /")
 
 
-def name_host(name: str) -> None:
+def set_hostname(name: str) -> None:
     """Give this process and its descendants their own host name."""
     unshare(NEWUTS)
     socket.sethostname(name)
@@ -101,7 +101,7 @@ def address_of(buffer: bytearray) -> int:
     return ctypes.addressof((ctypes.c_char * len(buffer)).from_buffer(buffer))
 
 
-def may_administer() -> bool:
+def has_sys_admin() -> bool:
     """Return whether this process can create namespaces without a user namespace."""
     with open("/proc/self/status") as file:
         effective = next(line.split()[1] for line in file if line.startswith("CapEff"))

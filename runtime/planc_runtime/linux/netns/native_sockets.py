@@ -21,7 +21,7 @@ from planc_runtime.linux.syscalls.seccomp import Call
 _FAMILIES = (socket.AF_INET, socket.AF_INET6)
 
 
-def become_guest(line: NetnsClient, name: str) -> bool:
+def redirect_thread(line: NetnsClient, name: str) -> bool:
     """Create all future sockets of this thread on a host.
 
     Return False if the kernel does not allow it, in which case native code stays outside the test
@@ -32,13 +32,13 @@ def become_guest(line: NetnsClient, name: str) -> bool:
     except OSError:
         return False
     try:
-        line.hand("lead", listener, name=name)
+        line.request_with_fd("lead", listener, name=name)
     finally:
         os.close(listener)
     return True
 
 
-class Guest:
+class NativeSocketHandler:
     """The server-side handler for the `socket` calls of one thread and its child threads."""
 
     def __init__(self, listener: int, network: int) -> None:
@@ -53,28 +53,28 @@ class Guest:
             if not event & select.POLLIN:
                 return False
             if (call := seccomp.receive(self._listener)) is not None:
-                self._answer(call)
+                self._respond(call)
         return True
 
     def close(self) -> None:
         os.close(self._listener)
 
-    def _answer(self, call: Call) -> None:
+    def _respond(self, call: Call) -> None:
         family, kind, protocol = call.arguments[:3]
         if family not in _FAMILIES:
-            seccomp.answer(self._listener, call)
+            seccomp.respond(self._listener, call)
             return
         try:
             with namespaces.inside(self._network):
                 made = socket.socket(family, kind, protocol)
-        except OSError as trouble:
-            seccomp.answer(self._listener, call, trouble.errno or errno.EACCES)
+        except OSError as error:
+            seccomp.respond(self._listener, call, error.errno or errno.EACCES)
             return
         with made:
             try:
                 inherited = not kind & socket.SOCK_CLOEXEC
-                seccomp.hand_over(self._listener, call, made.fileno(), inherited=inherited)
+                seccomp.return_descriptor(self._listener, call, made.fileno(), inherited=inherited)
             except OSError:
                 # Linux before 5.14 cannot pass the descriptor, so the thread creates the socket
                 # itself.
-                seccomp.answer(self._listener, call)
+                seccomp.respond(self._listener, call)

@@ -17,11 +17,11 @@ _NESTED = 0x8000
 _ERROR, _DONE = 2, 3
 _HEADER = struct.Struct("=IHHII")
 _PROTOCOLS = {0: "rtnetlink", 4: "inet_diag", 12: "nf_tables"}
-_TOGETHER = 256
+_BATCH_SIZE = 256
 """The number of requests per batch, which is well within a socket's buffer."""
 
 
-class Answer(NamedTuple):
+class Response(NamedTuple):
     kind: int
     body: bytes
 
@@ -79,13 +79,13 @@ class Netlink:
     def __init__(self, protocol: int) -> None:
         try:
             self.socket = socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, protocol)
-        except OSError as trouble:
+        except OSError as error:
             what = _PROTOCOLS.get(protocol, str(protocol))
-            raise OSError(trouble.errno, trouble.strerror, f"netlink ({what})") from None
+            raise OSError(error.errno, error.strerror, f"netlink ({what})") from None
         self.socket.bind((0, 0))
         self._sequence = 0
 
-    def ask(self, kind: int, flags: int, body: bytes, what: str) -> list[Answer]:
+    def request(self, kind: int, flags: int, body: bytes, what: str) -> list[Response]:
         """Send one request and return the messages that precede its acknowledgement.
 
         Raises OSError with `what` as the file name if the kernel rejects it.
@@ -93,7 +93,7 @@ class Netlink:
         self._sequence += 1
         dump = flags & DUMP == DUMP
         self.socket.send(message(kind, flags if dump else flags | ACK, body, self._sequence))
-        answers: list[Answer] = []
+        answers: list[Response] = []
         while True:
             for answer, sequence, content in messages(self.socket.recv(1 << 18)):
                 if sequence != self._sequence:
@@ -102,12 +102,12 @@ class Netlink:
                     raise OSError(code, os.strerror(code), what)
                 if answer in (_ERROR, _DONE):
                     return answers
-                answers.append(Answer(answer, content))
+                answers.append(Response(answer, content))
 
-    def ask_all(self, kind: int, flags: int, bodies: list[bytes], what: str) -> None:
+    def request_all(self, kind: int, flags: int, bodies: list[bytes], what: str) -> None:
         """Send requests of one kind in batches. Only errors and the last request get a response."""
-        for first in range(0, len(bodies), _TOGETHER):
-            *rest, last = bodies[first : first + _TOGETHER]
+        for first in range(0, len(bodies), _BATCH_SIZE):
+            *rest, last = bodies[first : first + _BATCH_SIZE]
             quiet = b"".join(message(kind, flags, body, 0) for body in rest)
             self._sequence += 1
             self.socket.send(quiet + message(kind, flags | ACK, last, self._sequence))

@@ -16,9 +16,9 @@ from planc_runtime.interfaces.fault_rules import LinkRule, Pairs
 from planc_runtime.interfaces.node import Placement
 from planc_runtime.linux.detection.network_mode import NetworkMode
 from planc_runtime.linux.netns import socket_factory
-from planc_runtime.linux.netns.link_faults import LinkLease, hide_names, impair
+from planc_runtime.linux.netns.link_faults import LinkFaultHandle, hide_names, impair
 from planc_runtime.linux.netns.link_prober import Prober
-from planc_runtime.linux.netns.link_rules import Rules
+from planc_runtime.linux.netns.link_rules import ActiveLinkRules
 from planc_runtime.linux.netns.rpc_client import NetnsClient, NetnsError
 
 TESTER = "planc"
@@ -26,25 +26,25 @@ TESTER = "planc"
 _ENTER = Path(__file__).with_name("exec_on_host.py")
 
 
-class LabNetwork:
+class NetnsNetwork:
     """The client side of the test network. Use it only in the event loop that created it."""
 
-    def __init__(self, line: NetnsClient, rung: NetworkMode, seed: str) -> None:
-        self.capabilities = rung.capabilities
-        self.missing = rung.missing
+    def __init__(self, line: NetnsClient, mode: NetworkMode, seed: str) -> None:
+        self.capabilities = mode.capabilities
+        self.missing = mode.missing
         self.line = line
         self.seed = seed
-        self.rules = Rules()
+        self.rules = ActiveLinkRules()
         self.prober = Prober()
         self._addresses: dict[str, str] = {}
         self._addresses6: dict[str, str | None] = {}
         self._networks: dict[str, int] = {}
-        self._led = contextlib.ExitStack()
-        self._led.callback(self.line.close)
-        self._led.callback(self.prober.close)
-        _, (self._users,) = line.fetch("identity")
-        self._led.callback(os.close, self._users)
-        self._led.enter_context(socket_factory.SocketPatch())
+        self._proxy = contextlib.ExitStack()
+        self._proxy.callback(self.line.close)
+        self._proxy.callback(self.prober.close)
+        _, (self._users,) = line.exchange("identity")
+        self._proxy.callback(os.close, self._users)
+        self._proxy.enter_context(socket_factory.SocketPatch())
         asyncio.get_running_loop().set_default_executor(socket_factory.ContextExecutor())
         self.place(TESTER)
         self.take(TESTER)
@@ -56,10 +56,10 @@ class LabNetwork:
         """
         if name not in self._addresses:
             try:
-                host, (network, probes) = self.line.fetch("add", name=name, pid=pid)
-            except NetnsError as trouble:
-                raise CannotRun(f"cannot create a host for {name!r}: {trouble.strerror}") from None
-            self._led.callback(os.close, network)
+                host, (network, probes) = self.line.exchange("add", name=name, pid=pid)
+            except NetnsError as error:
+                raise CannotRun(f"cannot create a host for {name!r}: {error.strerror}") from None
+            self._proxy.callback(os.close, network)
             self.prober.add(name, bytes.fromhex(host["mac"]), socket.socket(fileno=probes))
             self._addresses[name] = host["address"]
             self._addresses6[name] = host["address6"]
@@ -73,7 +73,7 @@ class LabNetwork:
         """
         return None
 
-    def leads(self, name: str) -> dict[str, str] | None:
+    def proxy_config(self, name: str) -> dict[str, str] | None:
         """Return None, because no connection is proxied."""
         return None
 
@@ -105,12 +105,12 @@ class LabNetwork:
     def socket(
         self, name: str, kind: int, family: socket.AddressFamily = socket.AF_INET
     ) -> socket.socket:
-        seat = socket_factory.NetnsSocketFactory(self.line, name)
-        return socket.socket(fileno=seat.descriptor(family, kind, 0))
+        factory = socket_factory.NetnsSocketFactory(self.line, name)
+        return socket.socket(fileno=factory.descriptor(family, kind, 0))
 
-    def seats(self) -> int:
+    def open_socket_channel(self) -> int:
         """Return a new channel to the server, for a process that runs the clients of many hosts."""
-        return self.line.another().detach()
+        return self.line.new_channel().detach()
 
     def address(self, name: str) -> str:
         return self._addresses[name]
@@ -124,14 +124,14 @@ class LabNetwork:
         """The number of IP versions that all hosts have."""
         return 1 if None in self._addresses6.values() else 2
 
-    async def impair(self, pairs: Pairs, rule: LinkRule) -> LinkLease:
+    async def impair(self, pairs: Pairs, rule: LinkRule) -> LinkFaultHandle:
         for name in sorted({name for pair in pairs for name in pair}):
             self.place(name)
         return await impair(self, pairs, rule)
 
-    async def fail_names(self, node: str) -> LinkLease:
+    async def fail_names(self, node: str) -> LinkFaultHandle:
         """Hide all names except its own from a node until the fault is healed."""
         return await hide_names(self, node)
 
     def close(self) -> None:
-        self._led.close()
+        self._proxy.close()

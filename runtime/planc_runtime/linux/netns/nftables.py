@@ -99,7 +99,7 @@ def drop() -> bytes:
     return expression("immediate", big(1, 0), nested(2, nested(2, big(1, _DROP))))
 
 
-def to_a_group(into: int) -> tuple[bytes, ...]:
+def match_multicast(into: int) -> tuple[bytes, ...]:
     """Match multicast and broadcast frames."""
     return (
         payload(LINK_HEADER, 0, 1, into),
@@ -108,7 +108,7 @@ def to_a_group(into: int) -> tuple[bytes, ...]:
     )
 
 
-def carries(protocol: bytes, header: tuple[int, int], into: int) -> tuple[bytes, ...]:
+def match_header(protocol: bytes, header: tuple[int, int], into: int) -> tuple[bytes, ...]:
     """Match frames of an EtherType whose network header has a given byte at a given offset."""
     offset, number = header
     return (
@@ -173,9 +173,9 @@ class Table(Netlink):
         tables.
         """
         batch = []
-        if out := _around(remove, b""):
+        if out := _encode_elements(remove, b""):
             batch.append(self._elements(_DEL_ELEMENT, 0, name, out))
-        if new := _around(add, _COUNTER):
+        if new := _encode_elements(add, _COUNTER):
             batch.append(self._elements(_NEW_ELEMENT, CREATE, name, new))
         return batch
 
@@ -183,7 +183,7 @@ class Table(Netlink):
         """Return the number of packets that matched each key of a set."""
         head = struct.pack(">BBH", self._family, 0, 0) + self._named + text(2, name)
         found: dict[bytes, int] = {}
-        for answer in self.ask(_SUBSYSTEM << 8 | _GET_ELEMENT, DUMP, head, f"set {name}"):
+        for answer in self.request(_SUBSYSTEM << 8 | _GET_ELEMENT, DUMP, head, f"set {name}"):
             for _, element in attribute_list(attributes(answer.body[4:])[3]):
                 fields = attributes(element)
                 key = attributes(fields[1])[1]
@@ -217,7 +217,7 @@ class Table(Netlink):
         return message(_SUBSYSTEM << 8 | kind, flags | REQUEST, head + body, 1)
 
 
-def _around(keys: Iterable[bytes], more: bytes) -> list[bytes]:
+def _encode_elements(keys: Iterable[bytes], more: bytes) -> list[bytes]:
     """Encode set elements for keys of equal length. A partition can have hundreds."""
     found = list(keys)
     if not found:

@@ -13,10 +13,10 @@ from typing import Any
 
 from planc_runtime.errors import CannotRun
 
-_PATIENCE = 30.0
+_TIMEOUT = 30.0
 """Timeout in seconds. The server responds in microseconds unless the host is overloaded."""
-_LARGEST = 1 << 17
-_MOST = 4
+_MAX_MESSAGE = 1 << 17
+_MAX_DESCRIPTORS = 4
 """The maximum number of descriptors in one response."""
 
 
@@ -26,25 +26,25 @@ class NetnsError(OSError):
 
 class NetnsClient:
     def __init__(self, channel: socket.socket) -> None:
-        self.move(channel)
+        self.rebind(channel)
 
-    def move(self, channel: socket.socket) -> None:
+    def rebind(self, channel: socket.socket) -> None:
         """Switch to another channel. A forked process must not read its parent's responses."""
         self._channel = channel
-        self._channel.settimeout(_PATIENCE)
+        self._channel.settimeout(_TIMEOUT)
         self._lock = threading.Lock()
 
-    def ask(self, op: str, **arguments: Any) -> Any:
+    def request(self, op: str, **arguments: Any) -> Any:
         """Send a request and return its result. Raises NetnsError, or CannotRun without a
         response.
         """
-        return self.fetch(op, **arguments)[0]
+        return self.exchange(op, **arguments)[0]
 
-    def hand(self, op: str, descriptor: int, **arguments: Any) -> Any:
+    def request_with_fd(self, op: str, descriptor: int, **arguments: Any) -> Any:
         """Send a request with a descriptor, and return its result."""
-        return self.fetch(op, (descriptor,), **arguments)[0]
+        return self.exchange(op, (descriptor,), **arguments)[0]
 
-    def fetch(
+    def exchange(
         self, op: str, given: tuple[int, ...] = (), **arguments: Any
     ) -> tuple[Any, list[int]]:
         """Send a request with descriptors, and return its result and the descriptors received."""
@@ -52,10 +52,12 @@ class NetnsClient:
         try:
             with self._lock:
                 socket.send_fds(self._channel, [request], given)
-                answer, passed, _, _ = socket.recv_fds(self._channel, _LARGEST, _MOST)
-        except OSError as trouble:
+                answer, passed, _, _ = socket.recv_fds(
+                    self._channel, _MAX_MESSAGE, _MAX_DESCRIPTORS
+                )
+        except OSError as error:
             raise CannotRun(
-                f"the test network does not respond: {trouble.strerror or trouble}"
+                f"the test network does not respond: {error.strerror or error}"
             ) from None
         if not answer:
             raise CannotRun("the test network is gone: its supervisor was terminated externally")
@@ -64,11 +66,11 @@ class NetnsClient:
             raise NetnsError(message["errno"], message["reason"])
         return message["reply"], passed
 
-    def another(self) -> socket.socket:
+    def new_channel(self) -> socket.socket:
         """Return a new channel to the server, for use by another process."""
         ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         with theirs:
-            self.hand("listen", theirs.fileno())
+            self.request_with_fd("listen", theirs.fileno())
         return ours
 
     def close(self) -> None:

@@ -14,29 +14,29 @@ import socket
 from typing import Any
 
 from planc_runtime.linux.netns import hosts_files, namespaces, tcp_reset
-from planc_runtime.linux.netns.bridge import INTERFACE, Hub, Pair
+from planc_runtime.linux.netns.bridge import INTERFACE, Bridge, Pair
 from planc_runtime.linux.netns.link_prober import open_probe_socket
-from planc_runtime.linux.netns.native_sockets import Guest
+from planc_runtime.linux.netns.native_sockets import NativeSocketHandler
 from planc_runtime.linux.netns.traffic_steering import Steering
 
 USERNS, ROOT, REDIRECT, LOOPBACK = "userns", "root", "redirect", "loopback"
 """The names of the network modes."""
 
-LARGEST = 1 << 17
+MAX_MESSAGE = 1 << 17
 """The maximum size of a request or response in bytes."""
 
 Reply = tuple[Any, list[int]]
 
 
-def enter_lab(rung: str) -> None:
+def enter_namespaces(mode: str) -> None:
     """Move this process, which must be single-threaded, into the namespaces of the bridge."""
-    if rung == USERNS:
-        namespaces.become_owner()
+    if mode == USERNS:
+        namespaces.enter_user_namespace()
     namespaces.unshare(namespaces.NEWNET)
     namespaces.private_mounts()
 
 
-class Station:
+class NetnsServer:
     """The server. Create it inside the namespaces, and call `handle_requests` if `channel` is
     ready.
     """
@@ -45,32 +45,32 @@ class Station:
         self._lines = {line.fileno(): line}
         """The client connections. The first is that of the test process."""
         self._first = line
-        self._guests: dict[int, Guest] = {}
+        self._native_handlers: dict[int, NativeSocketHandler] = {}
         """The handlers for the native sockets of test process threads, by listener descriptor."""
         self.channel = select.epoll()
         """Readable when a client or a filtered thread has a request."""
         self.channel.register(line, select.EPOLLIN)
-        self._hub = Hub()
-        self._steering = Steering(self._hub)
-        self._names = hosts_files.Names(names)
+        self._bridge = Bridge()
+        self._steering = Steering(self._bridge)
+        self._names = hosts_files.HostsFiles(names)
 
-    def answer(self) -> bool:
+    def handle_requests(self) -> bool:
         """Handle pending requests. Return False if the test process has disconnected."""
         for descriptor, _ in self.channel.poll(0):
             if (line := self._lines.get(descriptor)) is not None:
-                if not self._answer_line(line):
+                if not self._handle_request(line):
                     if line is self._first:
                         return False
                     self.channel.unregister(descriptor)
                     self._lines.pop(descriptor).close()
-            elif not self._guests[descriptor].serve():
+            elif not self._native_handlers[descriptor].serve():
                 self.channel.unregister(descriptor)
-                self._guests.pop(descriptor).close()
+                self._native_handlers.pop(descriptor).close()
         return True
 
-    def _answer_line(self, line: socket.socket) -> bool:
+    def _handle_request(self, line: socket.socket) -> bool:
         try:
-            request, given, _, _ = socket.recv_fds(line, LARGEST, 1)
+            request, given, _, _ = socket.recv_fds(line, MAX_MESSAGE, 1)
         except ConnectionError:
             return False
         if not request:
@@ -81,12 +81,12 @@ class Station:
             if given:
                 message["descriptor"] = given[0]
             reply, passed = getattr(self, f"_do_{message.pop('op')}")(**message)
-            answer = {"reply": reply}
-        except OSError as trouble:
-            where = trouble.filename or "the network"
-            answer = {"errno": trouble.errno, "reason": f"{where}: {trouble.strerror}"}
+            handle_requests = {"reply": reply}
+        except OSError as error:
+            where = error.filename or "the network"
+            handle_requests = {"errno": error.errno, "reason": f"{where}: {error.strerror}"}
         try:
-            socket.send_fds(line, [json.dumps(answer).encode()], passed)
+            socket.send_fds(line, [json.dumps(handle_requests).encode()], passed)
         except ConnectionError:
             return False
         finally:
@@ -94,13 +94,13 @@ class Station:
                 os.close(descriptor)
         return True
 
-    def settle_in(self, name: str) -> None:
+    def enter_host(self, name: str) -> None:
         """Move this process, a node supervisor that is about to start its node, to the node's
         host.
         """
-        host = self._hub.hosts[name]
+        host = self._bridge.hosts[name]
         namespaces.enter(host.network, namespaces.NEWNET)
-        namespaces.name_host(name)
+        namespaces.set_hostname(name)
         namespaces.private_mounts()
         self._names.show(name)
 
@@ -122,19 +122,19 @@ class Station:
         network = (
             None if pid is None else os.open(f"/proc/{pid}/ns/net", os.O_RDONLY | os.O_CLOEXEC)
         )
-        host = self._hub.add(name, network)
+        host = self._bridge.add(name, network)
         self._names.add(name, *host.addresses)
         with namespaces.inside(host.network):
             probes = open_probe_socket(INTERFACE)
-        answer = {
+        handle_requests = {
             "address": host.address,
             "address6": host.address6,
             "mac": host.mac.hex(),
         }
-        return answer, [os.dup(host.network), probes.detach()]
+        return handle_requests, [os.dup(host.network), probes.detach()]
 
     def _do_socket(self, name: str, family: int, type: int, proto: int) -> Reply:
-        with namespaces.inside(self._hub.hosts[name].network):
+        with namespaces.inside(self._bridge.hosts[name].network):
             return None, [socket.socket(family, type, proto).detach()]
 
     def _do_listen(self, descriptor: int) -> Reply:
@@ -147,27 +147,29 @@ class Station:
         """Create the sockets of a thread on a host. `descriptor` is the thread's seccomp
         listener.
         """
-        self._guests[descriptor] = Guest(descriptor, self._hub.hosts[name].network)
+        self._native_handlers[descriptor] = NativeSocketHandler(
+            descriptor, self._bridge.hosts[name].network
+        )
         self.channel.register(descriptor, select.EPOLLIN)
         return None, []
 
     def _do_cut(self, add: list[Pair], remove: list[Pair]) -> Reply:
-        self._hub.cut(add, remove)
+        self._bridge.cut(add, remove)
         self._steering.cut([(a, b) for a, b in add], [(a, b) for a, b in remove])
         return None, []
 
     def _do_refuse(self, add: list[Pair], remove: list[Pair]) -> Reply:
-        self._hub.refuse(add, remove)
+        self._bridge.refuse(add, remove)
         return None, []
 
     def _do_backoff(self, names: list[str], seconds: float | None) -> Reply:
-        return [self._hub.limit_backoff(name, seconds) for name in names], []
+        return [self._bridge.limit_backoff(name, seconds) for name in names], []
 
     def _do_sever(self, pairs: list[Pair]) -> Reply:
-        return sum(tcp_reset.sever(self._hub, a, b) for a, b in pairs), []
+        return sum(tcp_reset.reset_connections(self._bridge, a, b) for a, b in pairs), []
 
     def _do_counts(self, what: str) -> Reply:
-        packets = {"cut": self._hub.cut_packets, "refuse": self._hub.refused_packets}[what]()
+        packets = {"cut": self._bridge.cut_packets, "refuse": self._bridge.refused_packets}[what]()
         return [[*pair, count] for pair, count in packets.items()], []
 
     def _do_shape(self, rules: list[tuple[str, str, dict[str, Any] | None]], seed: str) -> Reply:

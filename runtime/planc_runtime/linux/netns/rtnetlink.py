@@ -69,20 +69,20 @@ class Interfaces(Netlink):
         """Put a bridge port into the forwarding state immediately."""
         body = _head(port, family=socket.AF_BRIDGE)
         body += nested(_PROTINFO, attribute(_PORT_STATE, bytes([_FORWARDING])))
-        self.ask(_NEWLINK, 0, body, f"port {port}")
+        self.request(_NEWLINK, 0, body, f"port {port}")
 
-    def give_no_address(self, index: int) -> None:
+    def disable_address_generation(self, index: int) -> None:
         """Disable IPv6 address generation, and with it router discovery, on an interface."""
         mode = nested(socket.AF_INET6, attribute(_ADDRESS_GENERATION, bytes([_NONE])))
         self._link(_NEWLINK, index, nested(_FAMILIES, mode), f"interface {index}")
 
     def index(self, name: str) -> int:
-        answer = self.ask(_GETLINK, 0, _head(0) + text(_NAME, name), f"interface {name}")
+        answer = self.request(_GETLINK, 0, _head(0) + text(_NAME, name), f"interface {name}")
         return int(struct.unpack_from("=BxHi", answer[0].body)[2])
 
     def is_up(self, index: int) -> bool:
         """Return whether the operational state of an interface is up."""
-        answer = self.ask(_GETLINK, 0, _head(index), f"interface {index}")
+        answer = self.request(_GETLINK, 0, _head(index), f"interface {index}")
         return attributes(answer[0].body[16:])[_OPERSTATE] == b"\x06"
 
     def add_address(self, index: int, address: str, prefix: int) -> None:
@@ -92,14 +92,14 @@ class Interfaces(Netlink):
         body += attribute(1, packed) + attribute(2, packed)
         if family == socket.AF_INET:
             body += attribute(_BROADCAST, _last_of(packed, prefix))
-        self.ask(_NEWADDR, CREATE | EXCLUSIVE, body, f"address {address}")
+        self.request(_NEWADDR, CREATE | EXCLUSIVE, body, f"address {address}")
 
     def add_route(self, index: int, network: str, prefix: int) -> None:
         """Add an on-link IPv4 route through an interface."""
         family, packed = packed_address(network)
         body = struct.pack("=8BI", family, prefix, 0, 0, _MAIN, _STATIC, _ON_LINK, _UNICAST, 0)
         body += attribute(1, packed) + number(_OUT_INTERFACE, index)
-        self.ask(_NEWROUTE, CREATE | EXCLUSIVE, body, f"route {network}")
+        self.request(_NEWROUTE, CREATE | EXCLUSIVE, body, f"route {network}")
 
     def add_neighbours(self, index: int, known: Iterable[tuple[str, bytes]]) -> None:
         """Add permanent neighbour entries, so that no ARP or NDP packet can be lost."""
@@ -108,13 +108,13 @@ class Interfaces(Netlink):
             family, packed = packed_address(address)
             body = struct.pack("=BxxxiHBB", family, index, _PERMANENT, 0, 0)
             requests.append(body + attribute(1, packed) + attribute(2, mac))
-        self.ask_all(_NEWNEIGH, CREATE | REPLACE, requests, "neighbours")
+        self.request_all(_NEWNEIGH, CREATE | REPLACE, requests, "neighbours")
 
     def _link(
         self, kind: int, index: int, more: bytes, what: str, *, new: bool = False, up: bool = False
     ) -> None:
         flags = CREATE | EXCLUSIVE if new else 0
-        self.ask(kind, flags, _head(index, up=up) + more, what)
+        self.request(kind, flags, _head(index, up=up) + more, what)
 
 
 def packed_address(address: str) -> tuple[int, bytes]:

@@ -14,7 +14,7 @@ import threading
 from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
 
-from planc_runtime.linux.netns.native_sockets import become_guest
+from planc_runtime.linux.netns.native_sockets import redirect_thread
 from planc_runtime.linux.netns.rpc_client import NetnsClient, NetnsError
 
 _FAMILIES = frozenset({socket.AF_INET, socket.AF_INET6})
@@ -32,17 +32,17 @@ class NetnsSocketFactory:
     def name(self) -> str:
         return self._name
 
-    def lead_thread(self) -> None:
+    def redirect_thread(self) -> None:
         """Create all sockets of this thread on the host, including those of native code."""
-        become_guest(self._line, self._name)
+        redirect_thread(self._line, self._name)
 
     def descriptor(self, family: int, kind: int, protocol: int) -> int:
         try:
-            _, passed = self._line.fetch(
+            _, passed = self._line.exchange(
                 "socket", name=self._name, family=family, type=kind, proto=protocol
             )
-        except NetnsError as trouble:
-            raise OSError(trouble.errno, trouble.strerror) from None
+        except NetnsError as error:
+            raise OSError(error.errno, error.strerror) from None
         return passed[0]
 
 
@@ -51,29 +51,29 @@ _seat: contextvars.ContextVar[NetnsSocketFactory | None] = contextvars.ContextVa
 )
 
 
-def use_factory(seat: NetnsSocketFactory) -> None:
+def use_factory(factory: NetnsSocketFactory) -> None:
     """Use a host's factory for the sockets that this context creates from now on."""
-    _seat.set(seat)
+    _seat.set(factory)
 
 
 def client_of(host: contextvars.Context) -> NetnsClient | None:
     """Return the client through which a context gets its sockets, or None without a test
     network.
     """
-    seat = host.get(_seat)
-    return None if seat is None else seat._line
+    factory = host.get(_seat)
+    return None if factory is None else factory._line
 
 
 def _init(
     self: socket.socket, family: int = -1, type: int = -1, proto: int = -1, fileno: Any = None
 ) -> None:
-    seat = _seat.get() if fileno is None else None
-    if seat is not None:
+    factory = _seat.get() if fileno is None else None
+    if factory is not None:
         family = socket.AF_INET if family == -1 else family
         type = socket.SOCK_STREAM if type == -1 else type
         if family in _FAMILIES:
             proto = max(proto, 0)
-            fileno = seat.descriptor(int(family), int(type), proto)
+            fileno = factory.descriptor(int(family), int(type), proto)
     _make(self, family, type, proto, fileno)
 
 
@@ -104,19 +104,19 @@ class ContextExecutor(ThreadPoolExecutor):
 
     def __init__(self) -> None:
         super().__init__(thread_name_prefix="planc")
-        self._seats: dict[str, ThreadPoolExecutor] = {}
+        self._executors: dict[str, ThreadPoolExecutor] = {}
 
     def submit(self, call: Any, /, *args: Any, **kwargs: Any) -> Future[Any]:
-        context, seat = contextvars.copy_context(), _seat.get()
-        if seat is None:
+        context, factory = contextvars.copy_context(), _seat.get()
+        if factory is None:
             return super().submit(context.run, call, *args, **kwargs)
-        if seat.name not in self._seats:
-            self._seats[seat.name] = ThreadPoolExecutor(
-                thread_name_prefix=f"planc {seat.name}", initializer=seat.lead_thread
+        if factory.name not in self._executors:
+            self._executors[factory.name] = ThreadPoolExecutor(
+                thread_name_prefix=f"planc {factory.name}", initializer=factory.redirect_thread
             )
-        return self._seats[seat.name].submit(context.run, call, *args, **kwargs)
+        return self._executors[factory.name].submit(context.run, call, *args, **kwargs)
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
-        for threads in self._seats.values():
+        for threads in self._executors.values():
             threads.shutdown(wait, cancel_futures=cancel_futures)
         super().shutdown(wait, cancel_futures=cancel_futures)

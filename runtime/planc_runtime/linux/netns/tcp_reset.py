@@ -11,7 +11,7 @@ import struct
 from collections.abc import Iterator
 
 from planc_runtime.linux.netns import namespaces
-from planc_runtime.linux.netns.bridge import Hub
+from planc_runtime.linux.netns.bridge import Bridge
 from planc_runtime.linux.netns.netlink import DUMP, Netlink
 from planc_runtime.linux.netns.rtnetlink import packed_address
 
@@ -24,16 +24,16 @@ _GONE = errno.ENOENT
 _IPV4_IN_IPV6 = bytes(10) + b"\xff\xff"
 
 
-def sever(hub: Hub, a: str, b: str) -> int:
+def reset_connections(bridge: Bridge, a: str, b: str) -> int:
     """Reset all connections between two hosts, and return the number of endpoints."""
-    return _end(hub, a, b) + _end(hub, b, a)
+    return _end(bridge, a, b) + _end(bridge, b, a)
 
 
-def _end(hub: Hub, here: str, there: str) -> int:
-    with namespaces.inside(hub.hosts[here].network):
+def _end(bridge: Bridge, here: str, there: str) -> int:
+    with namespaces.inside(bridge.hosts[here].network):
         diagnosis = Netlink(_INET_DIAG)
     try:
-        peers = {_mapped(address) for address in hub.hosts[there].addresses}
+        peers = {_mapped(address) for address in bridge.hosts[there].addresses}
         return sum(_destroy(diagnosis, identity) for identity in _sockets(diagnosis, peers))
     finally:
         diagnosis.close()
@@ -48,7 +48,7 @@ def _mapped(address: str) -> bytes:
 def _sockets(diagnosis: Netlink, peers: set[bytes]) -> Iterator[bytes]:
     for family in (socket.AF_INET, socket.AF_INET6):
         body = _request(family, bytes(48))
-        for answer in diagnosis.ask(_LIST, DUMP, body, "connections"):
+        for answer in diagnosis.request(_LIST, DUMP, body, "connections"):
             identity = answer.body[_IDENTITY]
             target = identity[20:36]
             if family == socket.AF_INET:
@@ -59,9 +59,9 @@ def _sockets(diagnosis: Netlink, peers: set[bytes]) -> Iterator[bytes]:
 
 def _destroy(diagnosis: Netlink, which: bytes) -> int:
     try:
-        diagnosis.ask(_DESTROY, 0, _request(which[0], which[1:]), "connection")
-    except OSError as trouble:
-        if trouble.errno == _GONE:
+        diagnosis.request(_DESTROY, 0, _request(which[0], which[1:]), "connection")
+    except OSError as error:
+        if error.errno == _GONE:
             return 0
         raise
     return 1

@@ -19,7 +19,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from planc_runtime.linux.netns import namespaces, nftables
-from planc_runtime.linux.netns.bridge import INTERFACE, Host, Hub, Pair
+from planc_runtime.linux.netns.bridge import INTERFACE, Bridge, Host, Pair
 from planc_runtime.linux.netns.impairment_switch import Switch
 from planc_runtime.linux.process import libc
 
@@ -36,13 +36,13 @@ Shape = dict[str, Any]
 
 
 class Steering:
-    def __init__(self, hub: Hub) -> None:
-        self._hub = hub
+    def __init__(self, bridge: Bridge) -> None:
+        self._bridge = bridge
         self._shapes: dict[Pair, Shape] = {}
         self._cut: set[Pair] = set()
-        self._led: set[Pair] = set()
+        self._steered: set[Pair] = set()
         self._chains: set[str] = set()
-        self._whole: set[str] = set()
+        self._unsegmented: set[str] = set()
         """The hosts on which segmentation offload is disabled."""
         self._table: nftables.Table | None = None
         self._channel: socket.socket | None = None
@@ -59,9 +59,11 @@ class Steering:
             if rule is not None:
                 self._shapes[pair] = rule
         self._seed = seed
-        self._tell([(pair, None if pair in self._cut else rule or {}) for pair, rule in rules])
+        self._send_rules(
+            [(pair, None if pair in self._cut else rule or {}) for pair, rule in rules]
+        )
         self._segment()
-        self._lead()
+        self._steer()
 
     def cut(self, add: Iterable[Pair], remove: Iterable[Pair]) -> None:
         """Record which links are partitioned. The switch discards their queued frames."""
@@ -70,17 +72,17 @@ class Steering:
         self._cut |= new
         self._cut -= again
         if self._channel is not None:
-            self._tell([(pair, self._shapes[pair]) for pair in again & set(self._shapes)])
-            self._lead()
-            self._tell([(pair, None) for pair in new & set(self._shapes)])
+            self._send_rules([(pair, self._shapes[pair]) for pair in again & set(self._shapes)])
+            self._steer()
+            self._send_rules([(pair, None) for pair in new & set(self._shapes)])
 
     def counts(self) -> list[tuple[str, str, dict[str, int]]]:
         """Return the frame counters of every link that was ever steered."""
         if self._channel is None:
             return []
-        names = {host.mac: name for name, host in self._hub.hosts.items()}
+        names = {host.mac: name for name, host in self._bridge.hosts.items()}
         found = []
-        for key, counts in self._ask({}):
+        for key, counts in self._request({}):
             target, source = bytes.fromhex(key)[:6], bytes.fromhex(key)[6:]
             found.append((names[source], names[target], counts))
         return found
@@ -93,20 +95,20 @@ class Steering:
 
     # --- kernel rules ---
 
-    def _lead(self) -> None:
+    def _steer(self) -> None:
         wanted = set(self._shapes) - self._cut
         for source in {source for source, _ in wanted}:
-            self._watch(self._hub.hosts[source])
-        self._change(wanted - self._led, self._led - wanted)
-        self._led = wanted
+            self._watch(self._bridge.hosts[source])
+        self._change(wanted - self._steered, self._steered - wanted)
+        self._steered = wanted
 
     def _change(self, new: set[Pair], gone: set[Pair]) -> None:
         """Start and stop steering pairs atomically, for both unicast and multicast frames."""
         assert self._table is not None
-        hub, left = self._hub, self._led - gone
-        before, after = ({source for source, _ in pairs} for pairs in (self._led, left | new))
+        bridge, left = self._bridge, self._steered - gone
+        before, after = ({source for source, _ in pairs} for pairs in (self._steered, left | new))
         batch = self._table.changes("led", map(self._key, new), map(self._key, gone))
-        batch += hub.links.changes("led", map(hub.key, new), map(hub.key, gone))
+        batch += bridge.links.changes("led", map(bridge.key, new), map(bridge.key, gone))
         batch += self._table.changes(
             "copied", map(self._port, after - before), map(self._port, before - after)
         )
@@ -119,18 +121,18 @@ class Steering:
             return
         assert self._table is not None
         self._table.add_chain(
-            host.cable,
+            host.veth,
             nftables.INGRESS,
             nftables.meta(nftables.IN_INTERFACE, nftables.register(0)),
             nftables.payload(nftables.LINK_HEADER, 0, 6, nftables.register(1)),
             nftables.lookup("led", nftables.register(0)),
             nftables.load(struct.pack("=I", self._entrance), nftables.register(0)),
             nftables.forward_to(nftables.register(0)),
-            device=host.cable,
+            device=host.veth,
         )
         self._table.add_rule(
-            host.cable,
-            *nftables.to_a_group(nftables.register(0)),
+            host.veth,
+            *nftables.match_multicast(nftables.register(0)),
             nftables.meta(nftables.IN_INTERFACE, nftables.register(0)),
             nftables.lookup("copied", nftables.register(0)),
             nftables.load(struct.pack("=I", self._entrance), nftables.register(0)),
@@ -139,49 +141,49 @@ class Steering:
         self._chains.add(host.name)
 
     def _key(self, pair: Pair) -> bytes:
-        source, target = (self._hub.hosts[name] for name in pair)
+        source, target = (self._bridge.hosts[name] for name in pair)
         return struct.pack("=I", source.port) + target.mac + b"\0\0"
 
     def _port(self, name: str) -> bytes:
-        return struct.pack("=I", self._hub.hosts[name].port)
+        return struct.pack("=I", self._bridge.hosts[name].port)
 
     def _segment(self) -> None:
         """Disable segmentation offload where a rule acts on packets, or it would hit whole
         batches.
         """
         wanted = {a for (a, _), rule in self._shapes.items() if set(rule) - {"delay", "jitter"}}
-        for name in wanted ^ self._whole:
-            _let_segment(self._hub.hosts[name], name not in wanted)
-        self._whole = wanted
+        for name in wanted ^ self._unsegmented:
+            _set_segmentation(self._bridge.hosts[name], name not in wanted)
+        self._unsegmented = wanted
 
     # --- the switch ---------------------------------------------------------------------------
 
     def _open(self) -> None:
-        self._entrance = self._hub.add_cable(ENTRANCE, SWITCH)
+        self._entrance = self._bridge.add_veth_pair(ENTRANCE, SWITCH)
         self._table = nftables.Table(nftables.NETDEV)
         self._table.add_set("led", 12)
         self._table.add_set("copied", 4)
         ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-        warden = os.getpid()
+        supervisor = os.getpid()
         self.process = os.fork()
         if self.process == 0:
-            _be_the_switch(theirs, warden)
+            _run_switch(theirs, supervisor)
         theirs.close()
         self._channel = ours
 
-    def _tell(self, rules: list[tuple[Pair, Shape | None]]) -> None:
+    def _send_rules(self, rules: list[tuple[Pair, Shape | None]]) -> None:
         links = []
         for (source, target), rule in rules:
-            sender, receiver = self._hub.hosts[source], self._hub.hosts[target]
+            sender, receiver = self._bridge.hosts[source], self._bridge.hosts[target]
             key = (receiver.mac + sender.mac).hex()
             links.append(
-                {"source": source, "target": target, "key": key, "port": receiver.cable,
+                {"source": source, "target": target, "key": key, "port": receiver.veth,
                  "seed": self._seed, "rule": rule}
             )  # fmt: skip
         if links:
-            self._ask({"links": links})
+            self._request({"links": links})
 
-    def _ask(self, order: dict[str, Any]) -> Any:
+    def _request(self, order: dict[str, Any]) -> Any:
         assert self._channel is not None
         try:
             self._channel.send(json.dumps(order).encode())
@@ -193,7 +195,7 @@ class Steering:
         return json.loads(answer)
 
 
-def _let_segment(host: Host, allowed: bool) -> None:
+def _set_segmentation(host: Host, allowed: bool) -> None:
     """Enable or disable segmentation offload on a host's interface."""
     with namespaces.inside(host.network):
         control = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
@@ -205,14 +207,14 @@ def _let_segment(host: Host, allowed: bool) -> None:
             fcntl.ioctl(control, _SIOCETHTOOL, request)
 
 
-def _be_the_switch(channel: socket.socket, warden: int) -> None:
+def _run_switch(channel: socket.socket, supervisor: int) -> None:
     status = 1
     try:
         libc.die_with_parent()
-        if os.getppid() != warden:
+        if os.getppid() != supervisor:
             os._exit(0)
         libc.close_all_but(channel.fileno())
-        libc.name_process("planc switch")
+        libc.set_process_name("planc switch")
         with contextlib.suppress(OSError):
             # This needs root. It keeps a node that saturates the CPU from slowing the links down.
             os.setpriority(os.PRIO_PROCESS, 0, _PRIORITY)

@@ -61,7 +61,7 @@ def end_trace(pid: int) -> None:
     _ptrace(_PTRACE_DETACH, pid)
 
 
-def name_process(name: str) -> None:
+def set_process_name(name: str) -> None:
     """Set the name that ps and top show, at most 15 bytes."""
     _libc.prctl(_PR_SET_NAME, name.encode()[:15], 0, 0, 0)
 

@@ -24,11 +24,11 @@ class BoundedLog:
         self._busy = False
         self._dropped = 0
 
-    def patience(self) -> float:
+    def timeout(self) -> float:
         """Return the seconds until the next check."""
         return _BUSY if self._busy else _CALM
 
-    def look(self) -> None:
+    def enforce(self) -> None:
         """Shorten the log if it is too long."""
         try:
             now = os.stat(self._path)
@@ -44,7 +44,7 @@ class BoundedLog:
         """Append the notice about dropped output to the end of the log, where readers look
         first.
         """
-        self.look()
+        self.enforce()
         if self._dropped:
             with open(self._path, "ab", buffering=0) as log:
                 log.write(self._notice())
@@ -63,10 +63,10 @@ class BoundedLog:
 
     def _notice(self) -> bytes:
         return (
-            f"[planc: a log may hold {_told(self._limit)}; {_told(self._dropped)} of this one "
+            f"[planc: a log may hold {_format_size(self._limit)}; {_format_size(self._dropped)} of this one "
             f"were dropped from its middle ({VARIABLE} sets the limit in bytes)]\n"
         ).encode()
 
 
-def _told(size: int) -> str:
+def _format_size(size: int) -> str:
     return f"{size / (1 << 20):.1f} MiB"

@@ -49,10 +49,10 @@ def kill_everything(seen: Callable[[int, int], None], group: int | None = None) 
     return sorted(killed)
 
 
-def kill_orphans(kept: set[int]) -> list[int]:
+def kill_orphans(known: set[int]) -> list[int]:
     """Kill all children that are not in `known`, and their descendants. Return the killed pids."""
     killed: list[int] = []
-    while orphans := _children(os.getpid()) - kept:
+    while orphans := _children(os.getpid()) - known:
         for process in procfs.descendants(os.getpid()):
             if process.pid in orphans or process.parent in orphans:
                 orphans.add(process.pid)

@@ -19,7 +19,7 @@ from planc_runtime.linux.proxy.link_state import Link
 _FULL = 1 << 20
 """The number of queued bytes at which the sender is paused, like a full TCP window."""
 
-_AT_ONCE = struct.pack("ii", 1, 0)
+_LINGER_RESET = struct.pack("ii", 1, 0)
 """The SO_LINGER value that makes close send an RST."""
 
 
@@ -30,7 +30,7 @@ class End(Enum):
     RESET = "RST"
 
 
-class Flow:
+class ByteStream:
     def __init__(self, link: Link, ended: Callable[[], None], *, counted: bool = True) -> None:
         self._link = link
         self._counted = counted
@@ -48,26 +48,26 @@ class Flow:
 
     def connect(self, source: asyncio.Transport, target: asyncio.Transport) -> None:
         self._source, self._target = source, target
-        self.look()
+        self.flush()
 
     def feed(self, data: bytes) -> None:
-        size = self._link.piece or len(data)
+        size = self._link.chunk_size or len(data)
         for start in range(0, len(data), size):
             self._take(data[start : start + size])
         if self._held > _FULL and self._source is not None:
             self._source.pause_reading()
-        self.look()
+        self.flush()
 
     def finish(self, end: End) -> None:
         self._take(end)
-        self.look()
+        self.flush()
 
     def block(self, blocked: bool) -> None:
         """Record whether the target's write buffer is full."""
         self._blocked = blocked
-        self.look()
+        self.flush()
 
-    def look(self) -> None:
+    def flush(self) -> None:
         """Deliver what is due, unless the link is partitioned or the target is blocked."""
         if self._timer is not None:
             self._timer.cancel()
@@ -75,7 +75,7 @@ class Flow:
         while self._waiting and not (self._link.cut or self._blocked or self._target is None):
             due, item = self._waiting[0]
             if due > self._loop.time():
-                self._timer = self._loop.call_at(due, self.look)
+                self._timer = self._loop.call_at(due, self.flush)
                 break
             self._waiting.popleft()
             self._give(item)
@@ -97,7 +97,7 @@ class Flow:
         now = self._loop.time()
         due = self._link.due(now, size)
         if size and self._counted:
-            self._link.meet(now, due)
+            self._link.count_chunk(now, due)
         # A stream stays in order, whatever the jitter.
         self._last_due = max(self._last_due, due)
         self._waiting.append((self._last_due, item))
@@ -121,4 +121,4 @@ class Flow:
 def reset(connection: socket.socket) -> None:
     """Make a connection send an RST when it is closed."""
     with contextlib.suppress(OSError):
-        connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _AT_ONCE)
+        connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _LINGER_RESET)

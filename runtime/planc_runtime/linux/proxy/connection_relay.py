@@ -7,16 +7,18 @@ import socket
 from collections.abc import Callable
 from typing import cast
 
-from planc_runtime.linux.proxy.byte_stream import End, Flow, reset
+from planc_runtime.linux.proxy.byte_stream import ByteStream, End, reset
 from planc_runtime.linux.proxy.link_state import Link
 
 
 class _Side(asyncio.Protocol):
     """One end of a relay, which feeds received data into its outgoing stream."""
 
-    def __init__(self, away: Flow, hither: Flow, gone: Callable[[], None]) -> None:
-        self._away = away
-        self._hither = hither
+    def __init__(
+        self, outgoing: ByteStream, incoming: ByteStream, gone: Callable[[], None]
+    ) -> None:
+        self._outgoing = outgoing
+        self._incoming = incoming
         self._gone = gone
         self.transport: asyncio.Transport | None = None
         self.lost = False
@@ -25,23 +27,23 @@ class _Side(asyncio.Protocol):
         self.transport = cast(asyncio.Transport, transport)
 
     def data_received(self, data: bytes) -> None:
-        self._away.feed(data)
+        self._outgoing.feed(data)
 
     def eof_received(self) -> bool:
-        self._away.finish(End.FINISHED)
+        self._outgoing.finish(End.FINISHED)
         return True
 
     def pause_writing(self) -> None:
-        self._hither.block(True)
+        self._incoming.block(True)
 
     def resume_writing(self) -> None:
-        self._hither.block(False)
+        self._incoming.block(False)
 
-    def connection_lost(self, trouble: Exception | None) -> None:
+    def connection_lost(self, error: Exception | None) -> None:
         self.lost = True
-        self._hither.close()
-        if trouble is not None:
-            self._away.finish(End.RESET)
+        self._incoming.close()
+        if error is not None:
+            self._outgoing.finish(End.RESET)
         self._gone()
 
 
@@ -52,11 +54,11 @@ class Relay:
         self, forth: Link, back: Link, over: Callable[[Relay], None], *, counted: bool = True
     ) -> None:
         self._over = over
-        self._forth = Flow(forth, self._look, counted=counted)
-        self._back = Flow(back, self._look, counted=counted)
+        self._forth = ByteStream(forth, self._close_if_done, counted=counted)
+        self._back = ByteStream(back, self._close_if_done, counted=counted)
         self._near = _Side(self._forth, self._back, self._lost)
         self._far = _Side(self._back, self._forth, self._lost)
-        self._severed = False
+        self._reset_pending = False
         """True if a reset was requested before both ends were connected."""
 
     async def run(self, accepted: socket.socket, here: str, there: tuple[str, int]) -> None:
@@ -71,16 +73,16 @@ class Relay:
             self._over(self)
             return
         near, _ = await loop.connect_accepted_socket(lambda: self._near, accepted)
-        if self._severed:
-            self.sever()
+        if self._reset_pending:
+            self.reset_ends()
             return
         self._forth.connect(near, far)
         self._back.connect(far, near)
 
-    def sever(self) -> int:
+    def reset_ends(self) -> int:
         """Reset both ends, and return how many were open or are about to be."""
-        if not self._severed and self._near.transport is None:
-            self._severed = True
+        if not self._reset_pending and self._near.transport is None:
+            self._reset_pending = True
             return 2
         ends = [side for side in (self._near, self._far) if side.transport and not side.lost]
         for side in ends:
@@ -90,7 +92,7 @@ class Relay:
         self._close()
         return len(ends)
 
-    def _look(self) -> None:
+    def _close_if_done(self) -> None:
         if self._forth.done and self._back.done:
             for side in (self._near, self._far):
                 if side.transport is not None:

@@ -16,11 +16,11 @@ import sys
 from typing import NoReturn
 
 from planc_runtime.linux.process import libc
-from planc_runtime.linux.proxy.route_resolver import Guide
+from planc_runtime.linux.proxy.route_resolver import RouteResolver
 from planc_runtime.linux.proxy.syscall_redirector import Redirector
 from planc_runtime.linux.syscalls import seccomp, syscall_sets
-from planc_runtime.linux.syscalls.broker import Desk
-from planc_runtime.linux.syscalls.fd_passing import hand_over
+from planc_runtime.linux.syscalls.broker import SyscallBroker
+from planc_runtime.linux.syscalls.fd_passing import send_descriptor
 
 _NOT_FOUND = 127
 
@@ -30,11 +30,11 @@ def main() -> None:
     ours, theirs = socket.socketpair()
     pid = os.fork()
     if pid == 0:
-        _become(program, theirs)
+        _exec_child(program, theirs)
     theirs.close()
     _, passed, _, _ = socket.recv_fds(ours, 1, 1)
     if passed:
-        _attend(pid, Desk(passed[0]), Guide(prefix, address))
+        _handle_calls(pid, SyscallBroker(passed[0]), RouteResolver(prefix, address))
     _, status = os.waitpid(pid, 0)
     code = os.waitstatus_to_exitcode(status)
     if code < 0:
@@ -43,26 +43,26 @@ def main() -> None:
     sys.exit(code)
 
 
-def _attend(pid: int, desk: Desk, guide: Guide) -> None:
+def _handle_calls(pid: int, broker: SyscallBroker, resolver: RouteResolver) -> None:
     """Handle intercepted calls until the program exits."""
-    Redirector(desk, guide)
+    Redirector(broker, resolver)
     ended = libc.watch_process(pid)
     poll = select.poll()
     poll.register(ended, select.POLLIN)
-    poll.register(desk, select.POLLIN)
+    poll.register(broker, select.POLLIN)
     while True:
         ready = {descriptor for descriptor, _ in poll.poll()}
         if ended in ready:
             return
-        if desk.fileno() in ready and not desk.take():
-            poll.unregister(desk)
+        if broker.fileno() in ready and not broker.take():
+            poll.unregister(broker)
 
 
-def _become(program: list[str], report: socket.socket) -> NoReturn:
+def _exec_child(program: list[str], report: socket.socket) -> NoReturn:
     libc.die_with_parent()
     try:
-        hand_over(report, seccomp.listen(syscall_sets.CONNECTIONS))
+        send_descriptor(report, seccomp.listen(syscall_sets.CONNECTIONS))
         os.execvp(program[0], program)
-    except OSError as trouble:
-        os.write(2, f"{program[0]}: {trouble.strerror}\n".encode())
+    except OSError as error:
+        os.write(2, f"{program[0]}: {error.strerror}\n".encode())
     os._exit(_NOT_FOUND)

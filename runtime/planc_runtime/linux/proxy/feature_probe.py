@@ -11,31 +11,31 @@ from planc_runtime.linux.process import libc
 from planc_runtime.linux.proxy import sockaddr
 from planc_runtime.linux.proxy.syscall_redirector import read_address, rewrite
 from planc_runtime.linux.syscalls import seccomp, syscall_sets
-from planc_runtime.linux.syscalls.broker import Desk
-from planc_runtime.linux.syscalls.fd_passing import hand_over
+from planc_runtime.linux.syscalls.broker import SyscallBroker
+from planc_runtime.linux.syscalls.fd_passing import send_descriptor
 
 _ELSEWHERE = ("127.64.0.254", 9)
 """The address that the child connects to, on which nothing listens."""
-_WITHIN = 20.0
+_TIMEOUT = 20.0
 
 
-def attempt() -> None:
+def probe() -> None:
     """Raise OSError, with the failed step as its `filename`, if connections cannot be
     redirected.
     """
     listener = socket.create_server(("127.0.0.1", 0))
-    listener.settimeout(_WITHIN)
+    listener.settimeout(_TIMEOUT)
     ours, theirs = socket.socketpair()
-    ours.settimeout(_WITHIN)
+    ours.settimeout(_TIMEOUT)
     pid = os.fork()
     if pid == 0:
-        _be_led(theirs)
+        _run_child(theirs)
     theirs.close()
     try:
         words, passed, _, _ = socket.recv_fds(ours, 64, 1)
         if not passed:
             raise OSError(int(words or errno.EPERM), "", "seccomp notifications")
-        _lead(Desk(passed[0]), listener.getsockname())
+        _redirect(SyscallBroker(passed[0]), listener.getsockname())
         code = int(ours.recv(64) or errno.ECONNREFUSED)
         if code:
             raise OSError(code, os.strerror(code), "a redirected connection")
@@ -48,33 +48,33 @@ def attempt() -> None:
         listener.close()
 
 
-def _lead(desk: Desk, there: tuple[str, int]) -> None:
+def _redirect(broker: SyscallBroker, there: tuple[str, int]) -> None:
     """Handle the child's single call."""
     refused: list[OSError] = []
 
     def answer(call: seccomp.Call) -> None:
         try:
-            rewrite(desk, call, sockaddr.altered(read_address(call), *there))
-        except OSError as trouble:
-            refused.append(trouble)
-        desk.answer(call)
+            rewrite(broker, call, sockaddr.encode(read_address(call), *there))
+        except OSError as error:
+            refused.append(error)
+        broker.answer(call)
 
-    desk.handle(syscall_sets.CONNECTIONS, answer)
-    if not desk.wait(_WITHIN):
+    broker.handle(syscall_sets.CONNECTIONS, answer)
+    if not broker.wait(_TIMEOUT):
         raise OSError(errno.ETIMEDOUT, "", "seccomp notifications")
-    desk.take()
-    desk.close()
+    broker.take()
+    broker.close()
     if refused:
         raise OSError(refused[0].errno, refused[0].strerror, "the memory of a child")
 
 
-def _be_led(report: socket.socket) -> None:
+def _run_child(report: socket.socket) -> None:
     try:
         libc.die_with_parent()
         try:
-            hand_over(report, seccomp.listen(syscall_sets.CONNECTIONS))
-        except OSError as trouble:
-            report.sendall(str(trouble.errno).encode())
+            send_descriptor(report, seccomp.listen(syscall_sets.CONNECTIONS))
+        except OSError as error:
+            report.sendall(str(error.errno).encode())
             return
         code = socket.socket().connect_ex(_ELSEWHERE)
         report.sendall(str(code).encode())

@@ -18,22 +18,26 @@ from planc_runtime.interfaces.fault_evidence import (
 )
 from planc_runtime.interfaces.fault_rules import LinkRule, Pairs
 from planc_runtime.linux.netns.bridge import Pair
-from planc_runtime.linux.netns.fault_verification import arrivals_told, judged, names
-from planc_runtime.linux.netns.link_fault_handle import LinkLease, on_nothing
+from planc_runtime.linux.netns.fault_verification import (
+    describe_arrivals,
+    describe_links,
+    link_evidence,
+)
+from planc_runtime.linux.netns.link_fault_handle import LinkFaultHandle, inactive_handle
 from planc_runtime.linux.netns.rpc_client import NetnsError
 
 if TYPE_CHECKING:
     from planc_runtime.linux.proxy.network import RedirectNetwork
 
-_WITHIN = 5.0
+_PROBE_TIMEOUT = 5.0
 """Seconds within which a probe must arrive, in addition to the delay of its link."""
 _PACKETS = ("drop", "duplicate", "reorder", "corrupt")
-_FOLLOWED = ("cut", "refuse", "delay", "jitter", "rate")
+_STREAM_FIELDS = ("cut", "refuse", "delay", "jitter", "rate")
 
 Changes = dict[Pair, tuple[LinkRule, LinkRule]]
 
 
-async def impair(network: RedirectNetwork, pairs: Pairs, rule: LinkRule) -> LinkLease:
+async def impair(network: RedirectNetwork, pairs: Pairs, rule: LinkRule) -> LinkFaultHandle:
     """Apply a rule to links. It is active on return and is verified in the background.
 
     Raises NotSupported for a rule with packet-level fields, because a rule must not apply in part.
@@ -42,78 +46,81 @@ async def impair(network: RedirectNetwork, pairs: Pairs, rule: LinkRule) -> Link
         reason = next((network.missing[a] for a in _PACKETS if a in network.missing), "")
         raise NotSupported("local", f"drop, duplicate, reorder or corrupt packets here: {reason}")
     if not pairs:
-        return on_nothing(skipped("there is no link between these hosts"))
+        return inactive_handle(skipped("there is no link between these hosts"))
     changes = network.rules.add(pairs, rule)
     try:
-        _follow(network, changes)
-        laid, ends = _once(network, pairs, rule)
-        before = _met(network, pairs)
-    except NetnsError as trouble:
-        _follow(network, network.rules.remove(pairs, rule))
-        return on_nothing(indeterminate(f"the proxy refused it: {trouble.strerror}"))
+        _apply(network, changes)
+        injected, ends = _apply_once(network, pairs, rule)
+        before = _link_counts(network, pairs)
+    except NetnsError as error:
+        _apply(network, network.rules.remove(pairs, rule))
+        return inactive_handle(indeterminate(f"the proxy refused it: {error.strerror}"))
 
     def lift() -> tuple[Counter[str], Changes]:
-        met = _met(network, pairs) - before
+        met = _link_counts(network, pairs) - before
         changes = network.rules.remove(pairs, rule)
-        _follow(network, changes)
+        _apply(network, changes)
         return met, changes
 
     async def see(lifted: tuple[Counter[str], Changes]) -> Evidence:
         met, changes = lifted
-        healed = await _see_healed(network, pairs, met, changes)
+        healed = await _verify_healed(network, pairs, met, changes)
         return replace(
-            healed, effect=fault_effects.of_links(rule, names(pairs), {**met, "reset": ends})
+            healed,
+            effect=fault_effects.link_effect(rule, describe_links(pairs), {**met, "reset": ends}),
         )
 
-    return LinkLease(laid, lift, see, _prove(network, pairs, rule, laid))
+    return LinkFaultHandle(injected, lift, see, _verify(network, pairs, rule, injected))
 
 
-def _once(network: RedirectNetwork, pairs: Pairs, rule: LinkRule) -> tuple[Evidence, int]:
+def _apply_once(network: RedirectNetwork, pairs: Pairs, rule: LinkRule) -> tuple[Evidence, int]:
     """Apply the one-time parts of a rule. Return the evidence and the number of reset endpoints."""
     if not rule.reset:
         return installed(
-            f"applied to {names(pairs)}, as confirmed by the proxy", links=len(pairs)
+            f"applied to {describe_links(pairs)}, as confirmed by the proxy", links=len(pairs)
         ), 0
     both = {way for a, b in pairs for way in ((a, b), (b, a))}
-    ends = network.line.ask("sever", pairs=[tuple(map(network.number, p)) for p in both])
-    return installed(f"{ends} connection endpoints on {names(pairs)} reset", ends=ends), ends
+    ends = network.line.request("sever", pairs=[tuple(map(network.number, p)) for p in both])
+    return installed(
+        f"{ends} connection endpoints on {describe_links(pairs)} reset", ends=ends
+    ), ends
 
 
-def _follow(network: RedirectNetwork, changes: Changes) -> None:
-    rules = [(network.number(a), network.number(b), _told(new)) for (a, b), (_, new) in
+def _apply(network: RedirectNetwork, changes: Changes) -> None:
+    rules = [(network.number(a), network.number(b), _serialize(new)) for (a, b), (_, new) in
              changes.items()]  # fmt: skip
-    network.line.ask("follow", rules=rules)
+    network.line.request("follow", rules=rules)
 
 
-def _told(rule: LinkRule) -> dict[str, Any]:
+def _serialize(rule: LinkRule) -> dict[str, Any]:
     fields = asdict(rule)
-    return {name: fields[name] for name in _FOLLOWED if fields[name]}
+    return {name: fields[name] for name in _STREAM_FIELDS if fields[name]}
 
 
-async def _prove(
-    network: RedirectNetwork, pairs: Pairs, rule: LinkRule, laid: Evidence
+async def _verify(
+    network: RedirectNetwork, pairs: Pairs, rule: LinkRule, injected: Evidence
 ) -> Evidence:
-    proofs = [laid] if rule.reset else []
+    proofs = [injected] if rule.reset else []
     if rule.cut:
-        wrong = await _unlike(network, pairs, "silent")
-        proofs.append(judged("cut off", "connections get no response", pairs, wrong))
+        wrong = await _mismatches(network, pairs, "silent")
+        proofs.append(link_evidence("cut off", "connections get no response", pairs, wrong))
     if rule.refuse:
         asked = frozenset(pair for pair in pairs if not _is_cut(network, pair))
-        wrong = await _unlike(network, asked, "refused")
-        proofs.append(judged("refused", f"{len(asked)} attempts reset", pairs, wrong))
+        wrong = await _mismatches(network, asked, "refused")
+        proofs.append(link_evidence("refused", f"{len(asked)} attempts reset", pairs, wrong))
     if rule.delay or rule.jitter or rule.rate:
-        proofs.append(await _see_late(network, pairs))
-    return combine_evidence(proofs or [laid])
+        proofs.append(await _verify_delay(network, pairs))
+    return combine_evidence(proofs or [injected])
 
 
-async def _unlike(network: RedirectNetwork, pairs: Pairs, wanted: str) -> list[Pair]:
+async def _mismatches(network: RedirectNetwork, pairs: Pairs, wanted: str) -> list[Pair]:
     """Return the pairs on which a connection attempt does not have the expected result."""
     ordered = sorted(pairs)
     answers = await asyncio.gather(*map(network.prober.answer, ordered))
     return [pair for pair, answer in zip(ordered, answers, strict=True) if answer != wanted]
 
 
-async def _see_late(network: RedirectNetwork, pairs: Pairs) -> Evidence:
+async def _verify_delay(network: RedirectNetwork, pairs: Pairs) -> Evidence:
     rules = {p: network.rules.of(p) for p in sorted(pairs) if not _is_cut(network, p)}
     times = await asyncio.gather(*(_timed(network, *row) for row in rules.items()))
     wrong = []
@@ -125,11 +132,13 @@ async def _see_late(network: RedirectNetwork, pairs: Pairs) -> Evidence:
             wrong.append(pair)
     took = [seconds for seconds in times if seconds is not None]
     worst = f", one took {max(took) * 1000:.1f} ms" if took else ""
-    return judged("delayed or rate-limited", f"{len(took)} probes arrived{worst}", pairs, wrong)
+    return link_evidence(
+        "delayed or rate-limited", f"{len(took)} probes arrived{worst}", pairs, wrong
+    )
 
 
 async def _timed(network: RedirectNetwork, pair: Pair, rule: LinkRule) -> float | None:
-    return await network.prober.probe(pair, within=rule.delay + rule.jitter + _WITHIN)
+    return await network.prober.probe(pair, within=rule.delay + rule.jitter + _PROBE_TIMEOUT)
 
 
 def _is_cut(network: RedirectNetwork, pair: Pair) -> bool:
@@ -141,7 +150,7 @@ def _is_cut(network: RedirectNetwork, pair: Pair) -> bool:
 # --- healing --------------------------------------------------------------------------------------
 
 
-async def _see_healed(
+async def _verify_healed(
     network: RedirectNetwork, pairs: Pairs, met: Counter[str], changes: Changes
 ) -> Evidence:
     whole = sorted(
@@ -149,18 +158,18 @@ async def _see_healed(
         for pair, (_, now) in changes.items()
         if now == LinkRule() and not _is_cut(network, pair)
     )
-    arrivals = await asyncio.gather(*(network.prober.probe(p, _WITHIN) for p in whole))
+    arrivals = await asyncio.gather(*(network.prober.probe(p, _PROBE_TIMEOUT) for p in whole))
     lost = [pair for pair, seconds in zip(whole, arrivals, strict=True) if seconds is None]
     held = met["held"]
-    proof = f"{arrivals_told(len(whole), len(lost))}; {held} bytes had been held"
-    return judged("healed", proof, pairs, lost, held=held)
+    proof = f"{describe_arrivals(len(whole), len(lost))}; {held} bytes had been held"
+    return link_evidence("healed", proof, pairs, lost, held=held)
 
 
-def _met(network: RedirectNetwork, pairs: Pairs) -> Counter[str]:
+def _link_counts(network: RedirectNetwork, pairs: Pairs) -> Counter[str]:
     """Return the proxy's counters for these links."""
     numbers = {(network.number(a), network.number(b)) for a, b in pairs}
     met: Counter[str] = Counter()
-    for a, b, counts in network.line.ask("counts"):
+    for a, b, counts in network.line.request("counts"):
         if (a, b) in numbers:
             met.update(counts)
     return met

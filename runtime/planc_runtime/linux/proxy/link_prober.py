@@ -41,7 +41,7 @@ class Prober:
 
     async def answer(self, pair: Pair, within: float = _SILENCE) -> str:
         """Return the result of a connection attempt between two hosts: open, refused or silent."""
-        with self._knocking() as knock:
+        with self._probe_socket() as knock:
             knock.connect_ex(self._gate(pair))
             answered: asyncio.Future[None] = self._loop.create_future()
             self._loop.add_writer(knock, _note, answered)
@@ -58,7 +58,7 @@ class Prober:
         self._expected[number] = arrived
         began = time.monotonic()
         try:
-            with self._knocking() as knock:
+            with self._probe_socket() as knock:
                 async with asyncio.timeout(within):
                     await self._loop.sock_connect(knock, self._gate(pair))
                     began = time.monotonic()
@@ -77,7 +77,7 @@ class Prober:
             self._loop.remove_reader(one)
             one.close()
 
-    def _knocking(self) -> socket.socket:
+    def _probe_socket(self) -> socket.socket:
         knock = socket.socket()
         knock.setblocking(False)
         return knock

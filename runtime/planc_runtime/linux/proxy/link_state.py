@@ -10,12 +10,12 @@ import random
 from collections import Counter
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.backend_support.delay_threshold import FELT
+from planc_runtime.backend_support.delay_threshold import DELAY_THRESHOLD
 
 if TYPE_CHECKING:
-    from planc_runtime.linux.proxy.byte_stream import Flow
+    from planc_runtime.linux.proxy.byte_stream import ByteStream
 
-PIECE = 4096
+CHUNK_SIZE = 4096
 """The chunk size on a rate-limited link, so that a large write does not arrive in one burst."""
 
 
@@ -23,7 +23,7 @@ class Link:
     def __init__(self, source: int, target: int, seed: str) -> None:
         self._random = random.Random(f"{seed}/link/{source}/{target}")
         self._free_at = 0.0
-        self.flows: set[Flow] = set()
+        self.flows: set[ByteStream] = set()
         self.counts: Counter[str] = Counter()
         """Counters of bytes (passed, held), chunks (cut off, delayed, held up), connections (cut
         off, refused) and datagrams (cut off).
@@ -34,7 +34,7 @@ class Link:
         self._jitter = 0.0
         self._rate: float | None = None
 
-    def follow(self, rule: dict[str, Any]) -> None:
+    def set_rule(self, rule: dict[str, Any]) -> None:
         """Apply a new rule. Bytes that the previous rule held are delivered when they are due."""
         self.cut = bool(rule.get("cut"))
         self.refuse = bool(rule.get("refuse"))
@@ -44,14 +44,14 @@ class Link:
         if not self._rate:
             self._free_at = 0.0
         for flow in tuple(self.flows):
-            flow.look()
+            flow.flush()
 
-    def meet(self, now: float, due: float) -> None:
+    def count_chunk(self, now: float, due: float) -> None:
         """Count a chunk that enters at `now` and leaves at `due`."""
         self.counts["sent"] += 1
         self.counts["cut off"] += self.cut
         self.counts["delayed"] += bool(self._delay or self._jitter)
-        self.counts["held up"] += bool(self._rate) and due - now - self._delay >= FELT
+        self.counts["held up"] += bool(self._rate) and due - now - self._delay >= DELAY_THRESHOLD
 
     def due(self, now: float, size: int) -> float:
         """Return the time at which bytes that enter now may leave."""
@@ -64,5 +64,5 @@ class Link:
         return now + max(0.0, late)
 
     @property
-    def piece(self) -> int | None:
-        return PIECE if self._rate else None
+    def chunk_size(self) -> int | None:
+        return CHUNK_SIZE if self._rate else None

@@ -17,7 +17,7 @@ _FILLERS = 2
 """A backlog of 0 holds one connection, and the second ensures that the queue is full."""
 
 
-class Gate:
+class Listener:
     def __init__(self, address: str, serve: Callable[[socket.socket], None]) -> None:
         self._loop = asyncio.get_running_loop()
         self._serve = serve

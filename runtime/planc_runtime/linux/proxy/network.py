@@ -16,16 +16,16 @@ from planc_runtime.interfaces.fault_rules import LinkRule, Pairs
 from planc_runtime.interfaces.node import Placement
 from planc_runtime.linux.detection.network_mode import NetworkMode
 from planc_runtime.linux.loopback import port_check
-from planc_runtime.linux.loopback.address_ranges import AddressLease
-from planc_runtime.linux.netns.link_faults import LinkLease
-from planc_runtime.linux.netns.link_rules import Rules
+from planc_runtime.linux.loopback.address_ranges import AddressRange
+from planc_runtime.linux.netns.link_faults import LinkFaultHandle
+from planc_runtime.linux.netns.link_rules import ActiveLinkRules
 from planc_runtime.linux.netns.rpc_client import NetnsClient
 from planc_runtime.linux.netns.socket_factory import ContextExecutor
 from planc_runtime.linux.proxy import socket_patch
 from planc_runtime.linux.proxy.link_faults import impair
 from planc_runtime.linux.proxy.link_prober import Prober
 from planc_runtime.linux.proxy.partition_table import number_of
-from planc_runtime.linux.proxy.route_resolver import EXCHANGE, Guide
+from planc_runtime.linux.proxy.route_resolver import PROXY_OCTET, RouteResolver
 
 TESTER = "planc"
 """The host from which the scenario acts by default."""
@@ -38,20 +38,20 @@ _ENTER = (
     "import sys; sys.path.insert(0, sys.argv.pop(1));"
     "from planc_runtime.linux.proxy.exec_on_host import main; main()"
 )
-_ENDING = 2.0
+_EXIT_TIMEOUT = 2.0
 
 
 class RedirectNetwork:
     """The client side of the proxy. Use it only in the event loop that created it."""
 
-    def __init__(self, lease: AddressLease, rung: NetworkMode, seed: str) -> None:
-        self.capabilities = rung.capabilities
-        self.missing: Mapping[str, str] = rung.missing
-        self.rules = Rules()
+    def __init__(self, lease: AddressRange, mode: NetworkMode, seed: str) -> None:
+        self.capabilities = mode.capabilities
+        self.missing: Mapping[str, str] = mode.missing
+        self.rules = ActiveLinkRules()
         self._lease = lease
         self._addresses: dict[str, str] = {}
-        self._guides: dict[str, Guide] = {}
-        self._exchange = f"{lease.prefix}.{EXCHANGE}"
+        self._resolvers: dict[str, RouteResolver] = {}
+        self._proxy_address = f"{lease.prefix}.{PROXY_OCTET}"
         self._open = contextlib.ExitStack()
         self._open.callback(lease.release)
         ours, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
@@ -60,14 +60,14 @@ class RedirectNetwork:
         self._open.callback(self._end)
         self.line = NetnsClient(ours)
         self._open.callback(self.line.close)
-        self.prober = Prober(self, self._exchange)
+        self.prober = Prober(self, self._proxy_address)
         self._open.callback(self.prober.close)
         self._seed = seed
 
     def begin(self) -> None:
         """Wait for the proxy, which starts concurrently with the supervisor, and start using it."""
-        self.line.ask("open", probes=self.prober.place, seed=self._seed)
-        self._open.enter_context(socket_patch.Led())
+        self.line.request("open", probes=self.prober.place, seed=self._seed)
+        self._open.enter_context(socket_patch.ConnectPatch())
         asyncio.get_running_loop().set_default_executor(ContextExecutor())
         self.place(TESTER)
         self.take(TESTER)
@@ -76,8 +76,8 @@ class RedirectNetwork:
         """Assign an address to a host unless it has one, and return the address."""
         if name not in self._addresses:
             address = self._addresses[name] = self._lease.next_address()
-            guide = self._guides[name] = Guide(self._lease.prefix, address)
-            self._open.callback(guide.close)
+            resolver = self._resolvers[name] = RouteResolver(self._lease.prefix, address)
+            self._open.callback(resolver.close)
         return self._addresses[name]
 
     def address(self, name: str) -> str:
@@ -92,7 +92,7 @@ class RedirectNetwork:
             return None
         return f"the proxy process (pid {self._process.pid}) was terminated externally"
 
-    def leads(self, name: str) -> dict[str, str] | None:
+    def proxy_config(self, name: str) -> dict[str, str] | None:
         return {"prefix": self._lease.prefix, "address": self._addresses[name]}
 
     def number(self, name: str) -> int:
@@ -101,9 +101,9 @@ class RedirectNetwork:
     def gate(self, source: str, target: str) -> tuple[str, int]:
         """Return the proxy endpoint for probes from one host to another."""
         a, b = self.number(source), self.number(target)
-        return self._exchange, self.line.ask("gate", source=a, target=b, port=0)
+        return self._proxy_address, self.line.request("gate", source=a, target=b, port=0)
 
-    def seats(self) -> None:
+    def open_socket_channel(self) -> None:
         """Return None, because another process is proxied as a single host."""
 
     def choose_port(self, name: str) -> int:
@@ -121,11 +121,11 @@ class RedirectNetwork:
 
     def take(self, name: str) -> None:
         """Make the current context act as a host."""
-        socket_patch.take(self._guides[name])
+        socket_patch.use_resolver(self._resolvers[name])
         command = ("-I", "-S", "-X", "utf8", "-c", _ENTER, str(_ROOT))
         PROGRAM_PREFIX.set((sys.executable, *command, self._lease.prefix, self._addresses[name]))
 
-    async def impair(self, pairs: Pairs, rule: LinkRule) -> LinkLease:
+    async def impair(self, pairs: Pairs, rule: LinkRule) -> LinkFaultHandle:
         for name in sorted({name for pair in pairs for name in pair}):
             self.place(name)
         return await impair(self, pairs, rule)
@@ -136,13 +136,13 @@ class RedirectNetwork:
     def _end(self) -> None:
         """Wait for the proxy, which exits when its control socket closes, or else kill it."""
         try:
-            self._process.wait(_ENDING)
+            self._process.wait(_EXIT_TIMEOUT)
         except subprocess.TimeoutExpired:
             self._process.kill()
             self._process.wait()
 
 
-def _start(line: socket.socket, lease: AddressLease) -> subprocess.Popen[bytes]:
+def _start(line: socket.socket, lease: AddressRange) -> subprocess.Popen[bytes]:
     descriptors = (line.fileno(), lease.socket.fileno())
     arguments = [str(_ROOT), *map(str, descriptors), lease.prefix]
     return subprocess.Popen(

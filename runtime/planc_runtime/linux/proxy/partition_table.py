@@ -17,7 +17,7 @@ SIZE = _SIDE * _SIDE
 _CUT, _REFUSED = 1, 2
 
 
-class Table:
+class PartitionTable:
     def __init__(self, descriptor: int, *, writable: bool = False) -> None:
         access = mmap.ACCESS_WRITE if writable else mmap.ACCESS_READ
         self._cells = mmap.mmap(descriptor, SIZE, access=access)

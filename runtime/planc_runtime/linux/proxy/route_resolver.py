@@ -13,47 +13,47 @@ import socket
 import struct
 
 from planc_runtime.linux.proxy.listener_lookup import is_listening
-from planc_runtime.linux.proxy.partition_table import Table, number_of
+from planc_runtime.linux.proxy.partition_table import PartitionTable, number_of
 
-QUESTION = struct.Struct("!BBH")
+QUERY = struct.Struct("!BBH")
 """The source host, target host and port. Port 0 reports an affected packet and gets no response."""
-ANSWER = struct.Struct("!H")
-EXCHANGE = 255
+RESPONSE = struct.Struct("!H")
+PROXY_OCTET = 255
 """The last octet of the proxy's own address, which is never assigned to a host."""
-_PATIENCE = 20.0
+_TIMEOUT = 20.0
 
 
-def name_of(prefix: str) -> str:
+def socket_name(prefix: str) -> str:
     """Return the name of the socket on which the proxy of an address range listens."""
     return f"\0planc/{prefix}/exchange"
 
 
-class Guide:
+class RouteResolver:
     def __init__(self, prefix: str, own: str) -> None:
         self.prefix = prefix
         self.own = own
-        self.exchange = f"{prefix}.{EXCHANGE}"
+        self.proxy_address = f"{prefix}.{PROXY_OCTET}"
         self._line: socket.socket | None = None
-        self._table: Table | None = None
+        self._table: PartitionTable | None = None
         self._ports: dict[tuple[str, int], int] = {}
-        self._turn = _thread.allocate_lock()
+        self._lock = _thread.allocate_lock()
 
     def is_peer(self, address: str) -> bool:
         """Return whether an address belongs to another host of this world."""
         ours = address.rpartition(".")[0] == self.prefix
-        return ours and address not in (self.own, self.exchange)
+        return ours and address not in (self.own, self.proxy_address)
 
     def cuts(self, address: str) -> bool:
         """Return whether packets to a host are dropped."""
         return self._cut(self.own, address)
 
-    def silences(self, address: str) -> bool:
+    def is_partitioned(self, address: str) -> bool:
         """Return whether packets to or from a host are dropped, so that no handshake can
         complete.
         """
         return self._cut(self.own, address) or self._cut(address, self.own)
 
-    def leads(self, address: str, port: int) -> bool:
+    def is_proxied(self, address: str, port: int) -> bool:
         """Return whether a connection must go through the proxy.
 
         A connection to a closed port goes directly, so that the kernel refuses it, unless the link
@@ -61,28 +61,28 @@ class Guide:
         """
         if not self.is_peer(address):
             return False
-        return self.silences(address) or is_listening(address, port)
+        return self.is_partitioned(address) or is_listening(address, port)
 
     def port(self, address: str, port: int) -> int:
         """Return the proxy port for a destination. Raises OSError if the proxy has exited."""
-        if self.silences(address) or self._refused(address):
-            self.tell(address)
+        if self.is_partitioned(address) or self._refused(address):
+            self.report_packet(address)
         key = (address, port)
         if key not in self._ports:
             line, _ = self._open()
-            with self._turn:
-                line.sendall(QUESTION.pack(number_of(self.own), number_of(address), port))
-                answer = line.recv(ANSWER.size)
+            with self._lock:
+                line.sendall(QUERY.pack(number_of(self.own), number_of(address), port))
+                answer = line.recv(RESPONSE.size)
             if not answer:
                 raise OSError(errno.EHOSTUNREACH, "the proxy has exited")
-            self._ports[key] = ANSWER.unpack(answer)[0]
+            self._ports[key] = RESPONSE.unpack(answer)[0]
         return self._ports[key]
 
-    def tell(self, address: str) -> None:
+    def report_packet(self, address: str) -> None:
         """Report an affected packet that the proxy itself will not see."""
         line, _ = self._open()
-        with self._turn:
-            line.sendall(QUESTION.pack(number_of(self.own), number_of(address), 0))
+        with self._lock:
+            line.sendall(QUERY.pack(number_of(self.own), number_of(address), 0))
 
     def close(self) -> None:
         if self._line is not None:
@@ -98,14 +98,14 @@ class Guide:
         _, table = self._open()
         return table.is_cut(number_of(source), number_of(target))
 
-    def _open(self) -> tuple[socket.socket, Table]:
-        with self._turn:
+    def _open(self) -> tuple[socket.socket, PartitionTable]:
+        with self._lock:
             if self._line is None or self._table is None:
                 line = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-                line.settimeout(_PATIENCE)
-                line.connect(name_of(self.prefix))
+                line.settimeout(_TIMEOUT)
+                line.connect(socket_name(self.prefix))
                 _, (descriptor,), _, _ = socket.recv_fds(line, 1, 1)
-                self._table = Table(descriptor)
+                self._table = PartitionTable(descriptor)
                 os.close(descriptor)
                 self._line = line
             return self._line, self._table

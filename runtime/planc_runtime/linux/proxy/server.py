@@ -19,20 +19,20 @@ from planc_runtime.linux.process import libc
 from planc_runtime.linux.proxy import partition_table
 from planc_runtime.linux.proxy.connection_relay import Relay
 from planc_runtime.linux.proxy.link_state import Link
-from planc_runtime.linux.proxy.listener import Gate
-from planc_runtime.linux.proxy.route_resolver import ANSWER, EXCHANGE, QUESTION, name_of
+from planc_runtime.linux.proxy.listener import Listener
+from planc_runtime.linux.proxy.route_resolver import PROXY_OCTET, QUERY, RESPONSE, socket_name
 
-_LARGEST = 1 << 17
+_MAX_MESSAGE = 1 << 17
 Pair = tuple[int, int]
 
 
-class Exchange:
+class ProxyServer:
     def __init__(self, prefix: str) -> None:
         self._prefix = prefix
         self._table_descriptor = partition_table.make()
-        self._table = partition_table.Table(self._table_descriptor, writable=True)
+        self._table = partition_table.PartitionTable(self._table_descriptor, writable=True)
         self._links: dict[Pair, Link] = {}
-        self._gates: dict[tuple[int, int, int], Gate] = {}
+        self._listeners: dict[tuple[int, int, int], Listener] = {}
         self._relays: dict[Pair, set[Relay]] = {}
         self._probing: dict[Pair, set[Relay]] = {}
         """The relays of probes, which are not connections of the system."""
@@ -44,7 +44,7 @@ class Exchange:
         """Handle a request from the test process."""
         return getattr(self, f"_do_{request.pop('op')}")(**request)
 
-    def welcome(self, line: socket.socket) -> None:
+    def send_table(self, line: socket.socket) -> None:
         """Send the partition table to a new resolver."""
         socket.send_fds(line, [b"."], [self._table_descriptor])
 
@@ -53,13 +53,13 @@ class Exchange:
         prober.
         """
         key = (source, target, port)
-        if key not in self._gates:
-            address = f"{self._prefix}.{EXCHANGE}"
-            self._gates[key] = Gate(address, lambda accepted: self._serve(key, accepted))
-            self._guard(source, target)
-        return self._gates[key].port
+        if key not in self._listeners:
+            address = f"{self._prefix}.{PROXY_OCTET}"
+            self._listeners[key] = Listener(address, lambda accepted: self._serve(key, accepted))
+            self._update_listeners(source, target)
+        return self._listeners[key].port
 
-    def hear(self, source: int, target: int) -> None:
+    def count_packet(self, source: int, target: int) -> None:
         """Count a refused connection or a dropped packet that a resolver reports."""
         forth, back = self._link(source, target), self._link(target, source)
         if forth.cut or back.cut:
@@ -77,20 +77,20 @@ class Exchange:
 
     def _do_follow(self, rules: list[tuple[int, int, dict[str, Any]]]) -> None:
         for source, target, rule in rules:
-            self._link(source, target).follow(rule)
+            self._link(source, target).set_rule(rule)
             self._table.set(source, target, bool(rule.get("cut")), bool(rule.get("refuse")))
         for source, target, _ in rules:
-            self._guard(source, target)
-            self._guard(target, source)
+            self._update_listeners(source, target)
+            self._update_listeners(target, source)
 
     def _do_sever(self, pairs: list[Pair]) -> int:
         """Reset all connections of some pairs, including those that are not yet accepted."""
         pairs = [(source, target) for source, target in pairs]
-        for (source, target, _), gate in self._gates.items():
+        for (source, target, _), gate in self._listeners.items():
             if (source, target) in pairs:
                 gate.accept()
         relays = [relay for a, b in pairs for relay in self._relays.get((a, b), set()).copy()]
-        return sum(relay.sever() for relay in relays)
+        return sum(relay.reset_ends() for relay in relays)
 
     def _do_counts(self) -> list[tuple[int, int, dict[str, int]]]:
         return [(*pair, dict(link.counts)) for pair, link in self._links.items()]
@@ -102,10 +102,10 @@ class Exchange:
             self._links[source, target] = Link(source, target, self._seed)
         return self._links[source, target]
 
-    def _guard(self, source: int, target: int) -> None:
+    def _update_listeners(self, source: int, target: int) -> None:
         """Apply the rules of a pair to its listeners. A connection needs both directions."""
         forth, back = self._link(source, target), self._link(target, source)
-        for (a, b, _), gate in self._gates.items():
+        for (a, b, _), gate in self._listeners.items():
             if (a, b) == (source, target):
                 gate.set(silent=forth.cut or back.cut, refusing=forth.refuse)
 
@@ -125,21 +125,23 @@ class Exchange:
 
 async def _run(control: socket.socket, prefix: str) -> None:
     loop = asyncio.get_running_loop()
-    exchange = Exchange(prefix)
+    proxy_address = ProxyServer(prefix)
     over = loop.create_future()
     guides = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-    guides.bind(name_of(prefix))
+    guides.bind(socket_name(prefix))
     guides.listen(512)
     guides.setblocking(False)
-    loop.add_reader(guides, _welcome, exchange, guides)
+    loop.add_reader(guides, _accept_resolver, proxy_address, guides)
     control.setblocking(False)
-    loop.add_reader(control, _obey, exchange, control, over)
+    loop.add_reader(control, _on_control, proxy_address, control, over)
     await over
 
 
-def _obey(exchange: Exchange, control: socket.socket, over: asyncio.Future[None]) -> None:
+def _on_control(
+    proxy_address: ProxyServer, control: socket.socket, over: asyncio.Future[None]
+) -> None:
     try:
-        request = control.recv(_LARGEST)
+        request = control.recv(_MAX_MESSAGE)
     except BlockingIOError:
         return
     except ConnectionError:
@@ -149,37 +151,37 @@ def _obey(exchange: Exchange, control: socket.socket, over: asyncio.Future[None]
             over.set_result(None)
         return
     try:
-        answer = {"reply": exchange.answer(json.loads(request))}
-    except OSError as trouble:
-        answer = {"errno": trouble.errno, "reason": trouble.strerror}
+        answer = {"reply": proxy_address.answer(json.loads(request))}
+    except OSError as error:
+        answer = {"errno": error.errno, "reason": error.strerror}
     control.send(json.dumps(answer).encode())
 
 
-def _welcome(exchange: Exchange, guides: socket.socket) -> None:
+def _accept_resolver(proxy_address: ProxyServer, guides: socket.socket) -> None:
     line, _ = guides.accept()
     _, user, _ = libc.peer_of(line)
     if user != os.getuid():
         line.close()
         return
     line.setblocking(False)
-    exchange.welcome(line)
-    asyncio.get_running_loop().add_reader(line, _guide, exchange, line)
+    proxy_address.send_table(line)
+    asyncio.get_running_loop().add_reader(line, _on_query, proxy_address, line)
 
 
-def _guide(exchange: Exchange, line: socket.socket) -> None:
+def _on_query(proxy_address: ProxyServer, line: socket.socket) -> None:
     try:
-        question = line.recv(QUESTION.size)
+        question = line.recv(QUERY.size)
     except OSError:
         question = b""
-    if len(question) < QUESTION.size:
+    if len(question) < QUERY.size:
         asyncio.get_running_loop().remove_reader(line)
         line.close()
         return
-    source, target, port = QUESTION.unpack(question)
+    source, target, port = QUERY.unpack(question)
     if port:
-        line.send(ANSWER.pack(exchange.port(source, target, port)))
+        line.send(RESPONSE.pack(proxy_address.port(source, target, port)))
     else:
-        exchange.hear(source, target)
+        proxy_address.count_packet(source, target)
 
 
 def main() -> None:
@@ -189,5 +191,5 @@ def main() -> None:
     for handle in (control, kept):
         os.set_inheritable(handle, False)
     libc.die_with_parent()
-    libc.name_process("planc proxy")
+    libc.set_process_name("planc proxy")
     asyncio.run(_run(socket.socket(fileno=control), sys.argv[3]))

@@ -14,11 +14,11 @@ _FAMILY = slice(0, 2)
 _PORT = slice(2, 4)
 _V4, _V6 = slice(4, 8), slice(8, 24)
 _MAPPED = bytes(10) + b"\xff\xff"
-CHANGED = 2
+REWRITE_OFFSET = 2
 """The offset at which the result of `encode` is written, after the address family."""
 
 
-class Named(NamedTuple):
+class Endpoint(NamedTuple):
     """An IPv4 address and port from a system call."""
 
     address: str
@@ -27,23 +27,23 @@ class Named(NamedTuple):
     """True if it was given as an IPv6 address."""
 
 
-def read(raw: bytes) -> Named | None:
+def read(raw: bytes) -> Endpoint | None:
     """Return the IPv4 endpoint in a sockaddr, or None. The IPv6 wildcard counts as 0.0.0.0."""
     family = int.from_bytes(raw[_FAMILY], "little")
     port = int.from_bytes(raw[_PORT], "big")
     if family == socket.AF_INET and len(raw) >= 8:
-        return Named(socket.inet_ntoa(raw[_V4]), port, False)
+        return Endpoint(socket.inet_ntoa(raw[_V4]), port, False)
     if family != socket.AF_INET6 or len(raw) < 24:
         return None
     address = raw[_V6]
     if address == bytes(16):
-        return Named("0.0.0.0", port, True)
+        return Endpoint("0.0.0.0", port, True)
     if address.startswith(_MAPPED):
-        return Named(socket.inet_ntoa(address[12:]), port, True)
+        return Endpoint(socket.inet_ntoa(address[12:]), port, True)
     return None
 
 
-def altered(raw: bytes, address: str, port: int) -> bytes:
+def encode(raw: bytes, address: str, port: int) -> bytes:
     """Return the bytes after the family field that make a sockaddr refer to another endpoint."""
     packed, number = socket.inet_aton(address), port.to_bytes(2, "big")
     if int.from_bytes(raw[_FAMILY], "little") == socket.AF_INET:

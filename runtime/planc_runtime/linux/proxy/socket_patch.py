@@ -11,56 +11,58 @@ import socket
 import threading
 from typing import Any
 
-from planc_runtime.linux.proxy.route_resolver import Guide
+from planc_runtime.linux.proxy.route_resolver import RouteResolver
 
-_guide: contextvars.ContextVar[Guide | None] = contextvars.ContextVar("planc_guide", default=None)
+_resolver: contextvars.ContextVar[RouteResolver | None] = contextvars.ContextVar(
+    "planc_guide", default=None
+)
 _connect = socket.socket.connect
 _connect_ex = socket.socket.connect_ex
 
 
-def take(guide: Guide) -> None:
+def use_resolver(resolver: RouteResolver) -> None:
     """Proxy the future connections of this context as the resolver's host."""
-    _guide.set(guide)
+    _resolver.set(resolver)
 
 
 def renew() -> None:
     """Give this context a new resolver. A forked process must not read its parent's responses."""
-    if (guide := _guide.get()) is not None:
-        take(Guide(guide.prefix, guide.own))
+    if (resolver := _resolver.get()) is not None:
+        use_resolver(RouteResolver(resolver.prefix, resolver.own))
 
 
-def _led(connection: socket.socket, address: Any) -> Any:
-    guide = _guide.get()
+def _proxied_address(connection: socket.socket, address: Any) -> Any:
+    resolver = _resolver.get()
     tcp = connection.family == socket.AF_INET and connection.type == socket.SOCK_STREAM
-    if guide is None or not tcp or not guide.leads(*address):
+    if resolver is None or not tcp or not resolver.is_proxied(*address):
         return address
-    return guide.exchange, guide.port(*address)
+    return resolver.proxy_address, resolver.port(*address)
 
 
-def _led_connect(self: socket.socket, address: Any) -> None:
-    return _connect(self, _led(self, address))
+def _proxied_connect(self: socket.socket, address: Any) -> None:
+    return _connect(self, _proxied_address(self, address))
 
 
-def _led_connect_ex(self: socket.socket, address: Any) -> int:
-    return _connect_ex(self, _led(self, address))
+def _proxied_connect_ex(self: socket.socket, address: Any) -> int:
+    return _connect_ex(self, _proxied_address(self, address))
 
 
-class Led:
+class ConnectPatch:
     """A context manager that installs the patch. Uses can overlap."""
 
     _open = 0
     _lock = threading.Lock()
 
-    def __enter__(self) -> Led:
-        with Led._lock:
-            Led._open += 1
-            socket.socket.connect = _led_connect  # type: ignore[method-assign,assignment]
-            socket.socket.connect_ex = _led_connect_ex  # type: ignore[method-assign,assignment]
+    def __enter__(self) -> ConnectPatch:
+        with ConnectPatch._lock:
+            ConnectPatch._open += 1
+            socket.socket.connect = _proxied_connect  # type: ignore[method-assign,assignment]
+            socket.socket.connect_ex = _proxied_connect_ex  # type: ignore[method-assign,assignment]
         return self
 
     def __exit__(self, *reason: object) -> None:
-        with Led._lock:
-            Led._open -= 1
-            if not Led._open:
+        with ConnectPatch._lock:
+            ConnectPatch._open -= 1
+            if not ConnectPatch._open:
                 socket.socket.connect = _connect  # type: ignore[method-assign]
                 socket.socket.connect_ex = _connect_ex  # type: ignore[method-assign]

@@ -16,9 +16,9 @@ from collections.abc import Callable
 
 from planc_runtime.linux.proxy import sockaddr
 from planc_runtime.linux.proxy.listener_lookup import is_listening
-from planc_runtime.linux.proxy.route_resolver import Guide
+from planc_runtime.linux.proxy.route_resolver import RouteResolver
 from planc_runtime.linux.syscalls import syscall_sets
-from planc_runtime.linux.syscalls.broker import Desk
+from planc_runtime.linux.syscalls.broker import SyscallBroker
 from planc_runtime.linux.syscalls.caller_state import Caller, signed
 from planc_runtime.linux.syscalls.seccomp import Call
 
@@ -33,11 +33,11 @@ _libc = ctypes.CDLL(None, use_errno=True)
 class Redirector:
     """The handlers for one incarnation, which run in its node supervisor's loop."""
 
-    def __init__(self, desk: Desk, guide: Guide) -> None:
-        self._desk = desk
-        self._guide = guide
+    def __init__(self, broker: SyscallBroker, resolver: RouteResolver) -> None:
+        self._broker = broker
+        self._resolver = resolver
         self.led = 0
-        self.swallowed = 0
+        self.dropped = 0
         handlers: dict[str, Callable[[Call], None]] = {
             "connect": self._connect,
             "bind": self._bind,
@@ -45,93 +45,93 @@ class Redirector:
             "sendmsg": self._send_message,
         }
         for watched in syscall_sets.CONNECTIONS:
-            desk.handle([watched], self._guarded(handlers[watched.call]))
+            broker.handle([watched], self._guarded(handlers[watched.call]))
 
     def _guarded(self, handler: Callable[[Call], None]) -> Callable[[Call], None]:
         """Wrap a handler so that the caller gets EHOSTUNREACH if it fails, instead of blocking."""
 
-        def answer(call: Call) -> None:
+        def respond(call: Call) -> None:
             try:
                 handler(call)
             except OSError:
-                self._desk.answer(call, errno.EHOSTUNREACH)
+                self._broker.respond(call, errno.EHOSTUNREACH)
 
-        return answer
+        return respond
 
     def _connect(self, call: Call) -> None:
         raw = read_address(call)
         named = sockaddr.read(raw)
-        guide = self._guide
+        resolver = self._resolver
         if named is None or named.port == 0:
             pass
-        elif named.address == _LOCALHOST and is_listening(guide.own, named.port):
-            rewrite(self._desk, call, sockaddr.altered(raw, guide.own, named.port))
-        elif guide.is_peer(named.address) and not self._is_stream(call):
+        elif named.address == _LOCALHOST and is_listening(resolver.own, named.port):
+            rewrite(self._broker, call, sockaddr.encode(raw, resolver.own, named.port))
+        elif resolver.is_peer(named.address) and not self._is_stream(call):
             self._give_address(call)
-        elif guide.leads(named.address, named.port):
-            port = guide.port(named.address, named.port)
-            rewrite(self._desk, call, sockaddr.altered(raw, guide.exchange, port))
+        elif resolver.is_proxied(named.address, named.port):
+            port = resolver.port(named.address, named.port)
+            rewrite(self._broker, call, sockaddr.encode(raw, resolver.proxy_address, port))
             self.led += 1
-        self._desk.answer(call)
+        self._broker.respond(call)
 
     def _bind(self, call: Call) -> None:
         raw = read_address(call)
         named = sockaddr.read(raw)
         if named is not None and named.address in _ANYWHERE and self._speaks_ipv4(call, named):
-            rewrite(self._desk, call, sockaddr.altered(raw, self._guide.own, named.port))
-        self._desk.answer(call)
+            rewrite(self._broker, call, sockaddr.encode(raw, self._resolver.own, named.port))
+        self._broker.respond(call)
 
     def _send_to(self, call: Call) -> None:
         caller = Caller(call.thread)
-        if self._vanishes(call, caller, call.arguments[4], call.arguments[5]):
-            self._desk.finish(call, call.arguments[2])
+        if self._is_dropped(call, caller, call.arguments[4], call.arguments[5]):
+            self._broker.finish(call, call.arguments[2])
         else:
-            self._desk.answer(call)
+            self._broker.respond(call)
 
     def _send_message(self, call: Call) -> None:
         caller = Caller(call.thread)
         name, length, vectors, count = _MESSAGE.unpack(
             caller.memory(call.arguments[1], _MESSAGE.size)
         )
-        if name and self._vanishes(call, caller, name, length):
-            self._desk.finish(call, caller.vector_length(vectors, count))
+        if name and self._is_dropped(call, caller, name, length):
+            self._broker.finish(call, caller.vector_length(vectors, count))
         else:
-            self._desk.answer(call)
+            self._broker.respond(call)
 
-    def _vanishes(self, call: Call, caller: Caller, address: int, length: int) -> bool:
+    def _is_dropped(self, call: Call, caller: Caller, address: int, length: int) -> bool:
         named = sockaddr.read(caller.memory(address, min(length, sockaddr.LARGEST)))
-        if named is None or not self._guide.is_peer(named.address):
+        if named is None or not self._resolver.is_peer(named.address):
             return False
         self._give_address(call)
-        cut = self._guide.cuts(named.address)
+        cut = self._resolver.cuts(named.address)
         if cut:
-            self.swallowed += 1
-            self._guide.tell(named.address)
+            self.dropped += 1
+            self._resolver.report_packet(named.address)
         return cut
 
     # --- the socket itself ----------------------------------------------------------------------
 
     def _give_address(self, call: Call) -> None:
         """Bind an unbound datagram socket to its node's address. The kernel would use 127.0.0.1."""
-        found = _borrowed(call)
+        found = _duplicate_socket(call)
         if found is None:
             return
         with found:
             if found.type == socket.SOCK_DGRAM and found.getsockname()[1] == 0:
-                own = self._guide.own
+                own = self._resolver.own
                 found.bind((f"::ffff:{own}" if found.family == socket.AF_INET6 else own, 0))
 
     def _is_stream(self, call: Call) -> bool:
         """Return whether a socket is TCP. Assume that it is if it cannot be inspected."""
-        found = _borrowed(call)
+        found = _duplicate_socket(call)
         if found is None:
             return True
         with found:
             return found.type == socket.SOCK_STREAM
 
-    def _speaks_ipv4(self, call: Call, named: sockaddr.Named) -> bool:
+    def _speaks_ipv4(self, call: Call, named: sockaddr.Endpoint) -> bool:
         """Return whether a socket accepts IPv4 connections."""
-        found = _borrowed(call) if named.mapped else None
+        found = _duplicate_socket(call) if named.mapped else None
         if found is None:
             return True
         with found:
@@ -144,12 +144,12 @@ def read_address(call: Call) -> bytes:
     return Caller(call.thread).memory(call.arguments[1], size)
 
 
-def rewrite(desk: Desk, call: Call, words: bytes) -> None:
+def rewrite(broker: SyscallBroker, call: Call, words: bytes) -> None:
     """Overwrite the address argument of a call. Raises OSError."""
-    desk.write(call, call.arguments[1] + sockaddr.CHANGED, words)
+    broker.write(call, call.arguments[1] + sockaddr.REWRITE_OFFSET, words)
 
 
-def _borrowed(call: Call) -> socket.socket | None:
+def _duplicate_socket(call: Call) -> socket.socket | None:
     """Return a duplicate of the caller's socket, or None if the kernel does not allow it."""
     watched = _libc.syscall(_PIDFD_OPEN, _process_of(call.thread), 0)
     if watched < 0:

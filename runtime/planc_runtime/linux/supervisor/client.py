@@ -28,7 +28,7 @@ T = TypeVar("T")
 _ROOT = Path(__file__).resolve().parents[3]
 """The directory that contains the package planc_runtime."""
 
-_WARDEN_GONE = "its supervisor process was terminated externally"
+_SUPERVISOR_GONE = "its supervisor process was terminated externally"
 
 _START = (
     "import sys; sys.path.insert(0, sys.argv.pop(1));"
@@ -39,7 +39,7 @@ _START = (
 @dataclass(frozen=True, slots=True)
 class Started:
     pid: int
-    keeper: int
+    node_supervisor: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,27 +71,27 @@ class Incarnation:
 
 
 @dataclass(frozen=True, slots=True)
-class Equipment:
+class SupervisorConfig:
     """The start-up arguments of the supervisor, apart from its control connection."""
 
-    kept: socket.socket
+    inherited: socket.socket
     """A socket that the supervisors keep open: the lock of the address range, or the netns
     channel.
     """
-    rung: str
+    mode: str
     """The name of the network mode; see `linux.detection.network_mode`."""
     names: Path
     """The directory for the nodes' hosts files."""
 
 
-class Control:
+class SupervisorClient:
     """A client that is created with `open()`. `close()` stops the supervisor and all its nodes."""
 
-    def __init__(self, warden: subprocess.Popen[bytes], line: socket.socket) -> None:
-        self._warden = warden
+    def __init__(self, supervisor: subprocess.Popen[bytes], line: socket.socket) -> None:
+        self._process = supervisor
         """The process that was started, which became the reaper above the supervisor."""
-        self._warden_pid = 0
-        self._let_go = False
+        self._supervisor_pid = 0
+        self._disconnected = False
         self.lost = False
         """True if the supervisor exited unexpectedly."""
         self._line = line
@@ -106,19 +106,19 @@ class Control:
         self._reader = self._loop.create_task(self._read())
 
     @classmethod
-    async def open(cls, equipment: Equipment, log: Path) -> Control:
+    async def open(cls, config: SupervisorConfig, log: Path) -> SupervisorClient:
         """Start the supervisor. Raises CannotRun if it does not come up."""
         ours, theirs = socket.socketpair()
         ours.setblocking(False)
         with theirs, log.open("ab") as errors:
-            warden = _start_warden(theirs, equipment, errors)
-        control = cls(warden, ours)
+            supervisor = _start_supervisor(theirs, config, errors)
+        control = cls(supervisor, ours)
         try:
             await control._ready
         except ConnectionError:
             await control.close()
             raise CannotRun(
-                f"the supervisor of the nodes exited during its start (status {warden.returncode})",
+                f"the supervisor of the nodes exited during its start (status {supervisor.returncode})",
                 help=f"see its log, {log}",
             ) from None
         except BaseException:
@@ -127,12 +127,12 @@ class Control:
         return control
 
     @property
-    def guard_pid(self) -> int:
-        return self._warden.pid
+    def reaper_pid(self) -> int:
+        return self._process.pid
 
     @property
-    def warden_pid(self) -> int:
-        return self._warden_pid
+    def supervisor_pid(self) -> int:
+        return self._supervisor_pid
 
     async def start(
         self,
@@ -142,11 +142,11 @@ class Control:
         cwd: Path,
         log: Path,
         save: bool,
-        troubles: list[Message],
+        faults: list[Message],
         files: Message | None = None,
-        led: Message | None = None,
+        proxy: Message | None = None,
         errors: Path | None = None,
-        beside: bool = False,
+        auxiliary: bool = False,
     ) -> Incarnation:
         """Start a program under its own node supervisor, with the given host faults active.
 
@@ -158,7 +158,7 @@ class Control:
         Raises CannotRun with the failed step if the exec does not succeed.
         """
         if self._reader.done():
-            raise CannotRun(_WARDEN_GONE)
+            raise CannotRun(_SUPERVISOR_GONE)
         incarnation = Incarnation(
             key,
             self._loop.create_future(),
@@ -174,11 +174,11 @@ class Control:
             cwd=str(cwd),
             log=str(log),
             save=save,
-            troubles=troubles,
+            faults=faults,
             files=files,
-            led=led,
+            proxy=proxy,
             errors=None if errors is None else str(errors),
-            beside=beside,
+            auxiliary=auxiliary,
         )
         try:
             await asyncio.shield(incarnation.started)
@@ -188,12 +188,12 @@ class Control:
             raise
         return incarnation
 
-    async def tell(self, incarnation: Incarnation, op: str, **arguments: Any) -> None:
+    async def send(self, incarnation: Incarnation, op: str, **arguments: Any) -> None:
         """Send a request whose only response is the exit of the incarnation."""
         if not incarnation.ended.done():
             await self._send(op=op, key=incarnation.key, **arguments)
 
-    async def ask(self, incarnation: Incarnation, op: str, **arguments: Any) -> Message | None:
+    async def request(self, incarnation: Incarnation, op: str, **arguments: Any) -> Message | None:
         """Send a request and wait for the response. Return None if the incarnation exits first."""
         if incarnation.ended.done():
             return None
@@ -209,43 +209,43 @@ class Control:
         The socket is shut down instead of closed. That also takes effect if a fork holds a copy,
         and it keeps the descriptor valid while the reader waits on it.
         """
-        self._let_go = True
+        self._disconnected = True
         with contextlib.suppress(OSError):
             self._line.shutdown(socket.SHUT_RDWR)
 
-    async def close(self, patience: float = 4.0) -> None:
+    async def close(self, timeout: float = 4.0) -> None:
         """Stop the supervisor and reap it. It is killed if it has not exited after `timeout`
         seconds.
         """
         self.drop()
         await self._reader
         self._line.close()
-        if not await self._gone(patience):
-            self._warden.kill()
-            await self._gone(1.0)
+        if not await self._wait_exit(timeout):
+            self._process.kill()
+            await self._wait_exit(1.0)
 
-    async def _gone(self, patience: float) -> bool:
+    async def _wait_exit(self, timeout: float) -> bool:
         """Wait for the supervisor's process to exit, and reap it."""
-        if self._warden.poll() is not None:
+        if self._process.poll() is not None:
             return True
         try:
-            watched = watch_process(self._warden.pid)
+            watched = watch_process(self._process.pid)
         except OSError:
             # Old kernels and container filters lack pidfd, so poll in a thread. It must be a new
             # thread, because the loop's threads belong to hosts of a test network that no longer
             # exists.
             with ThreadPoolExecutor(1) as own:
-                return await self._loop.run_in_executor(own, _wait, self._warden, patience)
+                return await self._loop.run_in_executor(own, _wait, self._process, timeout)
         ended: asyncio.Future[None] = self._loop.create_future()
-        self._loop.add_reader(watched, _settle, ended, None)
+        self._loop.add_reader(watched, _resolve, ended, None)
         try:
-            await asyncio.wait_for(ended, patience)
+            await asyncio.wait_for(ended, timeout)
         except TimeoutError:
             return False
         finally:
             self._loop.remove_reader(watched)
             os.close(watched)
-        self._warden.wait()
+        self._process.wait()
         return True
 
     async def _send(self, **message: Any) -> None:
@@ -257,14 +257,14 @@ class Control:
         with contextlib.suppress(ConnectionError):
             while chunk := await self._loop.sock_recv(self._line, 1 << 16):
                 for message in buffer.feed(chunk):
-                    self._take(message)
-        self._lose()
+                    self._dispatch(message)
+        self._on_disconnect()
 
-    def _take(self, message: Message) -> None:
+    def _dispatch(self, message: Message) -> None:
         if message.get("event") == "ready":
             self.capabilities = frozenset(message["capabilities"])
             self.missing = message["missing"]
-            self._warden_pid = message["pid"]
+            self._supervisor_pid = message["pid"]
             self._ready.set_result(None)
             return
         incarnation = self._incarnations.get(message["key"])
@@ -290,30 +290,30 @@ class Control:
                     ),
                 )
             case _:
-                _settle(incarnation.replies.pop(message["reply"]), message)
+                _resolve(incarnation.replies.pop(message["reply"]), message)
 
     def _end(self, incarnation: Incarnation, exit: Exit) -> None:
         del self._incarnations[incarnation.key]
         if not incarnation.started.done():
-            incarnation.started.set_exception(CannotRun(_WARDEN_GONE))
+            incarnation.started.set_exception(CannotRun(_SUPERVISOR_GONE))
         incarnation.ended.set_result(exit)
         if not incarnation.done.done():
             incarnation.done.set_result(exit.status)
         for reply in incarnation.replies.values():
-            _settle(reply, None)
+            _resolve(reply, None)
         incarnation.replies.clear()
 
-    def _lose(self) -> None:
+    def _on_disconnect(self) -> None:
         """Handle the closed connection. The node supervisors kill whatever was running."""
-        self.lost = not self._let_go
+        self.lost = not self._disconnected
         if not self._ready.done():
             self._ready.set_exception(ConnectionError("the supervisor exited"))
         for incarnation in list(self._incarnations.values()):
             self._end(incarnation, Exit(-9, (), None, False, lost=True))
 
 
-def _start_warden(
-    line: socket.socket, equipment: Equipment, errors: BinaryIO
+def _start_supervisor(
+    line: socket.socket, config: SupervisorConfig, errors: BinaryIO
 ) -> subprocess.Popen[bytes]:
     """Start the supervisor in isolated mode and without `site`, which takes milliseconds.
 
@@ -321,8 +321,8 @@ def _start_warden(
     """
     measured = any(name.startswith("COVERAGE_PROCESS_") for name in os.environ)
     flags = ["-I", "-X", "utf8", *([] if measured else ["-S"])]
-    descriptors = (line.fileno(), equipment.kept.fileno())
-    arguments = [str(_ROOT), *map(str, descriptors), equipment.rung, str(equipment.names)]
+    descriptors = (line.fileno(), config.inherited.fileno())
+    arguments = [str(_ROOT), *map(str, descriptors), config.mode, str(config.names)]
     return subprocess.Popen(
         [sys.executable, *flags, "-c", _START, *arguments],
         pass_fds=descriptors,
@@ -333,13 +333,13 @@ def _start_warden(
     )
 
 
-def _wait(process: subprocess.Popen[bytes], patience: float) -> bool:
+def _wait(process: subprocess.Popen[bytes], timeout: float) -> bool:
     with contextlib.suppress(subprocess.TimeoutExpired):
-        process.wait(patience)
+        process.wait(timeout)
     return process.returncode is not None
 
 
-def _settle(future: asyncio.Future[T], result: T) -> None:
+def _resolve(future: asyncio.Future[T], result: T) -> None:
     """Set the result of a future unless its waiter has given up."""
     if not future.done():
         future.set_result(result)

@@ -14,14 +14,14 @@ import time
 from planc_runtime.linux.process import process_tree, procfs
 
 ADDRESS_VARIABLE = "PLANC_SAVER"
-PATIENCE = 2.0
+TIMEOUT = 2.0
 """The maximum number of seconds that a kill waits for coverage data."""
 
 SIGNAL = signal.SIGRTMIN + 13
 """A real-time signal that few programs use. It must match sitecustomize.py."""
 
 
-class Saver:
+class CoverageFlusher:
     def __init__(self) -> None:
         self._socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         # The kernel picks a free abstract name, which needs no file and no cleanup.
@@ -35,7 +35,7 @@ class Saver:
 
     def drain(self) -> None:
         """Read pending messages, because the kernel queues only a few."""
-        self._hear(0.0)
+        self._read(0.0)
 
     def save(self, alive: list[int], within: float) -> None:
         """Make the measured processes in `alive` save their data, and wait at most `within`
@@ -47,18 +47,18 @@ class Saver:
         for pid in waiting:
             process_tree.send(pid, SIGNAL)
         deadline = time.monotonic() + within
-        while waiting - self._saved and self._hear(deadline - time.monotonic()):
+        while waiting - self._saved and self._read(deadline - time.monotonic()):
             pass
 
-    def _hear(self, patience: float) -> bool:
+    def _read(self, timeout: float) -> bool:
         """Wait for a message and read all pending ones. Return False if none arrived in time."""
         heard = False
-        while patience >= 0:
-            self._socket.settimeout(patience)
+        while timeout >= 0:
+            self._socket.settimeout(timeout)
             try:
                 word, pid = self._socket.recv(64).split()
             except (TimeoutError, BlockingIOError):
                 return heard
             (self._measured if word == b"hello" else self._saved).add(int(pid))
-            heard, patience = True, 0.0
+            heard, timeout = True, 0.0
         return heard

@@ -16,26 +16,26 @@ import signal
 import socket
 import time
 
-from planc_runtime.linux.host_faults.injector import Machine
+from planc_runtime.linux.host_faults.injector import HostFaultInjector
 from planc_runtime.linux.process import libc, process_tree, procfs
 from planc_runtime.linux.process.log_limit import BoundedLog
 from planc_runtime.linux.supervisor import coverage_flush
 from planc_runtime.linux.supervisor.json_lines import LineBuffer, Message, encode
-from planc_runtime.linux.supervisor.spawn import Program, Refused, spawn
+from planc_runtime.linux.supervisor.spawn import Program, SpawnError, spawn
 from planc_runtime.linux.syscalls import syscall_sets
-from planc_runtime.linux.syscalls.syscall_sets import Watched
+from planc_runtime.linux.syscalls.syscall_sets import SyscallRule
 
 
-class Keeper:
+class NodeSupervisor:
     def __init__(self, key: str, channel: socket.socket) -> None:
         self._key = key
         self._channel = channel
         self._lines = LineBuffer()
         self._children = libc.ChildSignals()
-        self._saver: coverage_flush.Saver | None = None
+        self._flusher: coverage_flush.CoverageFlusher | None = None
         self._logs: list[BoundedLog] = []
         self._main = 0
-        self._beside = False
+        self._auxiliary = False
         """True for a command that is not a node. The exit of its main process is reported
         separately.
         """
@@ -46,64 +46,64 @@ class Keeper:
         self._stop_signal: int | None = None
         self._signalled: set[int] = set()
         self._deadline: float | None = None
-        self._asked_at: float | None = None
+        self._requested_at: float | None = None
         self._forced = False
 
     def run(self, start: Message) -> None:
         libc.become_subreaper()
         with selectors.DefaultSelector() as selector:
-            self._machine = Machine(selector)
+            self._injector = HostFaultInjector(selector)
             if not self._start(start):
                 return
             selector.register(self._channel, selectors.EVENT_READ)
             selector.register(self._children, selectors.EVENT_READ)
-            if self._saver is not None:
-                selector.register(self._saver, selectors.EVENT_READ)
+            if self._flusher is not None:
+                selector.register(self._flusher, selectors.EVENT_READ)
             alive = True
             while alive:
-                ready = {key.fileobj for key, _ in selector.select(self._patience())}
+                ready = {key.fileobj for key, _ in selector.select(self._timeout())}
                 if self._channel in ready and not self._receive():
                     return
                 self._children.drain()
-                if self._saver is not None:
-                    self._saver.drain()
-                self._machine.attend(ready)
+                if self._flusher is not None:
+                    self._flusher.drain()
+                self._injector.process_events(ready)
                 for log in self._logs:
-                    log.look()
-                alive = self._look()
-        self._machine.end()
+                    log.enforce()
+                alive = self._reap()
+        self._injector.end()
         for log in self._logs:
             log.end()
-        self._say_exit()
+        self._report_exit()
 
     def _start(self, start: Message) -> bool:
         env = dict(start["env"])
-        self._beside = start.get("beside", False)
+        self._auxiliary = start.get("beside", False)
         errors = start.get("errors")
         self._logs = [BoundedLog(path) for path in (start["log"], errors) if path is not None]
         if start["save"]:
-            self._saver = coverage_flush.Saver()
-            env[coverage_flush.ADDRESS_VARIABLE] = self._saver.address
+            self._flusher = coverage_flush.CoverageFlusher()
+            env[coverage_flush.ADDRESS_VARIABLE] = self._flusher.address
         states = start.get("troubles", [])
         program = Program(
             start["argv"],
             env,
             start["cwd"],
             start["log"],
-            _watched(start),
-            (lambda pid: self._machine.prepare(pid, states)) if states else None,
+            _intercepted_calls(start),
+            (lambda pid: self._injector.prepare(pid, states)) if states else None,
             errors,
         )
         try:
             self._main, listener = spawn(program)
-        except Refused as trouble:
-            self._say(event="refused", reason=str(trouble))
+        except SpawnError as error:
+            self._send_message(event="refused", reason=str(error))
             return False
         if listener is not None:
-            self._machine.watch(listener, start.get("files"))
+            self._injector.watch(listener, start.get("files"))
             if start.get("led") is not None:
-                self._machine.lead(**start["led"])
-        self._say(event="started", pid=self._main, keeper=os.getpid())
+                self._injector.use_proxy(**start["led"])
+        self._send_message(event="started", pid=self._main, node_supervisor=os.getpid())
         return True
 
     def _receive(self) -> bool:
@@ -117,30 +117,30 @@ class Keeper:
             process_tree.kill_everything(self._collect)
             return False
         for message in self._lines.feed(chunk):
-            self._obey(message)
+            self._handle(message)
         return True
 
-    def _obey(self, message: Message) -> None:
+    def _handle(self, message: Message) -> None:
         match message["op"]:
             case "stop":
-                self._deadline = self._asked() + message["kill_after"]
+                self._deadline = self._request_time() + message["kill_after"]
                 self._stop_signal = message["signal"]
             case "kill":
                 self._kill(save=message["save"])
             case "signal":
-                self._say(reply=message["id"], pids=self._send(message["signal"]))
+                self._send_message(reply=message["id"], pids=self._send(message["signal"]))
             case "machine":
-                self._say(reply=message["id"], **self._machine.obey(message["state"]))
+                self._send_message(reply=message["id"], **self._injector.apply(message["state"]))
             case "pause":
-                self._machine.paused(True)
+                self._injector.paused(True)
                 pids, stopped = process_tree.pause(message["within"])
-                self._say(reply=message["id"], pids=pids, done=stopped)
+                self._send_message(reply=message["id"], pids=pids, done=stopped)
             case "resume":
                 pids, running = process_tree.resume(message["within"])
-                self._machine.paused(False)
-                self._say(reply=message["id"], pids=pids, done=running)
+                self._injector.paused(False)
+                self._send_message(reply=message["id"], pids=pids, done=running)
 
-    def _look(self) -> bool:
+    def _reap(self) -> bool:
         """Reap children and advance a pending stop. Return False if no process is left."""
         alive = libc.reap(self._collect)
         if alive and self._main_status not in (None, 0) and self._stop_signal is None:
@@ -148,10 +148,10 @@ class Keeper:
             alive = False
         elif alive and self._deadline is not None and time.monotonic() >= self._deadline:
             self._forced = True
-            self._kill(save=coverage_flush.PATIENCE)
+            self._kill(save=coverage_flush.TIMEOUT)
             alive = False
         elif alive and self._stop_signal is not None:
-            self._pass_on(self._stop_signal)
+            self._send_stop_signal(self._stop_signal)
         return alive
 
     def _send(self, number: int) -> list[int]:
@@ -164,7 +164,7 @@ class Keeper:
             process_tree.send(pid, number)
         return reached
 
-    def _pass_on(self, number: int) -> None:
+    def _send_stop_signal(self, number: int) -> None:
         """Send the stop signal once to each direct child.
 
         The main process stops its own children. Those that it orphans become direct children.
@@ -175,47 +175,47 @@ class Keeper:
                 process_tree.send(process.pid, number)
 
     def _kill(self, *, save: float) -> None:
-        if self._saver is not None and save > 0:
-            self._saver.save([p.pid for p in procfs.descendants(os.getpid())], save)
-        self._asked()
+        if self._flusher is not None and save > 0:
+            self._flusher.save([p.pid for p in procfs.descendants(os.getpid())], save)
+        self._request_time()
         # After the main process is reaped, its pid may be reused.
         group = self._main if self._main_status is None else None
         self._ended.update(process_tree.kill_everything(self._collect, group))
 
-    def _asked(self) -> float:
+    def _request_time(self) -> float:
         """Record a termination request, and return the time of the first one."""
-        if self._asked_at is None:
-            self._asked_at = time.monotonic()
+        if self._requested_at is None:
+            self._requested_at = time.monotonic()
             self._ended.clear()
-        return self._asked_at
+        return self._requested_at
 
     def _collect(self, pid: int, status: int) -> None:
         self._ended.add(pid)
         self._last_status = status
         if pid == self._main:
             self._main_status = status
-            if self._beside:
-                self._say(event="done", status=status)
+            if self._auxiliary:
+                self._send_message(event="done", status=status)
 
-    def _patience(self) -> float | None:
+    def _timeout(self) -> float | None:
         """Return the seconds until the next scheduled work, or None if there is none."""
-        waits = [self._machine.patience(), *(log.patience() for log in self._logs)]
+        waits = [self._injector.timeout(), *(log.timeout() for log in self._logs)]
         if self._deadline is not None:
             waits.append(max(0.0, self._deadline - time.monotonic()))
         return min((wait for wait in waits if wait is not None), default=None)
 
-    def _say_exit(self) -> None:
-        began = self._asked_at
-        self._say(
+    def _report_exit(self) -> None:
+        began = self._requested_at
+        self._send_message(
             event="exit",
             status=self._main_status or self._last_status,
             pids=sorted(self._ended),
             ms=None if began is None else round((time.monotonic() - began) * 1000, 1),
             forced=self._forced,
-            syncs=self._machine.syncs(),
+            syncs=self._injector.syncs(),
         )
 
-    def _say(self, **message: object) -> None:
+    def _send_message(self, **message: object) -> None:
         try:
             self._channel.sendall(encode({"key": self._key, **message}))
         except OSError:
@@ -223,10 +223,10 @@ class Keeper:
             return
 
 
-def _watched(start: Message) -> tuple[Watched, ...]:
+def _intercepted_calls(start: Message) -> tuple[SyscallRule, ...]:
     """Return the system calls of a node that must be intercepted."""
     if not start.get("listen", False):
         return ()
-    files = syscall_sets.seen(start.get("files"))
+    files = syscall_sets.calls_for(start.get("files"))
     syncs = () if start.get("beside") else syscall_sets.SYNCS
     return syncs + files + (() if start.get("led") is None else syscall_sets.CONNECTIONS)

@@ -13,14 +13,14 @@ from typing import NoReturn
 from planc_runtime.linux.process import libc, process_tree
 
 
-def stand_guard(*passed_on: int) -> int | None:
+def fork_reaper(*passed_on: int) -> int | None:
     """Fork and continue in the child. The parent closes `passed_on` and becomes the reaper.
 
     Return a descriptor that becomes readable when the reaper exits, or None without pidfd support.
     """
     guard = os.getpid()
-    if (warden := os.fork()) != 0:
-        _wait_for(warden, passed_on)
+    if (supervisor := os.fork()) != 0:
+        _run_reaper(supervisor, passed_on)
     return watch(guard)
 
 
@@ -39,15 +39,15 @@ def watch(parent: int) -> int | None:
     return watched
 
 
-def _wait_for(warden: int, passed_on: tuple[int, ...]) -> NoReturn:
+def _run_reaper(supervisor: int, passed_on: tuple[int, ...]) -> NoReturn:
     """Run the reaper. It closes the supervisor's sockets, so that peers see the supervisor exit."""
     status = 1
     try:
         libc.become_subreaper()
         for descriptor in passed_on:
             os.close(descriptor)
-        libc.name_process("planc reaper")
-        _, ended = os.waitpid(warden, 0)
+        libc.set_process_name("planc reaper")
+        _, ended = os.waitpid(supervisor, 0)
         status = os.waitstatus_to_exitcode(ended)
     finally:
         process_tree.kill_everything(lambda pid, status: None)

@@ -14,8 +14,8 @@ from typing import NamedTuple, NoReturn
 
 from planc_runtime.linux.process import libc
 from planc_runtime.linux.syscalls import seccomp
-from planc_runtime.linux.syscalls.fd_passing import hand_over
-from planc_runtime.linux.syscalls.syscall_sets import Watched
+from planc_runtime.linux.syscalls.fd_passing import send_descriptor
+from planc_runtime.linux.syscalls.syscall_sets import SyscallRule
 
 _TOUCHED = (
     signal.SIGCHLD,
@@ -33,7 +33,7 @@ class Program(NamedTuple):
     env: dict[str, str]
     cwd: str
     log: str
-    listen: tuple[Watched, ...] = ()
+    listen: tuple[SyscallRule, ...] = ()
     """The system calls that the node supervisor intercepts."""
     held: Callable[[int], None] | None = None
     """Called with the pid after the exec and before the program's first instruction."""
@@ -47,7 +47,7 @@ class Spawned(NamedTuple):
     """The seccomp listener on which intercepted calls arrive."""
 
 
-class Refused(Exception):
+class SpawnError(Exception):
     """The program could not be started. The message names the failed step and the reason."""
 
 
@@ -56,22 +56,22 @@ def spawn(program: Program) -> Spawned:
 
     Raises SpawnError with the step that failed in the parent or the child.
     """
-    keeper = os.getpid()
+    node_supervisor = os.getpid()
     try:
         receiver, sender = socket.socketpair()
         pid = os.fork()
-    except OSError as trouble:
-        raise Refused(f"cannot fork its process: {trouble.strerror}") from None
+    except OSError as error:
+        raise SpawnError(f"cannot fork its process: {error.strerror}") from None
     if pid == 0:
-        _become(program, keeper, sender)
+        _exec_child(program, node_supervisor, sender)
     sender.close()
     with receiver:
         words, listener = _report(receiver)
     if words:
         os.waitpid(pid, 0)
-        raise Refused(words.decode(errors="replace"))
+        raise SpawnError(words.decode(errors="replace"))
     if program.held is not None:
-        _let_go_after(program.held, pid)
+        _detach_after(program.held, pid)
     return Spawned(pid, listener)
 
 
@@ -88,25 +88,25 @@ def _report(receiver: socket.socket) -> tuple[bytes, int | None]:
             words += chunk
 
 
-def _let_go_after(held: Callable[[int], None], pid: int) -> None:
+def _detach_after(held: Callable[[int], None], pid: int) -> None:
     """Wait for the stop at the exec, call `held`, and detach from the process."""
     _, status = os.waitpid(pid, 0)
     if not os.WIFSTOPPED(status):
-        raise Refused("it was terminated externally before its first instruction")
+        raise SpawnError("it was terminated externally before its first instruction")
     try:
         held(pid)
-    except Exception as trouble:
+    except Exception as error:
         os.kill(pid, signal.SIGKILL)
         os.waitpid(pid, 0)
-        raise Refused(f"cannot apply the active faults: {trouble}") from None
+        raise SpawnError(f"cannot apply the active faults: {error}") from None
     libc.end_trace(pid)
 
 
-def _become(program: Program, keeper: int, report: socket.socket) -> NoReturn:
+def _exec_child(program: Program, node_supervisor: int, report: socket.socket) -> NoReturn:
     step = "prepare the process"
     try:
         libc.die_with_parent()
-        if os.getppid() != keeper:
+        if os.getppid() != node_supervisor:
             os._exit(1)
         os.setsid()
         _restore_signals()
@@ -122,16 +122,16 @@ def _become(program: Program, keeper: int, report: socket.socket) -> NoReturn:
         if program.listen:
             step = "intercept its system calls"
             # The descriptor closes at the exec, when the node supervisor already has a copy.
-            hand_over(report, seccomp.listen(program.listen))
+            send_descriptor(report, seccomp.listen(program.listen))
         if program.held is not None:
             step = "stop at its first instruction"
             libc.trace_me()
         step = f"execute {program.argv[0]}"
         os.execve(program.argv[0], program.argv, program.env)
-    except OSError as trouble:
-        report.sendall(f"cannot {step}: {trouble.strerror}".encode())
-    except BaseException as trouble:
-        report.sendall(f"cannot {step}: {trouble!r}".encode())
+    except OSError as error:
+        report.sendall(f"cannot {step}: {error.strerror}".encode())
+    except BaseException as error:
+        report.sendall(f"cannot {step}: {error!r}".encode())
     os._exit(1)
 
 

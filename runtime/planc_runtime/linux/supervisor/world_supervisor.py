@@ -17,15 +17,15 @@ import sys
 from typing import NoReturn
 
 from planc_runtime.linux.host_faults import feature_probe
-from planc_runtime.linux.host_faults.feature_probe import Findings
-from planc_runtime.linux.netns.rpc_server import LOOPBACK, REDIRECT, Station, enter_lab
+from planc_runtime.linux.host_faults.feature_probe import ProbeResult
+from planc_runtime.linux.netns.rpc_server import LOOPBACK, REDIRECT, NetnsServer, enter_namespaces
 from planc_runtime.linux.process import libc, process_tree
 from planc_runtime.linux.supervisor.json_lines import LineBuffer, Message, encode
-from planc_runtime.linux.supervisor.node_supervisor import Keeper
-from planc_runtime.linux.supervisor.reaper import stand_guard, watch
+from planc_runtime.linux.supervisor.node_supervisor import NodeSupervisor
+from planc_runtime.linux.supervisor.reaper import fork_reaper, watch
 
 
-class _Line:
+class _NodeConnection:
     """The supervisor's connection to one node supervisor."""
 
     def __init__(self, key: str, pid: int, channel: socket.socket) -> None:
@@ -36,23 +36,23 @@ class _Line:
         self.ended = False
 
 
-class Warden:
+class Supervisor:
     def __init__(
         self,
         control: socket.socket,
-        kept: int,
-        station: Station | None = None,
-        findings: Findings = feature_probe.NOTHING,
+        inherited: int,
+        server: NetnsServer | None = None,
+        findings: ProbeResult = feature_probe.NOTHING,
         watched: tuple[int | None, ...] = (),
     ) -> None:
         self._control = control
-        self._findings = findings
-        self._kept = kept
+        self._probe_result = findings
+        self._inherited = inherited
         self._watched = {descriptor for descriptor in watched if descriptor is not None}
         """Descriptors that become readable when the test process or the reaper exits."""
-        self._station = station
+        self._server = server
         self._lines = LineBuffer()
-        self._keepers: dict[str, _Line] = {}
+        self._nodes: dict[str, _NodeConnection] = {}
         self._selector = selectors.DefaultSelector()
 
     def run(self) -> None:
@@ -60,26 +60,26 @@ class Warden:
         self._selector.register(self._control, selectors.EVENT_READ)
         for descriptor in self._watched:
             self._selector.register(descriptor, selectors.EVENT_READ)
-        if self._station is not None:
-            self._selector.register(self._station.channel, selectors.EVENT_READ, self._station)
-        self._say({"event": "ready", "pid": os.getpid(), **self._findings._asdict()})
+        if self._server is not None:
+            self._selector.register(self._server.channel, selectors.EVENT_READ, self._server)
+        self._send_message({"event": "ready", "pid": os.getpid(), **self._probe_result._asdict()})
         while True:
             for key, _ in self._selector.select():
-                if isinstance(key.data, _Line):
-                    self._hear(key.data)
-                elif key.data is not None and key.data is self._station:
-                    self._serve(self._station)
+                if isinstance(key.data, _NodeConnection):
+                    self._read(key.data)
+                elif key.data is not None and key.data is self._server:
+                    self._serve(self._server)
                 elif key.fileobj in self._watched or not self._receive():
                     return
 
     def end(self) -> None:
         """Disconnect every node supervisor, which kills its node, and reap all processes."""
-        for line in self._keepers.values():
+        for line in self._nodes.values():
             line.channel.close()
-        for line in self._keepers.values():
+        for line in self._nodes.values():
             os.waitpid(line.pid, 0)
-        if self._station is not None:
-            self._station.close()
+        if self._server is not None:
+            self._server.close()
         process_tree.kill_everything(lambda pid, status: None)
 
     def _receive(self) -> bool:
@@ -91,61 +91,61 @@ class Warden:
         for message in self._lines.feed(chunk):
             if message["op"] == "start":
                 self._start(message)
-            elif (line := self._keepers.get(message["key"])) is not None:
+            elif (line := self._nodes.get(message["key"])) is not None:
                 # If the node supervisor has just exited, its exit event also resolves this request.
                 _send(line.channel, message)
         return bool(chunk)
 
-    def _serve(self, station: Station) -> None:
-        if not station.answer():
-            self._selector.unregister(station.channel)
+    def _serve(self, server: NetnsServer) -> None:
+        if not server.handle_requests():
+            self._selector.unregister(server.channel)
 
     def _start(self, message: Message) -> None:
         try:
             ours, theirs = socket.socketpair()
             pid = os.fork()
-        except OSError as trouble:
-            reason = f"cannot fork its supervisor: {trouble.strerror}"
-            self._say({"key": message["key"], "event": "refused", "reason": reason})
+        except OSError as error:
+            reason = f"cannot fork its supervisor: {error.strerror}"
+            self._send_message({"key": message["key"], "event": "refused", "reason": reason})
             return
         if pid == 0:
-            watches = "slow_disk" in self._findings.capabilities
+            watches = "slow_disk" in self._probe_result.capabilities
             message["listen"] = watches and (not message["beside"] or message["led"] is not None)
-            _keep(message, theirs, self._kept, self._station)
+            _supervise_node(message, theirs, self._inherited, self._server)
         theirs.close()
-        line = _Line(message["key"], pid, ours)
-        self._keepers[line.key] = line
+        line = _NodeConnection(message["key"], pid, ours)
+        self._nodes[line.key] = line
         self._selector.register(ours, selectors.EVENT_READ, line)
 
-    def _hear(self, line: _Line) -> None:
+    def _read(self, line: _NodeConnection) -> None:
         try:
             chunk = line.channel.recv(65536)
         except ConnectionError:
             chunk = b""
         for message in line.lines.feed(chunk):
             line.ended = line.ended or message.get("event") in ("exit", "refused")
-            self._say(message)
+            self._send_message(message)
         if not chunk:
             self._forget(line)
 
-    def _forget(self, line: _Line) -> None:
+    def _forget(self, line: _NodeConnection) -> None:
         self._selector.unregister(line.channel)
         line.channel.close()
-        del self._keepers[line.key]
+        del self._nodes[line.key]
         os.waitpid(line.pid, 0)
         if not line.ended:
             killed = self._kill_orphans()
-            self._say({"key": line.key, "event": "exit", "status": -signal.SIGKILL, "pids": killed,
+            self._send_message({"key": line.key, "event": "exit", "status": -signal.SIGKILL, "pids": killed,
                        "ms": None, "forced": False})  # fmt: skip
 
     def _kill_orphans(self) -> list[int]:
         """Kill the orphans of a node supervisor that was killed externally."""
-        own = {line.pid for line in self._keepers.values()}
-        if self._station is not None:
-            own |= self._station.processes
+        own = {line.pid for line in self._nodes.values()}
+        if self._server is not None:
+            own |= self._server.processes
         return process_tree.kill_orphans(own)
 
-    def _say(self, message: Message) -> None:
+    def _send_message(self, message: Message) -> None:
         _send(self._control, message)
 
 
@@ -157,27 +157,27 @@ def _send(channel: socket.socket, message: Message) -> None:
         return
 
 
-def _settle_in(station: Station, message: Message, channel: socket.socket) -> bool:
+def _enter_host(server: NetnsServer, message: Message, channel: socket.socket) -> bool:
     """Move this node supervisor to its node's host. Report a failure and return False."""
     try:
-        station.settle_in(message["key"].rpartition("#")[0])
-    except OSError as trouble:
-        reason = f"cannot enter its host: {trouble.filename or 'setns'}: {trouble.strerror}"
+        server.enter_host(message["key"].rpartition("#")[0])
+    except OSError as error:
+        reason = f"cannot enter its host: {error.filename or 'setns'}: {error.strerror}"
         _send(channel, {"key": message["key"], "event": "refused", "reason": reason})
         return False
     return True
 
 
-def _keep(
-    message: Message, channel: socket.socket, kept: int, station: Station | None = None
+def _supervise_node(
+    message: Message, channel: socket.socket, inherited: int, server: NetnsServer | None = None
 ) -> NoReturn:
     """Run a node supervisor, which keeps only its own channel and the lock of the address range."""
     status = 1
     try:
-        if station is None or _settle_in(station, message, channel):
-            libc.close_all_but(channel.fileno(), *([kept] if station is None else []))
-            libc.name_process(f"sup {message['key']}")
-            Keeper(message["key"], channel).run(message)
+        if server is None or _enter_host(server, message, channel):
+            libc.close_all_but(channel.fileno(), *([inherited] if server is None else []))
+            libc.set_process_name(f"sup {message['key']}")
+            NodeSupervisor(message["key"], channel).run(message)
             status = 0
     except BaseException:
         sys.excepthook(*sys.exc_info())
@@ -187,9 +187,9 @@ def _keep(
 
 
 def main() -> None:
-    control, kept = (int(argument) for argument in sys.argv[1:3])
-    rung, names = sys.argv[3:5]
-    for handle in (control, kept):
+    control, inherited = (int(argument) for argument in sys.argv[1:3])
+    mode, names = sys.argv[3:5]
+    for handle in (control, inherited):
         # These were inherited through an exec and must not leak into the nodes.
         os.set_inheritable(handle, False)
     # The test process handles Ctrl-C and hangups, and closes the world when it is ready.
@@ -197,15 +197,17 @@ def main() -> None:
         signal.signal(number, signal.SIG_IGN)
     # A fork of the test process may keep the control socket open, so watch the process itself.
     test = watch(os.getppid())
-    guard = stand_guard(control, kept)
-    libc.name_process("planc supervise")
-    station = None
-    if rung not in (REDIRECT, LOOPBACK):
-        enter_lab(rung)
-        station = Station(socket.socket(fileno=kept), names)
+    guard = fork_reaper(control, inherited)
+    libc.set_process_name("planc supervise")
+    server = None
+    if mode not in (REDIRECT, LOOPBACK):
+        enter_namespaces(mode)
+        server = NetnsServer(socket.socket(fileno=inherited), names)
     watched = (test, guard)
-    warden = Warden(socket.socket(fileno=control), kept, station, feature_probe.find(), watched)
+    supervisor = Supervisor(
+        socket.socket(fileno=control), inherited, server, feature_probe.probe(), watched
+    )
     try:
-        warden.run()
+        supervisor.run()
     finally:
-        warden.end()
+        supervisor.end()

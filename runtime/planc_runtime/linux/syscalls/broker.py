@@ -14,38 +14,38 @@ from collections.abc import Callable, Iterable
 
 from planc_runtime.linux.syscalls import seccomp, syscall_sets
 from planc_runtime.linux.syscalls.seccomp import Call
-from planc_runtime.linux.syscalls.syscall_sets import Watched
+from planc_runtime.linux.syscalls.syscall_sets import SyscallRule
 
-_AT_ONCE = 64
+_BATCH_SIZE = 64
 """The maximum number of calls to handle before the node supervisor does other work."""
 
 
-class Desk:
+class SyscallBroker:
     """The dispatcher for one incarnation. It takes ownership of `listener`."""
 
     def __init__(self, listener: int) -> None:
         self._listener = listener
         self._poll = select.poll()
         self._poll.register(listener, select.POLLIN)
-        self._handlers: dict[int, tuple[Watched, Callable[[Call], object]]] = {}
-        self._listeners: dict[int, tuple[Watched, Callable[[Call], object]]] = {}
+        self._handlers: dict[int, tuple[SyscallRule, Callable[[Call], object]]] = {}
+        self._listeners: dict[int, tuple[SyscallRule, Callable[[Call], object]]] = {}
 
     def fileno(self) -> int:
         return self._listener
 
-    def handle(self, watched: Iterable[Watched], handler: Callable[[Call], object]) -> None:
+    def handle(self, watched: Iterable[SyscallRule], handler: Callable[[Call], object]) -> None:
         """Register the handler of some calls, replacing any earlier one."""
         for one in watched:
             self._handlers.update(dict.fromkeys(syscall_sets.numbers((one,)), (one, handler)))
 
-    def overhear(self, watched: Iterable[Watched], listener: Callable[[Call], object]) -> None:
+    def observe(self, watched: Iterable[SyscallRule], listener: Callable[[Call], object]) -> None:
         """Register an observer that sees some calls before their handler does."""
         for one in watched:
             self._listeners.update(dict.fromkeys(syscall_sets.numbers((one,)), (one, listener)))
 
     def take(self) -> bool:
         """Dispatch pending calls. Return False if all filtered processes have exited."""
-        for _ in range(_AT_ONCE):
+        for _ in range(_BATCH_SIZE):
             events = self._poll.poll(0)
             if not events or not events[0][1] & select.POLLIN:
                 return not events
@@ -62,15 +62,15 @@ class Desk:
             # If the caller has exited, there is nothing to count.
             with contextlib.suppress(OSError):
                 listener(call)
-        watched, handler = self._handlers.get(call.number, (None, self.answer))
+        watched, handler = self._handlers.get(call.number, (None, self.respond))
         if watched is None or watched.concerns(call.arguments):
             handler(call)
         else:
-            self.answer(call)
+            self.respond(call)
 
-    def answer(self, call: Call, error: int = 0) -> bool:
+    def respond(self, call: Call, error: int = 0) -> bool:
         """Continue a call, or fail it with `error`. Return False if the caller no longer waits."""
-        return seccomp.answer(self._listener, call, error)
+        return seccomp.respond(self._listener, call, error)
 
     def wait(self, seconds: float) -> bool:
         """Wait for a call without an event loop. Return False if none arrived in time."""

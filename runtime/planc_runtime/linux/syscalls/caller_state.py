@@ -11,7 +11,7 @@ import struct
 from typing import NamedTuple
 
 _PATH_LIMIT = 4096
-HERE = -100
+AT_FDCWD = -100
 """AT_FDCWD, the directory descriptor that means the working directory."""
 _APPEND, _SYNCING = os.O_APPEND, os.O_DSYNC | os.O_SYNC
 _VECTOR = struct.Struct("=QQ")
@@ -112,7 +112,9 @@ class Caller:
         return found
 
     def _folder(self, descriptor: int) -> str:
-        return os.readlink(f"{self._proc}/{'cwd' if descriptor == HERE else f'fd/{descriptor}'}")
+        return os.readlink(
+            f"{self._proc}/{'cwd' if descriptor == AT_FDCWD else f'fd/{descriptor}'}"
+        )
 
 
 def signed(argument: int) -> int:

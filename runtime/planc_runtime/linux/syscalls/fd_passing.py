@@ -19,7 +19,7 @@ _CONTROL_LENGTH = 20
 _libc = ctypes.CDLL(None, use_errno=True)
 
 
-def hand_over(line: socket.socket, descriptor: int) -> None:
+def send_descriptor(line: socket.socket, descriptor: int) -> None:
     """Send a descriptor with a one-byte payload."""
     byte = ctypes.create_string_buffer(b".", 1)
     vector = ctypes.create_string_buffer(_VECTOR.pack(ctypes.addressof(byte), 1), _VECTOR.size)

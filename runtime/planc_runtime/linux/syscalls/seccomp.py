@@ -14,7 +14,7 @@ import struct
 from typing import NamedTuple
 
 from planc_runtime.linux.syscalls import syscall_sets
-from planc_runtime.linux.syscalls.syscall_sets import Kind, Watched
+from planc_runtime.linux.syscalls.syscall_sets import Architecture, SyscallRule
 
 _NO_NEW_PRIVS = 38
 _SET_FILTER, _NEW_LISTENER = 1, 8
@@ -22,11 +22,11 @@ _RECEIVE, _SEND, _WAITS = 0xC050_2100, 0xC018_2101, 0x4008_2102
 _ADD, _AND_SEND = 0x4018_2103, 2
 _CONTINUE = 1
 _NOTIFICATION = struct.Struct("=QIIiIQ6Q")
-_ANSWER = struct.Struct("=QqiI")
+_RESPONSE = struct.Struct("=QqiI")
 _ADDED = struct.Struct("=QIIII")
 
 _LOAD, _JUMP_EQUAL, _JUMP_SET, _RETURN = 0x20, 0x15, 0x45, 0x06
-_ALLOW, _ASK = 0x7FFF_0000, 0x7FC0_0000
+_ALLOW, _NOTIFY = 0x7FFF_0000, 0x7FC0_0000
 _NUMBER, _ARCHITECTURE, _ARGUMENTS = 0, 4, 16
 """Offsets in struct seccomp_data. Each argument has 8 bytes, with the lower half first."""
 
@@ -40,13 +40,13 @@ class Call(NamedTuple):
     arguments: tuple[int, ...]
 
 
-def listen(watched: tuple[Watched, ...]) -> int:
+def listen(watched: tuple[SyscallRule, ...]) -> int:
     """Install a filter in this process and return its listener. Raises OSError.
 
     If the kernel requires it, this sets no_new_privs. Set-user-id programs then run as their caller
     in this process and its descendants.
     """
-    kind = syscall_sets.kind()
+    kind = syscall_sets.architecture()
     libc = ctypes.CDLL(None, use_errno=True)
     program = _filter(kind, watched)
     buffer = ctypes.create_string_buffer(program, len(program))
@@ -67,33 +67,33 @@ def receive(listener: int) -> Call | None:
     buffer = bytearray(_NOTIFICATION.size)
     try:
         fcntl.ioctl(listener, _RECEIVE, buffer, True)
-    except OSError as trouble:
-        if trouble.errno in (errno.ENOENT, errno.EINTR):
+    except OSError as error:
+        if error.errno in (errno.ENOENT, errno.EINTR):
             return None
         raise
     identity, thread, _, number, _, _, *arguments = _NOTIFICATION.unpack(buffer)
     return Call(identity, thread, number, tuple(arguments))
 
 
-def answer(listener: int, call: Call, error: int = 0) -> bool:
+def respond(listener: int, call: Call, error: int = 0) -> bool:
     """Continue a call, or fail it with `error`. Return False if the caller no longer waits."""
-    return _reply(listener, _ANSWER.pack(call.id, 0, -error, 0 if error else _CONTINUE))
+    return _reply(listener, _RESPONSE.pack(call.id, 0, -error, 0 if error else _CONTINUE))
 
 
 def finish(listener: int, call: Call, value: int) -> bool:
     """Make a call return a value without executing it. Return False if the caller no longer
     waits.
     """
-    return _reply(listener, _ANSWER.pack(call.id, value, 0, 0))
+    return _reply(listener, _RESPONSE.pack(call.id, value, 0, 0))
 
 
-def hand_over(listener: int, call: Call, descriptor: int, *, inherited: bool) -> bool:
+def return_descriptor(listener: int, call: Call, descriptor: int, *, inherited: bool) -> bool:
     """Make a call return a copy of a descriptor. Return False if the caller no longer waits."""
     flags = 0 if inherited else os.O_CLOEXEC
     try:
         fcntl.ioctl(listener, _ADD, _ADDED.pack(call.id, _AND_SEND, descriptor, 0, flags))
-    except OSError as trouble:
-        if trouble.errno != errno.ENOENT:
+    except OSError as error:
+        if error.errno != errno.ENOENT:
             raise
         return False
     return True
@@ -113,23 +113,23 @@ def _require_waiting(listener: int, call: Call) -> None:
     """Check that the call is still pending, so that its thread id has not been reused."""
     try:
         fcntl.ioctl(listener, _WAITS, struct.pack("=Q", call.id))
-    except OSError as trouble:
+    except OSError as error:
         # Linux before 5.10 uses another number for this ioctl.
-        if trouble.errno != errno.EINVAL:
+        if error.errno != errno.EINVAL:
             raise
 
 
 def _reply(listener: int, reply: bytes) -> bool:
     try:
         fcntl.ioctl(listener, _SEND, reply)
-    except OSError as trouble:
-        if trouble.errno != errno.ENOENT:
+    except OSError as error:
+        if error.errno != errno.ENOENT:
             raise
         return False
     return True
 
 
-def _filter(kind: Kind, watched: tuple[Watched, ...]) -> bytes:
+def _filter(kind: Architecture, watched: tuple[SyscallRule, ...]) -> bytes:
     """Return the BPF program that the kernel runs for every system call."""
     lines = [
         (_LOAD, 0, 0, _ARCHITECTURE),
@@ -139,13 +139,13 @@ def _filter(kind: Kind, watched: tuple[Watched, ...]) -> bytes:
     ]
     for one in watched:
         if one.call in kind.numbers:
-            asking = _asking(one)
+            asking = _notify_instructions(one)
             lines += [(_JUMP_EQUAL, 0, len(asking), kind.numbers[one.call]), *asking]
     lines.append((_RETURN, 0, 0, _ALLOW))
     return b"".join(struct.pack("@HBBI", *line) for line in lines)
 
 
-def _asking(one: Watched) -> list[tuple[int, int, int, int]]:
+def _notify_instructions(one: SyscallRule) -> list[tuple[int, int, int, int]]:
     """Return the instructions that notify for one call, or fall through if a condition fails.
 
     A later entry can match the same call under other conditions.
@@ -155,7 +155,7 @@ def _asking(one: Watched) -> list[tuple[int, int, int, int]]:
         to_end = 2 * (len(one.when) - place) - 1
         lines.append((_LOAD, 0, 0, _ARGUMENTS + 8 * argument))
         lines.append((_JUMP_SET, 0, to_end, bits))
-    lines.append((_RETURN, 0, 0, _ASK))
+    lines.append((_RETURN, 0, 0, _NOTIFY))
     if one.when:
         lines.append((_LOAD, 0, 0, _NUMBER))
     return lines

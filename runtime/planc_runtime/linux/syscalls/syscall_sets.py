@@ -14,7 +14,7 @@ from collections.abc import Mapping
 from typing import Any, NamedTuple
 
 
-class Kind(NamedTuple):
+class Architecture(NamedTuple):
     """The audit id and system call numbers of one architecture."""
 
     architecture: int
@@ -22,7 +22,7 @@ class Kind(NamedTuple):
     numbers: dict[str, int]
 
 
-class Watched(NamedTuple):
+class SyscallRule(NamedTuple):
     call: str
     when: tuple[tuple[int, int], ...] = ()
     """Conditions as (argument index, mask). The call is intercepted only if every mask matches."""
@@ -36,85 +36,85 @@ _MS_SYNC, _PROT_WRITE, _MAP_SHARED, _MAP_PRIVATE = 4, 2, 1, 2
 _CREATES_OR_TRUNCATES = 0o100 | 0o1000
 
 SYNCS = (
-    Watched("fsync"),
-    Watched("fdatasync"),
-    Watched("sync_file_range"),
-    Watched("syncfs"),
-    Watched("msync", ((2, _MS_SYNC),)),
+    SyscallRule("fsync"),
+    SyscallRule("fdatasync"),
+    SyscallRule("sync_file_range"),
+    SyscallRule("syncfs"),
+    SyscallRule("msync", ((2, _MS_SYNC),)),
 )
 WRITES = (
-    Watched("write"),
-    Watched("pwrite64"),
-    Watched("writev"),
-    Watched("pwritev"),
-    Watched("pwritev2"),
-    Watched("sendfile"),
-    Watched("splice"),
-    Watched("copy_file_range"),
-    Watched("ftruncate"),
-    Watched("truncate"),
-    Watched("fallocate"),
-    Watched("mmap", ((2, _PROT_WRITE), (3, _MAP_SHARED))),
-    Watched("io_submit"),
-    Watched("io_uring_setup"),
+    SyscallRule("write"),
+    SyscallRule("pwrite64"),
+    SyscallRule("writev"),
+    SyscallRule("pwritev"),
+    SyscallRule("pwritev2"),
+    SyscallRule("sendfile"),
+    SyscallRule("splice"),
+    SyscallRule("copy_file_range"),
+    SyscallRule("ftruncate"),
+    SyscallRule("truncate"),
+    SyscallRule("fallocate"),
+    SyscallRule("mmap", ((2, _PROT_WRITE), (3, _MAP_SHARED))),
+    SyscallRule("io_submit"),
+    SyscallRule("io_uring_setup"),
 )
 NAMES = (
-    Watched("open", ((1, _CREATES_OR_TRUNCATES),)),
-    Watched("openat", ((2, _CREATES_OR_TRUNCATES),)),
-    Watched("openat2"),
-    Watched("creat"),
-    Watched("rename"),
-    Watched("renameat"),
-    Watched("renameat2"),
-    Watched("link"),
-    Watched("linkat"),
-    Watched("symlink"),
-    Watched("symlinkat"),
-    Watched("unlink"),
-    Watched("unlinkat"),
-    Watched("rmdir"),
-    Watched("mkdir"),
-    Watched("mkdirat"),
+    SyscallRule("open", ((1, _CREATES_OR_TRUNCATES),)),
+    SyscallRule("openat", ((2, _CREATES_OR_TRUNCATES),)),
+    SyscallRule("openat2"),
+    SyscallRule("creat"),
+    SyscallRule("rename"),
+    SyscallRule("renameat"),
+    SyscallRule("renameat2"),
+    SyscallRule("link"),
+    SyscallRule("linkat"),
+    SyscallRule("symlink"),
+    SyscallRule("symlinkat"),
+    SyscallRule("unlink"),
+    SyscallRule("unlinkat"),
+    SyscallRule("rmdir"),
+    SyscallRule("mkdir"),
+    SyscallRule("mkdirat"),
 )
-SYNC = Watched("sync")
-ROOM = (Watched("statfs"), Watched("fstatfs"))
+SYNC = SyscallRule("sync")
+FREE_SPACE = (SyscallRule("statfs"), SyscallRule("fstatfs"))
 """Calls that query free space."""
-FILES = (*WRITES, *NAMES, SYNC, *ROOM)
+FILES = (*WRITES, *NAMES, SYNC, *FREE_SPACE)
 
 DESCRIPTORS = (
-    Watched("open"),
-    Watched("openat"),
-    Watched("openat2"),
-    Watched("creat"),
-    Watched("socket"),
-    Watched("accept"),
-    Watched("accept4"),
-    Watched("pipe2"),
-    Watched("dup"),
+    SyscallRule("open"),
+    SyscallRule("openat"),
+    SyscallRule("openat2"),
+    SyscallRule("creat"),
+    SyscallRule("socket"),
+    SyscallRule("accept"),
+    SyscallRule("accept4"),
+    SyscallRule("pipe2"),
+    SyscallRule("dup"),
 )
 """Calls that need a free descriptor."""
 MEMORY = (
-    Watched("mmap", ((2, _PROT_WRITE), (3, _MAP_PRIVATE))),
-    Watched("brk"),
-    Watched("mremap"),
+    SyscallRule("mmap", ((2, _PROT_WRITE), (3, _MAP_PRIVATE))),
+    SyscallRule("brk"),
+    SyscallRule("mremap"),
 )
 """Calls that allocate private memory."""
 
 _ANY_BIT = 0xFFFF_FFFF
 CONNECTIONS = (
-    Watched("connect"),
-    Watched("bind"),
-    Watched("sendto", ((4, _ANY_BIT),)),
-    Watched("sendmsg"),
+    SyscallRule("connect"),
+    SyscallRule("bind"),
+    SyscallRule("sendto", ((4, _ANY_BIT),)),
+    SyscallRule("sendmsg"),
 )
 """Calls that take an address. Sends on a connected socket have none and are not intercepted."""
 _INTERNET = 2
 """A bit that is set in AF_INET and AF_INET6, and in few other families."""
-SOCKETS = (Watched("socket", ((0, _INTERNET),)),)
+SOCKETS = (SyscallRule("socket", ((0, _INTERNET),)),)
 """Calls that create an IPv4 or IPv6 socket."""
 
-KINDS = {
-    "x86_64": Kind(
+ARCHITECTURES = {
+    "x86_64": Architecture(
         0xC000_003E,
         317,
         {
@@ -130,7 +130,7 @@ KINDS = {
             "accept": 43, "accept4": 288, "pipe2": 293, "dup": 32, "brk": 12, "mremap": 25,
         },
     ),
-    "aarch64": Kind(
+    "aarch64": Architecture(
         0xC000_00B7,
         277,
         {
@@ -148,7 +148,7 @@ KINDS = {
 }  # fmt: skip
 
 
-def seen(what: Mapping[str, Any] | None) -> tuple[Watched, ...]:
+def calls_for(what: Mapping[str, Any] | None) -> tuple[SyscallRule, ...]:
     """Return the calls to intercept in addition to syncs; see `HostFaultInjector.watch`."""
     asked = what or {}
     return (
@@ -158,14 +158,14 @@ def seen(what: Mapping[str, Any] | None) -> tuple[Watched, ...]:
     )
 
 
-def kind() -> Kind:
+def architecture() -> Architecture:
     """Return the table of this host's architecture. Raises OSError if it is not supported."""
-    if (found := KINDS.get(platform.machine())) is None:
+    if (found := ARCHITECTURES.get(platform.machine())) is None:
         raise OSError(errno.ENOSYS, f"the architecture {platform.machine()} is not supported")
     return found
 
 
-def numbers(watched: tuple[Watched, ...]) -> dict[int, str]:
+def numbers(watched: tuple[SyscallRule, ...]) -> dict[int, str]:
     """Return the names of the calls that exist on this architecture, by number."""
-    known = kind().numbers
+    known = architecture().numbers
     return {known[one.call]: one.call for one in watched if one.call in known}

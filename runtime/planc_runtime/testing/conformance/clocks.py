@@ -15,55 +15,55 @@ _READING = 5.0
 """Seconds that may pass between reading two clocks on a busy host."""
 
 
-async def _set(scene: ClusterFixture, rule: ClockRule) -> FaultHandle:
-    assert isinstance(scene.world, HasClocks)
-    lease = await cast(HasClocks, scene.world).set_clock("n1", rule)
+async def _set(cluster: ClusterFixture, rule: ClockRule) -> FaultHandle:
+    assert isinstance(cluster.world, HasClocks)
+    lease = await cast(HasClocks, cluster.world).set_clock("n1", rule)
     assert lease.evidence.hold is InjectionStatus.INSTALLED
     return lease
 
 
-async def _ahead(scene: ClusterFixture, what: str = "clock") -> float:
+async def _ahead(cluster: ClusterFixture, what: str = "clock") -> float:
     """Return how far n1 is ahead of n2."""
-    second = float(await scene.ask("n2", what))
-    return float(await scene.ask("n1", what)) - second
+    second = float(await cluster.request("n2", what))
+    return float(await cluster.request("n1", what)) - second
 
 
 class TestClocks:
     @scenario("skew")
     async def test_a_skewed_clock_is_off_by_so_much_until_healed(
-        self, scene: ClusterFixture
+        self, cluster: ClusterFixture
     ) -> None:
-        await scene.start("n1", "n2")
-        lease = await _set(scene, ClockRule(offset=3600.0))
-        assert abs(await _ahead(scene) - 3600.0) < _READING
+        await cluster.start("n1", "n2")
+        lease = await _set(cluster, ClockRule(offset=3600.0))
+        assert abs(await _ahead(cluster) - 3600.0) < _READING
         await lease.heal()
-        assert abs(await _ahead(scene)) < _READING
+        assert abs(await _ahead(cluster)) < _READING
 
     @scenario("skew", "jump")
-    async def test_a_clock_can_be_behind(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2")
-        await _set(scene, ClockRule(offset=-86400.0))
-        assert abs(await _ahead(scene) + 86400.0) < _READING
+    async def test_a_clock_can_be_behind(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2")
+        await _set(cluster, ClockRule(offset=-86400.0))
+        assert abs(await _ahead(cluster) + 86400.0) < _READING
 
     @scenario("skew")
-    async def test_a_skew_leaves_the_monotonic_clock_alone(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2")
-        before = await _ahead(scene, "ticks")
-        await _set(scene, ClockRule(offset=3600.0))
-        assert abs(await _ahead(scene, "ticks") - before) < _READING
+    async def test_a_skew_leaves_the_monotonic_clock_alone(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2")
+        before = await _ahead(cluster, "ticks")
+        await _set(cluster, ClockRule(offset=3600.0))
+        assert abs(await _ahead(cluster, "ticks") - before) < _READING
 
     @scenario("skew")
-    async def test_a_skew_outlives_a_restart_of_the_node(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2")
-        await _set(scene, ClockRule(offset=3600.0))
-        await scene.node("n1").kill()
-        await scene.again("n1")
-        assert abs(await _ahead(scene) - 3600.0) < _READING
+    async def test_a_skew_outlives_a_restart_of_the_node(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2")
+        await _set(cluster, ClockRule(offset=3600.0))
+        await cluster.node("n1").kill()
+        await cluster.restart("n1")
+        assert abs(await _ahead(cluster) - 3600.0) < _READING
 
     @scenario("drift")
-    async def test_a_drifting_clock_gains(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2")
-        before = await _ahead(scene)
-        await _set(scene, ClockRule(drift=0.5))
+    async def test_a_drifting_clock_gains(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2")
+        before = await _ahead(cluster)
+        await _set(cluster, ClockRule(drift=0.5))
         await asyncio.sleep(4.0)
-        assert await _ahead(scene) - before > 1.0
+        assert await _ahead(cluster) - before > 1.0

@@ -15,107 +15,109 @@ from planc_runtime.testing.cluster_fixture import ClusterFixture
 from planc_runtime.testing.conformance.scenario import scenario
 
 
-def _disks(scene: ClusterFixture) -> HasDisks:
-    assert isinstance(scene.world, HasDisks)
-    return cast(HasDisks, scene.world)
+def _disks(cluster: ClusterFixture) -> HasDisks:
+    assert isinstance(cluster.world, HasDisks)
+    return cast(HasDisks, cluster.world)
 
 
-async def _set(scene: ClusterFixture, rule: DiskRule) -> FaultHandle:
-    lease = await _disks(scene).set_disk("n1", rule)
+async def _set(cluster: ClusterFixture, rule: DiskRule) -> FaultHandle:
+    lease = await _disks(cluster).set_disk("n1", rule)
     assert lease.evidence.hold is InjectionStatus.INSTALLED
     return lease
 
 
 class TestDisks:
     @scenario("fill_disk")
-    async def test_a_full_disk_takes_no_writes_until_healed(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2")
-        lease = await _set(scene, DiskRule(full=True))
-        assert (await scene.ask("n1", f"write f {'x' * 9000}")).startswith("error 28")
-        assert await scene.ask("n2", "write f x") == "x"
+    async def test_a_full_disk_takes_no_writes_until_healed(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2")
+        lease = await _set(cluster, DiskRule(full=True))
+        assert (await cluster.request("n1", f"write f {'x' * 9000}")).startswith("error 28")
+        assert await cluster.request("n2", "write f x") == "x"
         await lease.heal()
-        assert await scene.ask("n1", "write f x") == "x"
+        assert await cluster.request("n1", "write f x") == "x"
 
     @scenario("fail_fsync")
     async def test_a_failing_fsync_returns_an_error_until_healed(
-        self, scene: ClusterFixture
+        self, cluster: ClusterFixture
     ) -> None:
-        await scene.start("n1", "n2")
-        await scene.ask("n1", "write f x")
-        await scene.ask("n2", "write f x")
-        lease = await _set(scene, DiskRule(fail_sync=True))
-        assert (await scene.ask("n1", "sync f")).startswith("error 5")
-        assert await scene.ask("n2", "sync f") == "f"
+        await cluster.start("n1", "n2")
+        await cluster.request("n1", "write f x")
+        await cluster.request("n2", "write f x")
+        lease = await _set(cluster, DiskRule(fail_sync=True))
+        assert (await cluster.request("n1", "sync f")).startswith("error 5")
+        assert await cluster.request("n2", "sync f") == "f"
         await lease.heal()
-        assert await scene.ask("n1", "sync f") == "f"
+        assert await cluster.request("n1", "sync f") == "f"
 
     @scenario("fail_fsync")
-    async def test_a_bad_disk_outlives_a_restart_of_the_node(self, scene: ClusterFixture) -> None:
-        await scene.start("n1")
-        await scene.ask("n1", "write f x")
-        lease = await _set(scene, DiskRule(fail_sync=True))
-        await scene.node("n1").kill()
-        await scene.again("n1")
-        assert (await scene.ask("n1", "sync f")).startswith("error 5")
+    async def test_a_bad_disk_outlives_a_restart_of_the_node(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1")
+        await cluster.request("n1", "write f x")
+        lease = await _set(cluster, DiskRule(fail_sync=True))
+        await cluster.node("n1").kill()
+        await cluster.restart("n1")
+        assert (await cluster.request("n1", "sync f")).startswith("error 5")
         await lease.heal()
-        assert await scene.ask("n1", "sync f") == "f"
+        assert await cluster.request("n1", "sync f") == "f"
 
     @scenario("slow_disk")
-    async def test_a_slow_disk_syncs_late(self, scene: ClusterFixture) -> None:
-        await scene.start("n1")
-        await scene.ask("n1", "write f x")
-        lease = await _set(scene, DiskRule(delay=0.5))
-        assert await scene.timed("n1", "sync f") >= 0.5
+    async def test_a_slow_disk_syncs_late(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1")
+        await cluster.request("n1", "write f x")
+        lease = await _set(cluster, DiskRule(delay=0.5))
+        assert await cluster.timed("n1", "sync f") >= 0.5
         await lease.heal()
 
     @scenario("lose_unsynced")
-    async def test_a_power_cut_loses_what_was_not_synced(self, scene: ClusterFixture) -> None:
-        await scene.start("n1")
-        await scene.ask("n1", "write safe x")
-        await scene.ask("n1", "sync safe")
-        await scene.ask("n1", "write unsafe x")
-        await scene.node("n1").kill()
-        assert (await _disks(scene).lose_unsynced("n1")).hold is InjectionStatus.INSTALLED
-        await scene.again("n1")
-        assert await scene.ask("n1", "read safe") == "x"
-        assert await scene.ask("n1", "read unsafe") != "x"
+    async def test_a_power_cut_loses_what_was_not_synced(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1")
+        await cluster.request("n1", "write safe x")
+        await cluster.request("n1", "sync safe")
+        await cluster.request("n1", "write unsafe x")
+        await cluster.node("n1").kill()
+        assert (await _disks(cluster).lose_unsynced("n1")).hold is InjectionStatus.INSTALLED
+        await cluster.restart("n1")
+        assert await cluster.request("n1", "read safe") == "x"
+        assert await cluster.request("n1", "read unsafe") != "x"
 
     @scenario()
-    async def test_a_kill_alone_loses_nothing_that_was_written(self, scene: ClusterFixture) -> None:
-        await scene.start("n1")
-        await scene.ask("n1", "write f x")
-        await scene.node("n1").kill()
-        await scene.again("n1")
-        assert await scene.ask("n1", "read f") == "x"
+    async def test_a_kill_alone_loses_nothing_that_was_written(
+        self, cluster: ClusterFixture
+    ) -> None:
+        await cluster.start("n1")
+        await cluster.request("n1", "write f x")
+        await cluster.node("n1").kill()
+        await cluster.restart("n1")
+        assert await cluster.request("n1", "read f") == "x"
 
     @scenario("flip_bits")
     async def test_so_many_bits_are_flipped_and_only_in_these_files(
-        self, scene: ClusterFixture
+        self, cluster: ClusterFixture
     ) -> None:
-        await scene.start("n1")
+        await cluster.start("n1")
         for name in ("wal-1", "other"):
-            await scene.ask("n1", f"write {name} {'x' * 100}")
-            await scene.ask("n1", f"sync {name}")
-        await scene.node("n1").kill()
-        evidence = await _disks(scene).flip_bits("n1", "wal-*", 3)
+            await cluster.request("n1", f"write {name} {'x' * 100}")
+            await cluster.request("n1", f"sync {name}")
+        await cluster.node("n1").kill()
+        evidence = await _disks(cluster).flip_bits("n1", "wal-*", 3)
         assert evidence.hold is InjectionStatus.INSTALLED
-        content = scene.node("n1").files.read("wal-1")
+        content = cluster.node("n1").files.read("wal-1")
         assert sum((byte ^ ord("x")).bit_count() for byte in content) == 3
-        assert scene.node("n1").files.read("other") == b"x" * 100
+        assert cluster.node("n1").files.read("other") == b"x" * 100
 
     @scenario("flip_bits")
-    async def test_files_can_be_truncated_and_deleted(self, scene: ClusterFixture) -> None:
-        await scene.start("n1")
+    async def test_files_can_be_truncated_and_deleted(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1")
         for name in ("wal-1", "wal-2", "other"):
-            await scene.ask("n1", f"write {name} {'x' * 100}")
-            await scene.ask("n1", f"sync {name}")
-        world = scene.world
+            await cluster.request("n1", f"write {name} {'x' * 100}")
+            await cluster.request("n1", f"sync {name}")
+        world = cluster.world
         assert isinstance(world, DamagesFiles)
         for damage, pattern in (("truncate", "wal-1"), ("delete", "wal-2")):
             evidence = await world.damage_files("n1", pattern, DAMAGES[damage], Random(1))
             assert evidence.hold is InjectionStatus.INSTALLED
-        await scene.node("n1").kill()
-        await scene.again("n1")
-        assert len(await scene.ask("n1", "read wal-1")) < 100
-        assert scene.node("n1").files.glob("wal-2") == []
-        assert await scene.ask("n1", "read other") == "x" * 100
+        await cluster.node("n1").kill()
+        await cluster.restart("n1")
+        assert len(await cluster.request("n1", "read wal-1")) < 100
+        assert cluster.node("n1").files.glob("wal-2") == []
+        assert await cluster.request("n1", "read other") == "x" * 100

@@ -39,183 +39,187 @@ def _write_module(folder: Path) -> None:
 class TestLife:
     @scenario()
     async def test_each_node_has_an_address_and_a_folder_of_its_own(
-        self, scene: ClusterFixture
+        self, cluster: ClusterFixture
     ) -> None:
-        await scene.create("n1", "n2", "n3")
-        places = [scene.node(name).placement for name in ("n1", "n2", "n3")]
+        await cluster.create("n1", "n2", "n3")
+        places = [cluster.node(name).placement for name in ("n1", "n2", "n3")]
         assert len({place.address for place in places}) == 3
         assert len({place.data for place in places}) == 3
         assert all(place.ports == PORTS for place in places)
-        assert all(scene.node(place.name).files.glob("**/*") == [] for place in places)
+        assert all(cluster.node(place.name).files.glob("**/*") == [] for place in places)
 
     @scenario()
-    async def test_a_started_node_runs_and_serves(self, scene: ClusterFixture) -> None:
-        await scene.create("n1")
-        assert scene.node("n1").state is NodeState.CREATED
-        evidence = await scene.again("n1")
+    async def test_a_started_node_runs_and_serves(self, cluster: ClusterFixture) -> None:
+        await cluster.create("n1")
+        assert cluster.node("n1").state is NodeState.CREATED
+        evidence = await cluster.restart("n1")
         assert evidence.hold is InjectionStatus.INSTALLED
-        assert scene.node("n1").state is NodeState.RUNNING
-        assert scene.node("n1").exit_status is None
+        assert cluster.node("n1").state is NodeState.RUNNING
+        assert cluster.node("n1").exit_status is None
 
     @scenario()
-    async def test_nodes_know_themselves_and_reach_each_other(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2", "n3")
-        assert await scene.ask("n2", "name") == "n2 n1 n2 n3"
-        assert await scene.ask("n1", "relay n3 hello") == "hello"
+    async def test_nodes_know_themselves_and_reach_each_other(
+        self, cluster: ClusterFixture
+    ) -> None:
+        await cluster.start("n1", "n2", "n3")
+        assert await cluster.request("n2", "name") == "n2 n1 n2 n3"
+        assert await cluster.request("n1", "relay n3 hello") == "hello"
 
     @scenario()
-    async def test_what_a_node_prints_is_in_its_log(self, scene: ClusterFixture) -> None:
-        await scene.start("n1")
-        log = scene.node("n1").log
+    async def test_what_a_node_prints_is_in_its_log(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1")
+        log = cluster.node("n1").log
         async with asyncio.timeout(READY_WITHIN):
             while b"n1 serves" not in log.read():  # noqa: ASYNC110
                 await asyncio.sleep(0.02)
 
     @scenario()
-    async def test_a_running_node_is_not_started_twice(self, scene: ClusterFixture) -> None:
-        await scene.start("n1")
-        await scene.ask("n1", "set k v")
-        evidence = await scene.node("n1").start(scene.launch("n1"))
+    async def test_a_running_node_is_not_started_twice(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1")
+        await cluster.request("n1", "set k v")
+        evidence = await cluster.node("n1").start(cluster.launch("n1"))
         assert evidence.hold is InjectionStatus.SKIPPED
-        assert await scene.ask("n1", "get k") == "v"
+        assert await cluster.request("n1", "get k") == "v"
 
     @scenario(required="crash")
     async def test_a_killed_node_is_gone_without_a_graceful_shutdown(
-        self, scene: ClusterFixture
+        self, cluster: ClusterFixture
     ) -> None:
-        await scene.start("n1", "n2")
-        evidence = await scene.node("n1").kill()
+        await cluster.start("n1", "n2")
+        evidence = await cluster.node("n1").kill()
         assert evidence.hold is InjectionStatus.INSTALLED
         assert evidence.proof
-        assert scene.node("n1").state is NodeState.CRASHED
-        assert scene.node("n1").exit_status == -9
-        assert await scene.silent("n1")
-        assert scene.node("n1").files.glob("farewell") == []
-        assert await scene.ask("n2", "echo here") == "here"
+        assert cluster.node("n1").state is NodeState.CRASHED
+        assert cluster.node("n1").exit_status == -9
+        assert await cluster.is_unresponsive("n1")
+        assert cluster.node("n1").files.glob("farewell") == []
+        assert await cluster.request("n2", "echo here") == "here"
 
     @scenario(required="crash")
-    async def test_a_connection_to_a_killed_node_breaks(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2")
-        await scene.ask("n1", "hold n2")
-        await scene.node("n2").kill()
-        assert (await scene.ask("n1", "held x")).startswith("error")
+    async def test_a_connection_to_a_killed_node_breaks(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2")
+        await cluster.request("n1", "hold n2")
+        await cluster.node("n2").kill()
+        assert (await cluster.request("n1", "held x")).startswith("error")
 
     @scenario(required="stop")
-    async def test_a_stopped_node_shuts_down_gracefully(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2")
-        evidence = await scene.node("n1").stop()
+    async def test_a_stopped_node_shuts_down_gracefully(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2")
+        evidence = await cluster.node("n1").stop()
         assert evidence.hold is InjectionStatus.INSTALLED
-        assert scene.node("n1").state is NodeState.STOPPED
-        assert await scene.silent("n1")
-        assert scene.node("n1").files.glob("farewell") == ["farewell"]
-        assert await scene.ask("n2", "echo here") == "here"
+        assert cluster.node("n1").state is NodeState.STOPPED
+        assert await cluster.is_unresponsive("n1")
+        assert cluster.node("n1").files.glob("farewell") == ["farewell"]
+        assert await cluster.request("n2", "echo here") == "here"
 
     @scenario(required="restart")
     async def test_a_restart_keeps_the_files_and_forgets_the_memory(
-        self, scene: ClusterFixture
+        self, cluster: ClusterFixture
     ) -> None:
-        await scene.start("n1")
-        await scene.ask("n1", "set k v")
-        await scene.ask("n1", "write f v")
-        await scene.ask("n1", "sync f")
-        await scene.node("n1").kill()
-        await scene.again("n1")
-        assert scene.node("n1").state is NodeState.RUNNING
-        assert await scene.ask("n1", "get k") == "-"
-        assert await scene.ask("n1", "read f") == "v"
+        await cluster.start("n1")
+        await cluster.request("n1", "set k v")
+        await cluster.request("n1", "write f v")
+        await cluster.request("n1", "sync f")
+        await cluster.node("n1").kill()
+        await cluster.restart("n1")
+        assert cluster.node("n1").state is NodeState.RUNNING
+        assert await cluster.request("n1", "get k") == "-"
+        assert await cluster.request("n1", "read f") == "v"
 
     @scenario()
     async def test_files_of_the_launch_are_there_at_every_start(
-        self, scene: ClusterFixture
+        self, cluster: ClusterFixture
     ) -> None:
-        await scene.start("n1", files={"etc/settings": "first"})
-        assert await scene.ask("n1", "read etc/settings") == "first"
-        await scene.node("n1").stop()
-        await scene.again("n1", files={"etc/settings": "second"})
-        assert await scene.ask("n1", "read etc/settings") == "second"
+        await cluster.start("n1", files={"etc/settings": "first"})
+        assert await cluster.request("n1", "read etc/settings") == "first"
+        await cluster.node("n1").stop()
+        await cluster.restart("n1", files={"etc/settings": "second"})
+        assert await cluster.request("n1", "read etc/settings") == "second"
 
     @scenario()
-    async def test_each_node_has_an_environment_of_its_own(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", env={"PLANC_TEST_VARIABLE": "one"})
-        await scene.start("n2")
-        assert await scene.ask("n1", "env PLANC_TEST_VARIABLE") == "one"
-        assert await scene.ask("n2", "env PLANC_TEST_VARIABLE") == "-"
+    async def test_each_node_has_an_environment_of_its_own(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", env={"PLANC_TEST_VARIABLE": "one"})
+        await cluster.start("n2")
+        assert await cluster.request("n1", "env PLANC_TEST_VARIABLE") == "one"
+        assert await cluster.request("n2", "env PLANC_TEST_VARIABLE") == "-"
 
     @scenario()
-    async def test_nodes_of_one_service_share_no_variables(self, scene: ClusterFixture) -> None:
+    async def test_nodes_of_one_service_share_no_variables(self, cluster: ClusterFixture) -> None:
         """The module is next to the plan, like the services of users."""
-        await scene.create("n1", "n2")
-        folder = scene.directory / "systems"
+        await cluster.create("n1", "n2")
+        folder = cluster.directory / "systems"
         _write_module(folder)
         for name in ("n1", "n2"):
-            await scene.again(name, entry="conformance_service:main", path=(folder,))
-        assert await scene.ask("n1", "remember x") == "x"
-        assert await scene.ask("n1", "remember y") == "x y"
-        assert await scene.ask("n2", "remember z") == "z"
-        await scene.node("n1").kill()
-        await scene.again("n1", entry="conformance_service:main", path=(folder,))
-        assert await scene.ask("n1", "remember w") == "w"
+            await cluster.restart(name, entry="conformance_service:main", path=(folder,))
+        assert await cluster.request("n1", "remember x") == "x"
+        assert await cluster.request("n1", "remember y") == "x y"
+        assert await cluster.request("n2", "remember z") == "z"
+        await cluster.node("n1").kill()
+        await cluster.restart("n1", entry="conformance_service:main", path=(folder,))
+        assert await cluster.request("n1", "remember w") == "w"
 
     @scenario()
-    async def test_parameters_and_planted_bugs_reach_the_node(self, scene: ClusterFixture) -> None:
-        await scene.create("n1")
-        info = scene.launch("n1").info
+    async def test_parameters_and_planted_bugs_reach_the_node(
+        self, cluster: ClusterFixture
+    ) -> None:
+        await cluster.create("n1")
+        info = cluster.launch("n1").info
         given = replace(info, params={"size": 3}, planted=frozenset({"stale_read", "lost_vote"}))
-        await scene.again("n1", info=given)
-        assert await scene.ask("n1", "param size") == "3"
-        assert await scene.ask("n1", "param planted") == "lost_vote stale_read"
+        await cluster.restart("n1", info=given)
+        assert await cluster.request("n1", "param size") == "3"
+        assert await cluster.request("n1", "param planted") == "lost_vote stale_read"
 
     @scenario()
-    async def test_a_node_that_is_down_cannot_be_ended_again(self, scene: ClusterFixture) -> None:
-        await scene.start("n1")
-        await scene.node("n1").kill()
-        assert (await scene.node("n1").kill()).hold is InjectionStatus.SKIPPED
-        assert (await scene.node("n1").stop()).hold is InjectionStatus.SKIPPED
-        assert scene.node("n1").state is NodeState.CRASHED
+    async def test_a_node_that_is_down_cannot_be_ended_again(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1")
+        await cluster.node("n1").kill()
+        assert (await cluster.node("n1").kill()).hold is InjectionStatus.SKIPPED
+        assert (await cluster.node("n1").stop()).hold is InjectionStatus.SKIPPED
+        assert cluster.node("n1").state is NodeState.CRASHED
 
     @scenario()
     async def test_an_unexpected_exit_is_a_crash_with_its_status(
-        self, scene: ClusterFixture
+        self, cluster: ClusterFixture
     ) -> None:
-        await scene.start("n1", "n2", "n3")
+        await cluster.start("n1", "n2", "n3")
         for name, request, status in (("n1", "exit 3", 3), ("n2", "raise", 1), ("n3", "exit 0", 0)):
-            await scene.silent(name, request)
-            assert await scene.node(name).wait_exit() == status
-            assert scene.node(name).state is NodeState.CRASHED
-            assert scene.node(name).exit_status == status
+            await cluster.is_unresponsive(name, request)
+            assert await cluster.node(name).wait_exit() == status
+            assert cluster.node(name).state is NodeState.CRASHED
+            assert cluster.node(name).exit_status == status
 
     @scenario()
-    async def test_wait_exit_returns_when_the_node_exits(self, scene: ClusterFixture) -> None:
-        await scene.start("n1")
-        waiting = asyncio.ensure_future(scene.node("n1").wait_exit())
+    async def test_wait_exit_returns_when_the_node_exits(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1")
+        waiting = asyncio.ensure_future(cluster.node("n1").wait_exit())
         await asyncio.sleep(0.1)
         assert not waiting.done()
-        await scene.node("n1").kill()
+        await cluster.node("n1").kill()
         assert await waiting == -9
 
     @scenario(required="restart")
-    async def test_many_restarts_leave_a_node_as_good_as_new(self, scene: ClusterFixture) -> None:
-        await scene.start("n1")
+    async def test_many_restarts_leave_a_node_as_good_as_new(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1")
         for _ in range(5):
-            await scene.node("n1").kill()
-            await scene.again("n1")
-        assert await scene.ask("n1", "echo alive") == "alive"
+            await cluster.node("n1").kill()
+            await cluster.restart("n1")
+        assert await cluster.request("n1", "echo alive") == "alive"
 
     @scenario()
     async def test_the_clock_of_the_world_follows_the_event_loop(
-        self, scene: ClusterFixture
+        self, cluster: ClusterFixture
     ) -> None:
-        before = scene.world.now()
+        before = cluster.world.now()
         await asyncio.sleep(0.25)
-        assert scene.world.now() - before >= 0.2499
+        assert cluster.world.now() - before >= 0.2499
 
     @scenario()
-    async def test_a_log_can_be_read_in_parts_and_saved(self, scene: ClusterFixture) -> None:
-        await scene.create("n1")
-        log, copy = scene.node("n1").log, scene.directory / "saved" / "n1.log"
+    async def test_a_log_can_be_read_in_parts_and_saved(self, cluster: ClusterFixture) -> None:
+        await cluster.create("n1")
+        log, copy = cluster.node("n1").log, cluster.directory / "saved" / "n1.log"
         assert (log.size(), log.read()) == (0, b"")
-        await scene.again("n1")
-        await scene.node("n1").stop()
+        await cluster.restart("n1")
+        await cluster.node("n1").stop()
         whole = log.read()
         assert log.exists()
         assert log.size() == len(whole) > 5
@@ -224,25 +228,25 @@ class TestLife:
         assert copy.read_bytes() == whole
 
     @scenario()
-    async def test_files_can_be_read_written_and_restored(self, scene: ClusterFixture) -> None:
-        await scene.start("n1")
-        files, copy = scene.node("n1").files, scene.directory / "saved"
-        await scene.ask("n1", "write f first")
+    async def test_files_can_be_read_written_and_restored(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1")
+        files, copy = cluster.node("n1").files, cluster.directory / "saved"
+        await cluster.request("n1", "write f first")
         assert files.read("f") == b"first"
         with pytest.raises(FileNotFoundError):
             files.read("absent")
         files.download(copy)
-        await scene.node("n1").kill()
+        await cluster.node("n1").kill()
         files.write("f", "second")
         files.write("etc/g", "other")
         assert (files.read("f"), files.glob("etc/*")) == (b"second", ["etc/g"])
         files.upload(copy)
-        await scene.again("n1")
-        assert await scene.ask("n1", "read f") == "first"
+        await cluster.restart("n1")
+        assert await cluster.request("n1", "read f") == "first"
 
     @scenario()
-    async def test_the_world_declares_whether_time_is_real(self, scene: ClusterFixture) -> None:
-        assert isinstance(scene.world.real_time, bool)
+    async def test_the_world_declares_whether_time_is_real(self, cluster: ClusterFixture) -> None:
+        assert isinstance(cluster.world.real_time, bool)
 
     def test_the_result_of_the_scenario_comes_back(self, backend: Backend, tmp_path: Path) -> None:
         async def main(world: World) -> str:
@@ -254,9 +258,9 @@ class TestLife:
         nodes = []
 
         async def main(world: World) -> None:
-            scene = ClusterFixture(world)
-            await scene.start("n1")
-            nodes.append(scene.node("n1"))
+            cluster = ClusterFixture(world)
+            await cluster.start("n1")
+            nodes.append(cluster.node("n1"))
             raise LookupError("the scenario failed")
 
         with pytest.raises(LookupError, match="the scenario failed"):
@@ -264,11 +268,11 @@ class TestLife:
         assert nodes[0].exit_status is not None
 
     @scenario()
-    async def test_a_missing_program_raises_an_error(self, scene: ClusterFixture) -> None:
+    async def test_a_missing_program_raises_an_error(self, cluster: ClusterFixture) -> None:
         from planc_runtime.errors import PlancError
 
-        await scene.create("n1")
-        launch = replace(scene.launch("n1"), entry=None, argv=("planc-no-such-program",))
+        await cluster.create("n1")
+        launch = replace(cluster.launch("n1"), entry=None, argv=("planc-no-such-program",))
         with pytest.raises(PlancError):
-            await scene.node("n1").start(launch)
-        assert scene.node("n1").state is NodeState.CREATED
+            await cluster.node("n1").start(launch)
+        assert cluster.node("n1").state is NodeState.CREATED

@@ -20,224 +20,224 @@ BACK: Pair = ("n2", "n1")
 FORTH: Pairs = frozenset({THERE})
 BOTH: Pairs = frozenset({THERE, BACK})
 GROUP, EVERYBODY, GROUP6 = "239.77.0.1", "255.255.255.255", "ff15::77"
-_ARRIVING = 10.0
+_ARRIVAL_TIMEOUT = 10.0
 """Seconds after which a datagram counts as lost, even on a busy host."""
 
 
-async def _impair(scene: ClusterFixture, pairs: Pairs, rule: LinkRule) -> FaultHandle:
-    assert isinstance(scene.world, HasLinks)
-    lease = await cast(HasLinks, scene.world).impair(pairs, rule)
+async def _impair(cluster: ClusterFixture, pairs: Pairs, rule: LinkRule) -> FaultHandle:
+    assert isinstance(cluster.world, HasLinks)
+    lease = await cast(HasLinks, cluster.world).impair(pairs, rule)
     assert lease.evidence.hold is not InjectionStatus.SKIPPED
     return lease
 
 
-async def _only_the_pair_is_hit(scene: ClusterFixture) -> None:
-    assert await scene.ask("n1", "relay n3 a") == "a"
-    assert await scene.ask("n2", "relay n3 b") == "b"
-    assert await scene.ask("n3", "relay n2 c") == "c"
+async def _only_the_pair_is_hit(cluster: ClusterFixture) -> None:
+    assert await cluster.request("n1", "relay n3 a") == "a"
+    assert await cluster.request("n2", "relay n3 b") == "b"
+    assert await cluster.request("n3", "relay n2 c") == "c"
 
 
 class TestLinks:
     @scenario("partition")
-    async def test_a_cut_link_lets_nothing_through_and_heals(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2", "n3")
-        lease = await _impair(scene, BOTH, LinkRule(cut=True))
-        assert await scene.silent("n1", "relay n2 x", within=1.0)
-        assert await scene.silent("n2", "relay n1 x", within=1.0)
-        await _only_the_pair_is_hit(scene)
+    async def test_a_cut_link_lets_nothing_through_and_heals(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2", "n3")
+        lease = await _impair(cluster, BOTH, LinkRule(cut=True))
+        assert await cluster.is_unresponsive("n1", "relay n2 x", within=1.0)
+        assert await cluster.is_unresponsive("n2", "relay n1 x", within=1.0)
+        await _only_the_pair_is_hit(cluster)
         await lease.heal()
-        assert await scene.ask("n1", "relay n2 x") == "x"
+        assert await cluster.request("n1", "relay n2 x") == "x"
 
     @scenario("partition")
-    async def test_an_open_connection_survives_a_short_cut(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2")
-        await scene.ask("n1", "hold n2")
-        lease = await _impair(scene, BOTH, LinkRule(cut=True))
-        waiting = asyncio.ensure_future(scene.ask("n1", "held late", within=30.0))
+    async def test_an_open_connection_survives_a_short_cut(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2")
+        await cluster.request("n1", "hold n2")
+        lease = await _impair(cluster, BOTH, LinkRule(cut=True))
+        waiting = asyncio.ensure_future(cluster.request("n1", "held late", within=30.0))
         await asyncio.sleep(0.5)
         assert not waiting.done()
         await lease.heal()
         assert await waiting == "late"
 
     @scenario("partition")
-    async def test_two_cuts_of_a_pair_heal_one_by_one(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2")
-        first = await _impair(scene, BOTH, LinkRule(cut=True))
-        second = await _impair(scene, BOTH, LinkRule(cut=True))
+    async def test_two_cuts_of_a_pair_heal_one_by_one(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2")
+        first = await _impair(cluster, BOTH, LinkRule(cut=True))
+        second = await _impair(cluster, BOTH, LinkRule(cut=True))
         await first.heal()
         await first.heal()
-        assert await scene.silent("n1", "relay n2 x", within=1.0)
+        assert await cluster.is_unresponsive("n1", "relay n2 x", within=1.0)
         await second.heal()
-        assert await scene.ask("n1", "relay n2 x") == "x"
+        assert await cluster.request("n1", "relay n2 x") == "x"
 
     @scenario("partition")
-    async def test_the_client_can_be_cut_off_like_a_node(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2")
+    async def test_the_client_can_be_cut_off_like_a_node(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2")
         pairs = frozenset({("client", "n1"), ("n1", "client")})
-        lease = await _impair(scene, pairs, LinkRule(cut=True))
-        assert await scene.silent("n1", within=1.0)
-        assert await scene.ask("n2", "relay n1 x") == "x"
+        lease = await _impair(cluster, pairs, LinkRule(cut=True))
+        assert await cluster.is_unresponsive("n1", within=1.0)
+        assert await cluster.request("n2", "relay n1 x") == "x"
         await lease.heal()
-        assert await scene.ask("n1", "echo x") == "x"
+        assert await cluster.request("n1", "echo x") == "x"
 
     @scenario("slow")
     async def test_a_slow_link_delays_each_way_and_only_its_own(
-        self, scene: ClusterFixture
+        self, cluster: ClusterFixture
     ) -> None:
-        await scene.start("n1", "n2", "n3")
-        await scene.ask("n1", "hold n2")
-        lease = await _impair(scene, BOTH, LinkRule(delay=0.2))
-        assert await scene.timed("n1", "held x") >= 0.39
-        assert await scene.fastest("n2", "relay n3 x", 0.39) < 0.39
+        await cluster.start("n1", "n2", "n3")
+        await cluster.request("n1", "hold n2")
+        lease = await _impair(cluster, BOTH, LinkRule(delay=0.2))
+        assert await cluster.timed("n1", "held x") >= 0.39
+        assert await cluster.fastest("n2", "relay n3 x", 0.39) < 0.39
         await lease.heal()
-        assert await scene.fastest("n1", "held x", 0.39) < 0.39
+        assert await cluster.fastest("n1", "held x", 0.39) < 0.39
 
     @scenario("slow")
     async def test_delays_of_one_link_add_up_and_heal_one_by_one(
-        self, scene: ClusterFixture
+        self, cluster: ClusterFixture
     ) -> None:
-        await scene.start("n1", "n2")
-        await scene.ask("n1", "hold n2")
-        first = await _impair(scene, FORTH, LinkRule(delay=0.2))
-        second = await _impair(scene, FORTH, LinkRule(delay=0.4))
-        assert await scene.timed("n1", "held x") >= 0.59
+        await cluster.start("n1", "n2")
+        await cluster.request("n1", "hold n2")
+        first = await _impair(cluster, FORTH, LinkRule(delay=0.2))
+        second = await _impair(cluster, FORTH, LinkRule(delay=0.4))
+        assert await cluster.timed("n1", "held x") >= 0.59
         await second.heal()
-        assert 0.19 <= await scene.fastest("n1", "held x", 0.59) < 0.59
+        assert 0.19 <= await cluster.fastest("n1", "held x", 0.59) < 0.59
         await first.heal()
-        assert await scene.fastest("n1", "held x", 0.19) < 0.19
+        assert await cluster.fastest("n1", "held x", 0.19) < 0.19
 
     @scenario("refuse")
     async def test_new_connections_are_refused_and_open_ones_continue(
-        self, scene: ClusterFixture
+        self, cluster: ClusterFixture
     ) -> None:
-        await scene.start("n1", "n2", "n3")
-        await scene.ask("n1", "hold n2")
-        lease = await _impair(scene, FORTH, LinkRule(refuse=True))
-        assert "ConnectionRefusedError" in await scene.ask("n1", "relay n2 x")
-        assert await scene.ask("n1", "held x") == "x"
-        await _only_the_pair_is_hit(scene)
+        await cluster.start("n1", "n2", "n3")
+        await cluster.request("n1", "hold n2")
+        lease = await _impair(cluster, FORTH, LinkRule(refuse=True))
+        assert "ConnectionRefusedError" in await cluster.request("n1", "relay n2 x")
+        assert await cluster.request("n1", "held x") == "x"
+        await _only_the_pair_is_hit(cluster)
         await lease.heal()
-        assert await scene.ask("n1", "relay n2 x") == "x"
+        assert await cluster.request("n1", "relay n2 x") == "x"
 
     @scenario("cut")
-    async def test_cut_connections_break_and_new_ones_work(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2")
-        await scene.ask("n1", "hold n2")
-        lease = await _impair(scene, BOTH, LinkRule(reset=True))
-        assert (await scene.ask("n1", "held x")).startswith("error")
-        assert await scene.ask("n1", "relay n2 x") == "x"
+    async def test_cut_connections_break_and_new_ones_work(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2")
+        await cluster.request("n1", "hold n2")
+        lease = await _impair(cluster, BOTH, LinkRule(reset=True))
+        assert (await cluster.request("n1", "held x")).startswith("error")
+        assert await cluster.request("n1", "relay n2 x") == "x"
         await lease.heal()
 
     @scenario("limit")
-    async def test_a_limited_link_takes_its_time(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2")
-        await scene.ask("n1", "hold n2")
-        lease = await _impair(scene, FORTH, LinkRule(rate=80_000.0))
+    async def test_a_limited_link_takes_its_time(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2")
+        await cluster.request("n1", "hold n2")
+        lease = await _impair(cluster, FORTH, LinkRule(rate=80_000.0))
         text = "x" * 10_000
-        assert await scene.timed("n1", f"held {text}") >= 0.8
+        assert await cluster.timed("n1", f"held {text}") >= 0.8
         await lease.heal()
 
 
 class TestDatagrams:
     @scenario("partition")
-    async def test_a_one_way_cut_is_one_way(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2")
-        lease = await _impair(scene, FORTH, LinkRule(cut=True))
-        assert await _arrivals(scene, THERE, 5, 0) == []
-        assert len(await _arrivals(scene, BACK, 5, 5)) == 5
+    async def test_a_one_way_cut_is_one_way(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2")
+        lease = await _impair(cluster, FORTH, LinkRule(cut=True))
+        assert await _arrivals(cluster, THERE, 5, 0) == []
+        assert len(await _arrivals(cluster, BACK, 5, 5)) == 5
         await lease.heal()
-        assert len(await _arrivals(scene, THERE, 5, 5)) == 5
+        assert len(await _arrivals(cluster, THERE, 5, 5)) == 5
 
     @scenario("drop")
-    async def test_some_are_dropped(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2")
-        lease = await _impair(scene, FORTH, LinkRule(loss=0.5))
-        assert 50 < len(await _arrivals(scene, THERE, 200, 51)) < 150
+    async def test_some_are_dropped(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2")
+        lease = await _impair(cluster, FORTH, LinkRule(loss=0.5))
+        assert 50 < len(await _arrivals(cluster, THERE, 200, 51)) < 150
         await lease.heal()
-        assert len(await _arrivals(scene, BACK, 20, 20)) == 20
+        assert len(await _arrivals(cluster, BACK, 20, 20)) == 20
 
     @scenario("duplicate")
-    async def test_all_are_duplicated(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2")
-        await _impair(scene, FORTH, LinkRule(duplicate=1.0))
-        arrived = await _arrivals(scene, THERE, 10, 20)
+    async def test_all_are_duplicated(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2")
+        await _impair(cluster, FORTH, LinkRule(duplicate=1.0))
+        arrived = await _arrivals(cluster, THERE, 10, 20)
         assert sorted(arrived) == sorted([f"n1:{number}" for number in range(10)] * 2)
 
     @scenario("reorder", "slow")
-    async def test_some_overtake_others(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2")
-        await _impair(scene, FORTH, LinkRule(reorder=0.3, delay=0.02))
-        arrived = await _arrivals(scene, THERE, 50, 50)
+    async def test_some_overtake_others(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2")
+        await _impair(cluster, FORTH, LinkRule(reorder=0.3, delay=0.02))
+        arrived = await _arrivals(cluster, THERE, 50, 50)
         sent = [f"n1:{number}" for number in range(50)]
         assert sorted(arrived) == sorted(sent)
         assert arrived != sent
 
     @scenario("corrupt")
     async def test_a_corrupted_one_does_not_arrive_as_it_was_sent(
-        self, scene: ClusterFixture
+        self, cluster: ClusterFixture
     ) -> None:
-        await scene.start("n1", "n2")
-        lease = await _impair(scene, FORTH, LinkRule(corrupt=1.0))
-        arrived = await _arrivals(scene, THERE, 20, 0)
+        await cluster.start("n1", "n2")
+        lease = await _impair(cluster, FORTH, LinkRule(corrupt=1.0))
+        arrived = await _arrivals(cluster, THERE, 20, 0)
         assert set(arrived) <= {"damaged"}
         await lease.heal()
 
 
 class TestIPv6:
     @scenario("ipv6")
-    async def test_nodes_reach_each_other_by_both_protocols(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2")
-        assert await scene.ask("n1", "relay6 n2 x") == "x"
-        assert await scene.ask("n1", "relay n2 x") == "x"
-        assert len(await _arrivals(scene, THERE, 5, 5, "send6")) == 5
+    async def test_nodes_reach_each_other_by_both_protocols(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2")
+        assert await cluster.request("n1", "relay6 n2 x") == "x"
+        assert await cluster.request("n1", "relay n2 x") == "x"
+        assert len(await _arrivals(cluster, THERE, 5, 5, "send6")) == 5
 
     @scenario("ipv6", "partition")
-    async def test_a_cut_holds_for_both_protocols(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2", "n3")
-        lease = await _impair(scene, BOTH, LinkRule(cut=True))
-        assert await scene.silent("n1", "relay6 n2 x", within=1.0)
-        assert await _arrivals(scene, THERE, 5, 0, "send6") == []
-        assert await scene.ask("n1", "relay6 n3 x") == "x"
+    async def test_a_cut_holds_for_both_protocols(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2", "n3")
+        lease = await _impair(cluster, BOTH, LinkRule(cut=True))
+        assert await cluster.is_unresponsive("n1", "relay6 n2 x", within=1.0)
+        assert await _arrivals(cluster, THERE, 5, 0, "send6") == []
+        assert await cluster.request("n1", "relay6 n3 x") == "x"
         await lease.heal()
-        assert await scene.ask("n1", "relay6 n2 x") == "x"
+        assert await cluster.request("n1", "relay6 n2 x") == "x"
 
     @scenario("ipv6", "slow")
-    async def test_a_slow_link_is_slow_for_both_protocols(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2", "n3")
-        await scene.ask("n1", "hold6 n2")
-        lease = await _impair(scene, BOTH, LinkRule(delay=0.2))
-        assert await scene.timed("n1", "held x") >= 0.39
-        assert await scene.fastest("n2", "relay6 n3 x", 0.39) < 0.39
+    async def test_a_slow_link_is_slow_for_both_protocols(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2", "n3")
+        await cluster.request("n1", "hold6 n2")
+        lease = await _impair(cluster, BOTH, LinkRule(delay=0.2))
+        assert await cluster.timed("n1", "held x") >= 0.39
+        assert await cluster.fastest("n2", "relay6 n3 x", 0.39) < 0.39
         await lease.heal()
-        assert await scene.fastest("n1", "held x", 0.39) < 0.39
+        assert await cluster.fastest("n1", "held x", 0.39) < 0.39
 
     @scenario("ipv6", "drop", "corrupt")
-    async def test_datagrams_are_lost_and_damaged_as_well(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2")
-        loss = await _impair(scene, FORTH, LinkRule(loss=0.5))
-        assert 50 < len(await _arrivals(scene, THERE, 200, 51, "send6")) < 150
+    async def test_datagrams_are_lost_and_damaged_as_well(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2")
+        loss = await _impair(cluster, FORTH, LinkRule(loss=0.5))
+        assert 50 < len(await _arrivals(cluster, THERE, 200, 51, "send6")) < 150
         await loss.heal()
-        damage = await _impair(scene, FORTH, LinkRule(corrupt=1.0))
-        assert set(await _arrivals(scene, THERE, 20, 0, "send6")) <= {"damaged"}
+        damage = await _impair(cluster, FORTH, LinkRule(corrupt=1.0))
+        assert set(await _arrivals(cluster, THERE, 20, 0, "send6")) <= {"damaged"}
         await damage.heal()
 
     @scenario("ipv6", "refuse")
-    async def test_connections_are_refused_by_both_protocols(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2", "n3")
-        lease = await _impair(scene, FORTH, LinkRule(refuse=True))
-        assert "ConnectionRefusedError" in await scene.ask("n1", "relay6 n2 x")
-        assert await scene.ask("n3", "relay6 n2 x") == "x"
+    async def test_connections_are_refused_by_both_protocols(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2", "n3")
+        lease = await _impair(cluster, FORTH, LinkRule(refuse=True))
+        assert "ConnectionRefusedError" in await cluster.request("n1", "relay6 n2 x")
+        assert await cluster.request("n3", "relay6 n2 x") == "x"
         await lease.heal()
-        assert await scene.ask("n1", "relay6 n2 x") == "x"
+        assert await cluster.request("n1", "relay6 n2 x") == "x"
 
     @scenario("ipv6", "cut")
-    async def test_connections_of_both_protocols_break(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2")
-        await scene.ask("n1", "hold6 n2")
-        lease = await _impair(scene, BOTH, LinkRule(reset=True))
-        assert (await scene.ask("n1", "held x")).startswith("error")
+    async def test_connections_of_both_protocols_break(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2")
+        await cluster.request("n1", "hold6 n2")
+        lease = await _impair(cluster, BOTH, LinkRule(reset=True))
+        assert (await cluster.request("n1", "held x")).startswith("error")
         await lease.heal()
-        assert await scene.ask("n1", "relay6 n2 x") == "x"
+        assert await cluster.request("n1", "relay6 n2 x") == "x"
 
 
 class TestMulticast:
@@ -245,102 +245,106 @@ class TestMulticast:
 
     @scenario("multicast")
     async def test_a_group_and_a_broadcast_reach_all_who_listen(
-        self, scene: ClusterFixture
+        self, cluster: ClusterFixture
     ) -> None:
-        await scene.start("n1", "n2", "n3")
-        await scene.ask("n2", f"listen {GROUP}")
-        assert await _heard(scene, GROUP, (5, 0)) == (5, 0)
+        await cluster.start("n1", "n2", "n3")
+        await cluster.request("n2", f"listen {GROUP}")
+        assert await _group_arrivals(cluster, GROUP, (5, 0)) == (5, 0)
         for name in ("n2", "n3"):
-            await scene.ask(name, f"listen {EVERYBODY}")
-        assert await _heard(scene, EVERYBODY, (5, 5)) == (5, 5)
+            await cluster.request(name, f"listen {EVERYBODY}")
+        assert await _group_arrivals(cluster, EVERYBODY, (5, 5)) == (5, 5)
 
     @scenario("multicast", "partition")
-    async def test_only_the_partitioned_receiver_gets_nothing(self, scene: ClusterFixture) -> None:
-        await _listening(scene, GROUP)
-        lease = await _impair(scene, FORTH, LinkRule(cut=True))
-        assert await _heard(scene, GROUP, (0, 5)) == (0, 5)
+    async def test_only_the_partitioned_receiver_gets_nothing(
+        self, cluster: ClusterFixture
+    ) -> None:
+        await _listening(cluster, GROUP)
+        lease = await _impair(cluster, FORTH, LinkRule(cut=True))
+        assert await _group_arrivals(cluster, GROUP, (0, 5)) == (0, 5)
         await lease.heal()
-        assert await _heard(scene, GROUP, (5, 5)) == (5, 5)
+        assert await _group_arrivals(cluster, GROUP, (5, 5)) == (5, 5)
 
     @scenario("multicast", "slow")
     async def test_it_comes_late_over_a_slow_link_and_only_there(
-        self, scene: ClusterFixture
+        self, cluster: ClusterFixture
     ) -> None:
-        await _listening(scene, EVERYBODY)
-        lease = await _impair(scene, FORTH, LinkRule(delay=1.5))
-        began = scene.world.now()
-        await scene.ask("n1", f"shout {EVERYBODY} 5")
-        await _received(scene, "n3", 5)
-        early = len(await _received(scene, "n2", 0))
-        assert early == 0 or scene.world.now() - began >= 1.5
-        await _received(scene, "n2", 5)
-        assert scene.world.now() - began >= 1.5
+        await _listening(cluster, EVERYBODY)
+        lease = await _impair(cluster, FORTH, LinkRule(delay=1.5))
+        began = cluster.world.now()
+        await cluster.request("n1", f"shout {EVERYBODY} 5")
+        await _received(cluster, "n3", 5)
+        early = len(await _received(cluster, "n2", 0))
+        assert early == 0 or cluster.world.now() - began >= 1.5
+        await _received(cluster, "n2", 5)
+        assert cluster.world.now() - began >= 1.5
         await lease.heal()
-        assert await _heard(scene, EVERYBODY, (5, 5)) == (5, 5)
+        assert await _group_arrivals(cluster, EVERYBODY, (5, 5)) == (5, 5)
 
     @scenario("multicast", "drop", "duplicate")
     async def test_it_is_lost_and_doubled_for_one_receiver_alone(
-        self, scene: ClusterFixture
+        self, cluster: ClusterFixture
     ) -> None:
-        await _listening(scene, GROUP)
-        loss = await _impair(scene, FORTH, LinkRule(loss=0.5))
-        some, all_of_them = await _heard(scene, GROUP, (51, 200), 200)
+        await _listening(cluster, GROUP)
+        loss = await _impair(cluster, FORTH, LinkRule(loss=0.5))
+        some, all_of_them = await _group_arrivals(cluster, GROUP, (51, 200), 200)
         assert 50 < some < 150
         assert all_of_them == 200
         await loss.heal()
-        twice = await _impair(scene, FORTH, LinkRule(duplicate=1.0))
-        assert await _heard(scene, GROUP, (20, 10), 10) == (20, 10)
+        twice = await _impair(cluster, FORTH, LinkRule(duplicate=1.0))
+        assert await _group_arrivals(cluster, GROUP, (20, 10), 10) == (20, 10)
         await twice.heal()
 
     @scenario("multicast", "partition", "slow")
-    async def test_a_slow_link_that_is_cut_is_cut_until_healed(self, scene: ClusterFixture) -> None:
-        await _listening(scene, GROUP)
-        await _impair(scene, FORTH, LinkRule(delay=0.1))
-        cut = await _impair(scene, FORTH, LinkRule(cut=True))
-        assert await _heard(scene, GROUP, (0, 5)) == (0, 5)
+    async def test_a_slow_link_that_is_cut_is_cut_until_healed(
+        self, cluster: ClusterFixture
+    ) -> None:
+        await _listening(cluster, GROUP)
+        await _impair(cluster, FORTH, LinkRule(delay=0.1))
+        cut = await _impair(cluster, FORTH, LinkRule(cut=True))
+        assert await _group_arrivals(cluster, GROUP, (0, 5)) == (0, 5)
         await cut.heal()
-        assert await _heard(scene, GROUP, (5, 5)) == (5, 5)
+        assert await _group_arrivals(cluster, GROUP, (5, 5)) == (5, 5)
 
     @scenario("multicast", "ipv6", "partition", "slow")
-    async def test_groups_of_ipv6_are_no_different(self, scene: ClusterFixture) -> None:
-        await _listening(scene, GROUP6)
-        slow = await _impair(scene, FORTH, LinkRule(delay=0.1))
-        assert await _heard(scene, GROUP6, (5, 5)) == (5, 5)
+    async def test_groups_of_ipv6_are_no_different(self, cluster: ClusterFixture) -> None:
+        await _listening(cluster, GROUP6)
+        slow = await _impair(cluster, FORTH, LinkRule(delay=0.1))
+        assert await _group_arrivals(cluster, GROUP6, (5, 5)) == (5, 5)
         await slow.heal()
-        cut = await _impair(scene, FORTH, LinkRule(cut=True))
-        assert await _heard(scene, GROUP6, (0, 5)) == (0, 5)
+        cut = await _impair(cluster, FORTH, LinkRule(cut=True))
+        assert await _group_arrivals(cluster, GROUP6, (0, 5)) == (0, 5)
         await cut.heal()
 
 
-async def _listening(scene: ClusterFixture, group: str) -> None:
-    await scene.start("n1", "n2", "n3")
+async def _listening(cluster: ClusterFixture, group: str) -> None:
+    await cluster.start("n1", "n2", "n3")
     for name in ("n2", "n3"):
-        await scene.ask(name, f"listen {group}")
+        await cluster.request(name, f"listen {group}")
 
 
-async def _heard(
-    scene: ClusterFixture, group: str, wanted: tuple[int, int], sent: int = 5
+async def _group_arrivals(
+    cluster: ClusterFixture, group: str, wanted: tuple[int, int], sent: int = 5
 ) -> tuple[int, int]:
     """Send from n1 to a group, and return how many datagrams n2 and n3 received.
 
     Wait for the `wanted` counts first and then a little longer, so that any excess shows up too.
     """
     names = ("n2", "n3")
-    before = [len(await _received(scene, name, 0)) for name in names]
-    await scene.ask("n1", f"shout {group} {sent}")
+    before = [len(await _received(cluster, name, 0)) for name in names]
+    await cluster.request("n1", f"shout {group} {sent}")
     for name, already, more in zip(names, before, wanted, strict=True):
-        await _received(scene, name, already + more)
-    await scene.settle()
-    after = [len(await _received(scene, name, 0)) for name in names]
+        await _received(cluster, name, already + more)
+    await cluster.settle()
+    after = [len(await _received(cluster, name, 0)) for name in names]
     return after[0] - before[0], after[1] - before[1]
 
 
-async def _received(scene: ClusterFixture, name: str, count: int) -> list[str]:
+async def _received(cluster: ClusterFixture, name: str, count: int) -> list[str]:
     """Return the datagrams that a node received, once there are `count` or the time is up."""
-    deadline = scene.world.now() + _ARRIVING
+    deadline = cluster.world.now() + _ARRIVAL_TIMEOUT
     while True:
-        late = scene.world.now() > deadline
-        received = (await scene.ask(name, "received")).split()
+        late = cluster.world.now() > deadline
+        received = (await cluster.request(name, "received")).split()
         if late or len(received) >= count:
             return received
         await asyncio.sleep(0.05)
@@ -348,32 +352,34 @@ async def _received(scene: ClusterFixture, name: str, count: int) -> list[str]:
 
 class TestRetransmission:
     @scenario("retransmit", "partition")
-    async def test_a_limited_back_off_ends_soon_after_the_cut(self, scene: ClusterFixture) -> None:
+    async def test_a_limited_back_off_ends_soon_after_the_cut(
+        self, cluster: ClusterFixture
+    ) -> None:
         """By default, TCP retransmits 0.2, 0.6, 1.4, 3.0 and 6.2 seconds after the first
         attempt.
         """
-        await scene.start("n1", "n2")
-        limit = await _impair(scene, BOTH, LinkRule(retransmit=1.0))
+        await cluster.start("n1", "n2")
+        limit = await _impair(cluster, BOTH, LinkRule(retransmit=1.0))
         assert limit.evidence.hold is InjectionStatus.INSTALLED
-        await scene.ask("n1", "hold n2")
-        cut = await _impair(scene, BOTH, LinkRule(cut=True))
-        waiting = asyncio.ensure_future(scene.ask("n1", "held late", within=30.0))
+        await cluster.request("n1", "hold n2")
+        cut = await _impair(cluster, BOTH, LinkRule(cut=True))
+        waiting = asyncio.ensure_future(cluster.request("n1", "held late", within=30.0))
         await asyncio.sleep(3.2)
         await cut.heal()
-        healed = scene.world.now()
+        healed = cluster.world.now()
         assert await waiting == "late"
         # At most a second plus scheduling delays. Without the limit, it would take at least three.
-        assert scene.world.now() - healed < 2.9
+        assert cluster.world.now() - healed < 2.9
         await limit.heal()
 
 
 async def _arrivals(
-    scene: ClusterFixture, pair: Pair, sent: int, wanted: int, verb: str = "send"
+    cluster: ClusterFixture, pair: Pair, sent: int, wanted: int, verb: str = "send"
 ) -> list[str]:
     """Send datagrams and return those that arrived. Wait for `wanted` and then a little longer."""
     sender, receiver = pair
-    before = len(await _received(scene, receiver, 0))
-    await scene.ask(sender, f"{verb} {receiver} {sent}")
-    await _received(scene, receiver, before + wanted)
-    await scene.settle()
-    return (await _received(scene, receiver, 0))[before:]
+    before = len(await _received(cluster, receiver, 0))
+    await cluster.request(sender, f"{verb} {receiver} {sent}")
+    await _received(cluster, receiver, before + wanted)
+    await cluster.settle()
+    return (await _received(cluster, receiver, 0))[before:]

@@ -12,70 +12,70 @@ from planc_runtime.testing.cluster_fixture import ClusterFixture
 from planc_runtime.testing.conformance.scenario import scenario
 
 
-def _pausing(scene: ClusterFixture) -> CanPause:
-    assert isinstance(scene.world, CanPause)
-    return cast(CanPause, scene.world)
+def _pausing(cluster: ClusterFixture) -> CanPause:
+    assert isinstance(cluster.world, CanPause)
+    return cast(CanPause, cluster.world)
 
 
 class TestPauses:
     @scenario("pause")
     async def test_a_paused_node_is_silent_and_the_others_are_not(
-        self, scene: ClusterFixture
+        self, cluster: ClusterFixture
     ) -> None:
-        await scene.start("n1", "n2")
-        lease = await _pausing(scene).pause("n1")
+        await cluster.start("n1", "n2")
+        lease = await _pausing(cluster).pause("n1")
         assert lease.evidence.hold is InjectionStatus.INSTALLED
-        assert scene.node("n1").state is NodeState.PAUSED
-        assert await scene.silent("n1")
-        assert await scene.ask("n2", "echo here") == "here"
+        assert cluster.node("n1").state is NodeState.PAUSED
+        assert await cluster.is_unresponsive("n1")
+        assert await cluster.request("n2", "echo here") == "here"
 
     @scenario("pause")
-    async def test_a_resumed_node_keeps_its_state(self, scene: ClusterFixture) -> None:
-        await scene.start("n1")
-        await scene.ask("n1", "set k v")
-        lease = await _pausing(scene).pause("n1")
-        waiting = asyncio.ensure_future(scene.ask("n1", "get k", within=30.0))
+    async def test_a_resumed_node_keeps_its_state(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1")
+        await cluster.request("n1", "set k v")
+        lease = await _pausing(cluster).pause("n1")
+        waiting = asyncio.ensure_future(cluster.request("n1", "get k", within=30.0))
         await asyncio.sleep(0.3)
         assert not waiting.done()
         assert (await lease.heal()).hold is InjectionStatus.INSTALLED
         assert await waiting == "v"
-        assert scene.node("n1").state is NodeState.RUNNING
+        assert cluster.node("n1").state is NodeState.RUNNING
 
     @scenario("pause")
-    async def test_healing_twice_is_harmless(self, scene: ClusterFixture) -> None:
-        await scene.start("n1")
-        lease = await _pausing(scene).pause("n1")
+    async def test_healing_twice_is_harmless(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1")
+        lease = await _pausing(cluster).pause("n1")
         await lease.heal()
         await lease.heal()
-        assert await scene.ask("n1", "echo here") == "here"
+        assert await cluster.request("n1", "echo here") == "here"
 
     @scenario("pause")
-    async def test_two_pauses_hold_until_both_are_healed(self, scene: ClusterFixture) -> None:
-        await scene.start("n1")
-        first = await _pausing(scene).pause("n1")
-        second = await _pausing(scene).pause("n1")
+    async def test_two_pauses_hold_until_both_are_healed(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1")
+        first = await _pausing(cluster).pause("n1")
+        second = await _pausing(cluster).pause("n1")
         await first.heal()
-        assert await scene.silent("n1")
+        assert await cluster.is_unresponsive("n1")
         await second.heal()
-        assert await scene.ask("n1", "echo here") == "here"
+        assert await cluster.request("n1", "echo here") == "here"
 
     @scenario("pause")
     async def test_a_paused_node_can_be_killed_and_comes_back_running(
-        self, scene: ClusterFixture
+        self, cluster: ClusterFixture
     ) -> None:
-        await scene.start("n1")
-        lease = await _pausing(scene).pause("n1")
-        assert (await scene.node("n1").kill()).hold is InjectionStatus.INSTALLED
-        await scene.again("n1")
+        await cluster.start("n1")
+        lease = await _pausing(cluster).pause("n1")
+        assert (await cluster.node("n1").kill()).hold is InjectionStatus.INSTALLED
+        await cluster.restart("n1")
         await lease.heal()
-        assert scene.node("n1").state is NodeState.RUNNING
-        assert await scene.ask("n1", "echo here") == "here"
+        assert cluster.node("n1").state is NodeState.RUNNING
+        assert await cluster.request("n1", "echo here") == "here"
 
     @scenario("pause")
-    async def test_a_node_that_is_down_is_not_paused(self, scene: ClusterFixture) -> None:
-        await scene.start("n1")
-        await scene.node("n1").kill()
-        lease = await _pausing(scene).pause("n1")
+    async def test_a_node_that_is_down_is_not_paused(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1")
+        await cluster.node("n1").kill()
+        lease = await _pausing(cluster).pause("n1")
         assert lease.evidence.hold is InjectionStatus.SKIPPED
         await lease.heal()
-        assert scene.node("n1").state is NodeState.CRASHED
+        assert cluster.node("n1").state is NodeState.CRASHED

@@ -12,44 +12,46 @@ from planc_runtime.testing.cluster_fixture import READY_WITHIN, ClusterFixture
 from planc_runtime.testing.conformance.scenario import scenario
 
 
-def _sending(scene: ClusterFixture) -> SendsSignals:
-    assert isinstance(scene.world, SendsSignals)
-    return cast(SendsSignals, scene.world)
+def _sending(cluster: ClusterFixture) -> SendsSignals:
+    assert isinstance(cluster.world, SendsSignals)
+    return cast(SendsSignals, cluster.world)
 
 
 class TestSignals:
     @scenario("signal")
-    async def test_only_the_target_receives_a_signal(self, scene: ClusterFixture) -> None:
-        await scene.start("n1", "n2")
+    async def test_only_the_target_receives_a_signal(self, cluster: ClusterFixture) -> None:
+        await cluster.start("n1", "n2")
         for name in ("n1", "n2"):
-            await scene.ask(name, "listen_for SIGHUP")
-        evidence = await _sending(scene).send_signal("n1", "HUP")
+            await cluster.request(name, "listen_for SIGHUP")
+        evidence = await _sending(cluster).send_signal("n1", "HUP")
         assert evidence.hold is InjectionStatus.INSTALLED
         async with asyncio.timeout(READY_WITHIN):
-            while await scene.ask("n1", "heard") != "SIGHUP":  # noqa: ASYNC110
+            while await cluster.request("n1", "heard") != "SIGHUP":  # noqa: ASYNC110
                 await asyncio.sleep(0.02)
-        assert await scene.ask("n2", "heard") == ""
+        assert await cluster.request("n2", "heard") == ""
 
     @scenario("signal")
     async def test_a_signal_without_a_handler_terminates_the_node(
-        self, scene: ClusterFixture
+        self, cluster: ClusterFixture
     ) -> None:
-        await scene.start("n1")
-        await _sending(scene).send_signal("n1", "USR1")
+        await cluster.start("n1")
+        await _sending(cluster).send_signal("n1", "USR1")
         async with asyncio.timeout(READY_WITHIN):
-            assert await scene.node("n1").wait_exit() == -10
-        assert scene.node("n1").state is NodeState.CRASHED
+            assert await cluster.node("n1").wait_exit() == -10
+        assert cluster.node("n1").state is NodeState.CRASHED
 
     @scenario("signal")
     async def test_a_signal_that_is_ignored_by_default_does_nothing(
-        self, scene: ClusterFixture
+        self, cluster: ClusterFixture
     ) -> None:
-        await scene.start("n1")
-        await _sending(scene).send_signal("n1", "WINCH")
-        assert await scene.ask("n1", "echo here") == "here"
+        await cluster.start("n1")
+        await _sending(cluster).send_signal("n1", "WINCH")
+        assert await cluster.request("n1", "echo here") == "here"
 
     @scenario("signal")
-    async def test_a_signal_to_a_node_that_is_down_is_skipped(self, scene: ClusterFixture) -> None:
-        await scene.start("n1")
-        await scene.node("n1").kill()
-        assert (await _sending(scene).send_signal("n1", "HUP")).hold is InjectionStatus.SKIPPED
+    async def test_a_signal_to_a_node_that_is_down_is_skipped(
+        self, cluster: ClusterFixture
+    ) -> None:
+        await cluster.start("n1")
+        await cluster.node("n1").kill()
+        assert (await _sending(cluster).send_signal("n1", "HUP")).hold is InjectionStatus.SKIPPED

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from planc_runtime.backends.docker.backend import DockerBackend
-from planc_runtime.backends.docker.config import Options
+from planc_runtime.backends.docker.config import DockerConfig
 from planc_runtime.interfaces.backend import Settings
 from support.docker import Run, Stage, require_engine
 
@@ -22,7 +22,7 @@ def run(tmp_path: Path) -> Run:
 
     def execute(
         main: Callable[[Stage], Awaitable[Any]],
-        options: Options | None = None,
+        options: DockerConfig | None = None,
         faults: Iterable[str] = (),
     ) -> Any:
         async def staged(world: Any) -> Any:
@@ -30,7 +30,7 @@ def run(tmp_path: Path) -> Run:
                 return await main(Stage(world))
 
         settings = Settings(seed=1, directory=tmp_path, faults=frozenset(faults))
-        backend = DockerBackend(options or Options())
+        backend = DockerBackend(options or DockerConfig())
         return backend.execute(settings, staged)
 
     return execute

@@ -11,8 +11,8 @@ import pytest
 from planc_runtime import doctor
 from planc_runtime.backends.docker import engine_probe
 from planc_runtime.backends.docker.backend import DockerBackend
-from planc_runtime.backends.docker.config import Options
-from planc_runtime.backends.docker.engine_client import VARIABLE, Engine
+from planc_runtime.backends.docker.config import DockerConfig
+from planc_runtime.backends.docker.engine_client import VARIABLE, EngineClient
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import Settings
 from support.docker import require_engine
@@ -26,16 +26,16 @@ def test_no_engine_is_told_with_the_way_to_one(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv(VARIABLE, f"unix://{tmp_path}/none.sock")
-    with pytest.raises(CannotRun, match="No such file or directory") as trouble:
-        DockerBackend(Options()).execute(Settings(1, tmp_path / "run"), _nothing)
-    assert "tests/docker/engine start" in trouble.value.help
+    with pytest.raises(CannotRun, match="No such file or directory") as fault:
+        DockerBackend(DockerConfig()).execute(Settings(1, tmp_path / "run"), _nothing)
+    assert "tests/docker/engine start" in fault.value.help
     assert not (tmp_path / "run").exists()
 
 
 def test_an_engine_elsewhere_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv(VARIABLE, "tcp://192.0.2.1:2375")
     with pytest.raises(CannotRun, match="is not on this machine"):
-        Engine.connect()
+        EngineClient.connect()
 
 
 def test_without_the_sdk_the_command_that_installs_it_is_named(
@@ -49,9 +49,9 @@ def test_without_the_sdk_the_command_that_installs_it_is_named(
         return found(name, *arguments, **named)
 
     monkeypatch.setattr(builtins, "__import__", without)
-    with pytest.raises(CannotRun, match="SDK is not installed") as trouble:
-        Engine.connect()
-    assert "pip install 'planc[docker]'" in trouble.value.help
+    with pytest.raises(CannotRun, match="SDK is not installed") as fault:
+        EngineClient.connect()
+    assert "pip install 'planc[docker]'" in fault.value.help
 
 
 def test_the_doctor_tells_why_there_are_no_containers(
@@ -69,6 +69,6 @@ def test_the_doctor_tells_why_there_are_no_containers(
 
 def test_the_doctor_names_the_engine() -> None:
     require_engine()
-    found = engine_probe.examine()
+    found = engine_probe.probe()
     assert found["carries"]
     assert found["version"]

@@ -11,8 +11,8 @@ from pathlib import Path
 import httpx
 import pytest
 
-from planc_runtime.backends.docker.config import Options
-from planc_runtime.backends.docker.engine_client import Engine
+from planc_runtime.backends.docker.config import DockerConfig
+from planc_runtime.backends.docker.engine_client import EngineClient
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.fault_rules import DiskRule
 from support.docker import Run, Stage, require_engine
@@ -29,7 +29,7 @@ def image() -> Iterator[str]:
     buffer = io.BytesIO()
     with tarfile.open(fileobj=buffer, mode="w") as archive:
         archive.add(program, "server/etcd")
-    engine = Engine.connect()
+    engine = EngineClient.connect()
     name, _, tag = IMAGE.partition(":")
     engine.client.api.import_image_from_data(buffer.getvalue(), repository=name, tag=tag)
     yield IMAGE
@@ -59,7 +59,7 @@ def test_an_unmodified_server_of_an_image_serves_and_comes_back(run: Run, image:
         assert stage.world.uses_image("etcd")
         assert not stage.world.uses_image("other")
 
-    run(main, Options(images={"etcd": image}))
+    run(main, DockerConfig(images={"etcd": image}))
 
 
 async def _post(client: httpx.AsyncClient, path: str, body: dict[str, str]) -> dict[str, list]:
@@ -85,4 +85,4 @@ def test_a_disk_whose_program_was_not_begun_by_us_is_refused_with_the_reason(
         with pytest.raises(NotSupported, match="slow disk here: programs of an image"):
             await stage.world.set_disk("n1", DiskRule(delay=0.1))
 
-    run(main, Options(images={"etcd": image}), faults={"slow_disk"})
+    run(main, DockerConfig(images={"etcd": image}), faults={"slow_disk"})

@@ -17,8 +17,8 @@ import pytest
 
 from planc_runtime.backends.docker import labels
 from planc_runtime.backends.docker.backend import DockerBackend
-from planc_runtime.backends.docker.config import Options
-from planc_runtime.backends.docker.engine_client import Engine
+from planc_runtime.backends.docker.config import DockerConfig
+from planc_runtime.backends.docker.engine_client import EngineClient
 from planc_runtime.backends.docker.world import DockerWorld
 from planc_runtime.interfaces.backend import Settings
 from support.docker import require_engine
@@ -30,15 +30,15 @@ LIMIT = 60.0
 
 
 @pytest.fixture
-def engine() -> Iterator[Engine]:
+def engine() -> Iterator[EngineClient]:
     require_engine()
-    engine = Engine.connect()
+    engine = EngineClient.connect()
     yield engine
     engine.close()
 
 
 @pytest.fixture
-def victim(engine: Engine, tmp_path: Path) -> Iterator[tuple[subprocess.Popen[bytes], Any]]:
+def victim(engine: EngineClient, tmp_path: Path) -> Iterator[tuple[subprocess.Popen[bytes], Any]]:
     process = subprocess.Popen(
         [sys.executable, str(VICTIM), str(tmp_path / "victim")],
         stdout=subprocess.PIPE,
@@ -53,33 +53,35 @@ def victim(engine: Engine, tmp_path: Path) -> Iterator[tuple[subprocess.Popen[by
         process.wait()
 
 
-def _of(engine: Engine, run: str) -> list[str]:
+def _of(engine: EngineClient, run: str) -> list[str]:
     found = engine.client.api.containers(all=True, filters={"label": f"{labels.RUN}={run}"})
     return [container["Id"] for container in found]
 
 
-def _none_left(engine: Engine, run: str) -> None:
+def _none_left(engine: EngineClient, run: str) -> None:
     deadline = time.monotonic() + LIMIT
     while left := _of(engine, run):
         assert time.monotonic() < deadline, f"{len(left)} containers are left"
         time.sleep(0.05)
 
 
-def test_a_killed_test_process_leaves_no_container(engine: Engine, victim: Any) -> None:
+def test_a_killed_test_process_leaves_no_container(engine: EngineClient, victim: Any) -> None:
     process, report = victim
     assert len(_of(engine, report["run"])) == CONTAINERS
     process.kill()
     _none_left(engine, report["run"])
 
 
-def test_interrupting_the_whole_terminal_leaves_no_container(engine: Engine, victim: Any) -> None:
+def test_interrupting_the_whole_terminal_leaves_no_container(
+    engine: EngineClient, victim: Any
+) -> None:
     process, report = victim
     os.killpg(process.pid, signal.SIGINT)
     assert process.wait(LIMIT) != 0
     assert _of(engine, report["run"]) == [], "the world was closed before the process ended"
 
 
-def test_a_frozen_test_process_is_no_reason_to_end(engine: Engine, victim: Any) -> None:
+def test_a_frozen_test_process_is_no_reason_to_end(engine: EngineClient, victim: Any) -> None:
     process, report = victim
     process.send_signal(signal.SIGSTOP)
     time.sleep(0.3)
@@ -88,7 +90,7 @@ def test_a_frozen_test_process_is_no_reason_to_end(engine: Engine, victim: Any) 
 
 
 def test_when_the_reaper_dies_as_well_the_next_world_tidies_up(
-    engine: Engine, victim: Any, tmp_path: Path
+    engine: EngineClient, victim: Any, tmp_path: Path
 ) -> None:
     process, report = victim
     os.kill(report["reaper"], signal.SIGKILL)
@@ -100,11 +102,11 @@ def test_when_the_reaper_dies_as_well_the_next_world_tidies_up(
         assert isinstance(world, DockerWorld)
         assert _of(engine, report["run"]) == []
 
-    DockerBackend(Options()).execute(Settings(1, tmp_path / "next"), nothing)
+    DockerBackend(DockerConfig()).execute(Settings(1, tmp_path / "next"), nothing)
 
 
 def test_worlds_side_by_side_leave_each_other_alone(
-    engine: Engine, victim: Any, tmp_path: Path
+    engine: EngineClient, victim: Any, tmp_path: Path
 ) -> None:
     _, report = victim
 
@@ -112,5 +114,5 @@ def test_worlds_side_by_side_leave_each_other_alone(
         world.place("plain", {"port": 2379})
         await world._holders.of("plain")
 
-    DockerBackend(Options()).execute(Settings(1, tmp_path / "mine"), mine)
+    DockerBackend(DockerConfig()).execute(Settings(1, tmp_path / "mine"), mine)
     assert len(_of(engine, report["run"])) == CONTAINERS

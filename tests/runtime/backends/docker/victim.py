@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from planc_runtime.backends.docker.backend import DockerBackend
-from planc_runtime.backends.docker.config import Options
+from planc_runtime.backends.docker.config import DockerConfig
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Launch, NodeInfo
 
@@ -25,10 +25,10 @@ async def main(world: Any) -> None:
         info = NodeInfo(name, place.address, place.ports, place.data, "c", 1, ())
         await world.node(place).start(Launch(info, argv=(sys.executable, "-c", PLAIN)))
     await world.pause("paused")
-    report = {"test": os.getpid(), "reaper": world._reaper.pid, "run": world._marks.run}
+    report = {"test": os.getpid(), "reaper": world._reaper.pid, "run": world._run_labels.run}
     print(json.dumps(report), flush=True)
     await asyncio.Event().wait()
 
 
 if __name__ == "__main__":
-    DockerBackend(Options()).execute(Settings(1, Path(sys.argv[1])), main)
+    DockerBackend(DockerConfig()).execute(Settings(1, Path(sys.argv[1])), main)

@@ -100,9 +100,9 @@ def test_node_log_and_last_lines_are_named(
 ) -> None:
     assert reports.of(how)["verdict"] in ("error", "failed")
     assert f"n1 {words}" in reports.output
-    told = reports.output.partition(f"{how}.plan:")[2]
+    reported = reports.output.partition(f"{how}.plan:")[2]
     assert str(reports.log(how)) in reports.output
-    assert last in told
+    assert last in reported
 
 
 def test_the_log_of_a_talkative_node_is_bounded(reports: Reports) -> None:
@@ -141,7 +141,7 @@ def test_where_a_process_listens_is_told(run: Run) -> None:
         node = await stage.python("n1", source)
         other = await stage.program("n2", "sleep", "1000")
         await line_in(node.placement.log, "up")
-        assert procfs.listening(other.life.started.result().pid) == []
+        assert procfs.listening(other.incarnation.started.result().pid) == []
         return [stage.world.listeners(name) for name in ("n1", "n2")]
 
     assert run(main) == [["127.0.0.1:7001", "[::1]:7002"], []]

@@ -99,12 +99,12 @@ class Etcd:
         return await _insist(once)
 
 
-async def _insist(ask: Callable[[], Awaitable[Any]]) -> Any:
+async def _insist(request: Callable[[], Awaitable[Any]]) -> Any:
     """Ask until it is answered: a slow machine elects anew at any time, and that is no matter."""
     async with asyncio.timeout(60):
         while True:
             with contextlib.suppress(httpx.HTTPError, KeyError, ValueError):
-                return await ask()
+                return await request()
             await asyncio.sleep(0.05)
 
 

@@ -15,19 +15,21 @@ from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.node import NodeState
 from planc_runtime.linux.process import procfs
-from planc_runtime.linux.supervisor.client import Control, Incarnation
+from planc_runtime.linux.supervisor.client import Incarnation, SupervisorClient
 
 from .conftest import Run, Stage, line_in, marked, wait_gone
 
 
 def _answering(monkeypatch: pytest.MonkeyPatch, op: str, answer: dict[str, Any] | None) -> None:
     """Have the keeper's answer to one question replaced."""
-    original = Control.ask
+    original = SupervisorClient.request
 
-    async def ask(self: Control, life: Incarnation, asked: str, **more: Any) -> Any:
-        return answer if asked == op else await original(self, life, asked, **more)
+    async def request(
+        self: SupervisorClient, incarnation: Incarnation, asked: str, **more: Any
+    ) -> Any:
+        return answer if asked == op else await original(self, incarnation, asked, **more)
 
-    monkeypatch.setattr(Control, "ask", ask)
+    monkeypatch.setattr(SupervisorClient, "request", request)
 
 
 def test_a_pause_that_was_not_seen_is_indeterminate(
@@ -71,7 +73,7 @@ def test_a_pause_of_a_node_that_ended_is_healed_by_nothing(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.program("n1", "sleep", "1000")
         lease = await stage.world.pause("n1")
-        os.kill(node.life.started.result().pid, signal.SIGKILL)
+        os.kill(node.incarnation.started.result().pid, signal.SIGKILL)
         assert await node.wait_exit() == -signal.SIGKILL
         assert (await lease.heal()).hold is InjectionStatus.SKIPPED
         assert node.state is NodeState.CRASHED
@@ -82,11 +84,11 @@ def test_a_pause_of_a_node_that_ended_is_healed_by_nothing(run: Run) -> None:
 def test_a_kill_whose_warden_dies_meanwhile_is_indeterminate(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.program("n1", "sleep", "1000")
-        warden = stage.world._control.warden_pid
-        os.kill(warden, signal.SIGSTOP)
+        supervisor = stage.world._control.supervisor_pid
+        os.kill(supervisor, signal.SIGSTOP)
         killing = asyncio.ensure_future(node.kill())
         await asyncio.sleep(0)
-        os.kill(warden, signal.SIGKILL)
+        os.kill(supervisor, signal.SIGKILL)
         assert (await killing).hold is InjectionStatus.INDETERMINATE
         assert node.state is NodeState.CRASHED
 
@@ -133,14 +135,14 @@ def test_an_end_that_came_before_ours_is_not_ours(run: Run, end: str) -> None:
 
     async def main(stage: Stage) -> None:
         node = await stage.program("n1", "sleep", "1000")
-        warden = stage.world._control.warden_pid
-        os.kill(warden, signal.SIGSTOP)
+        supervisor = stage.world._control.supervisor_pid
+        os.kill(supervisor, signal.SIGSTOP)
         ending = asyncio.ensure_future(getattr(node, end)())
         await asyncio.sleep(0)
-        pid = node.life.started.result().pid
+        pid = node.incarnation.started.result().pid
         os.kill(pid, signal.SIGSEGV)
-        wait_gone([pid, node.life.started.result().keeper], 5.0)
-        os.kill(warden, signal.SIGCONT)
+        wait_gone([pid, node.incarnation.started.result().node_supervisor], 5.0)
+        os.kill(supervisor, signal.SIGCONT)
         evidence = await ending
         assert evidence.hold is InjectionStatus.SKIPPED
         assert "by itself, with status -11" in evidence.proof

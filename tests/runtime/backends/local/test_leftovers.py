@@ -25,7 +25,7 @@ from planc_runtime.interfaces.node import NodeState
 from planc_runtime.linux.loopback.address_ranges import _try
 from planc_runtime.linux.netns.rpc_server import REDIRECT
 from planc_runtime.linux.process import procfs
-from planc_runtime.linux.supervisor.client import Control
+from planc_runtime.linux.supervisor.client import SupervisorClient
 
 from .conftest import MARK, Run, Stage, marked, none_left, wait_gone
 
@@ -161,7 +161,7 @@ def test_the_scenario_learns_that_its_warden_died(run: Run, mark: str) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.program("n1", "sleep", "1000")
         waiting = asyncio.ensure_future(node.wait_exit())
-        os.kill(stage.world._control.warden_pid, signal.SIGKILL)
+        os.kill(stage.world._control.supervisor_pid, signal.SIGKILL)
         assert await asyncio.wait_for(waiting, LIMIT) == -9
         assert node.state is NodeState.CRASHED
         assert (await node.kill()).hold is InjectionStatus.SKIPPED
@@ -175,7 +175,7 @@ def test_the_scenario_learns_that_a_keeper_died(run: Run, mark: str) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.shell("n1", "sleep 1000 & setsid sleep 1000 & wait")
         other = await stage.program("n2", "sleep", "1000")
-        os.kill(node.life.started.result().keeper, signal.SIGKILL)
+        os.kill(node.incarnation.started.result().node_supervisor, signal.SIGKILL)
         assert await asyncio.wait_for(node.wait_exit(), LIMIT) == -9
         assert len(marked(mark)) == 1, "only the other node is left"
         assert other.state is NodeState.RUNNING
@@ -215,7 +215,7 @@ def test_a_clean_up_that_leaves_somebody_is_an_error_that_names_him(
     run: Run, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The control cannot end what is out of its reach: played by one that does not try."""
-    close = Control.close
+    close = SupervisorClient.close
 
     async def idle(*arguments: object) -> None:
         await asyncio.sleep(0)
@@ -225,16 +225,16 @@ def test_a_clean_up_that_leaves_somebody_is_an_error_that_names_him(
     async def main(stage: Stage) -> int:
         await stage.program("n1", "sleep", "1000")
         monkeypatch.setattr(LocalWorld, "_end_nodes", idle)
-        monkeypatch.setattr(Control, "close", idle)
-        monkeypatch.setattr(Control, "drop", lambda control: kept.append(control))
+        monkeypatch.setattr(SupervisorClient, "close", idle)
+        monkeypatch.setattr(SupervisorClient, "drop", lambda control: kept.append(control))
         return int(stage.world._nodes["n1"]._pid())
 
-    async def let_go(control: Control) -> None:
+    async def disconnect(control: SupervisorClient) -> None:
         # Of another loop; only its descriptors matter any more.
         control._line.close()
-        control._warden.wait(LIMIT)
+        control._process.wait(LIMIT)
 
     with pytest.raises(CannotRun, match=r"could not be ended: n1 \(pid \d+"):
         run(main)
-    monkeypatch.setattr(Control, "close", close)
-    asyncio.run(let_go(kept[0]))
+    monkeypatch.setattr(SupervisorClient, "close", close)
+    asyncio.run(disconnect(kept[0]))

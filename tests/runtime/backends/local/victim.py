@@ -38,13 +38,13 @@ async def main(world: Any) -> None:
         node = world.node(place)
         await node.start(Launch(info, argv=(sys.executable, "-c", source)))
         await up(place.log, processes)
-        keepers.append(node.life.started.result().keeper)
+        keepers.append(node.incarnation.started.result().node_supervisor)
     await world.pause("family")
     report = {
         "test": os.getpid(),
         "rung": network_mode.select().name,
-        "guard": world._control.guard_pid,
-        "warden": world._control.warden_pid,
+        "guard": world._control.reaper_pid,
+        "warden": world._control.supervisor_pid,
         "plain keeper": keepers[0],
         "keeper": keepers[2],
         "prefix": getattr(world._network, "prefix", None),

@@ -29,14 +29,14 @@ class Redis:
     async def start(self) -> None:
         await self.node.start(self._launch)
         async with asyncio.timeout(30):
-            while (await self.ask("DBSIZE")) is None:  # noqa: ASYNC110
+            while (await self.request("DBSIZE")) is None:  # noqa: ASYNC110
                 await asyncio.sleep(0.02)
 
-    async def ask(self, *lines: str) -> list[str] | None:
+    async def request(self, *lines: str) -> list[str] | None:
         """Send commands, each after the answer to the one before; None when nobody answers."""
-        return await asyncio.create_task(self._ask(lines), context=self._client)
+        return await asyncio.create_task(self._request(lines), context=self._client)
 
-    async def _ask(self, lines: tuple[str, ...]) -> list[str] | None:
+    async def _request(self, lines: tuple[str, ...]) -> list[str] | None:
         try:
             reader, writer = await asyncio.open_connection(self.place.address, 6379)
         except OSError:

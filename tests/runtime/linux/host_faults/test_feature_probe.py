@@ -20,7 +20,7 @@ EVERYTHING = {
 
 
 def test_every_ability_is_there_or_has_a_reason() -> None:
-    found = feature_probe.find()
+    found = feature_probe.probe()
 
     assert set(found.capabilities) | set(found.missing) == EVERYTHING
     assert not set(found.capabilities) & set(found.missing)
@@ -35,14 +35,14 @@ REFUSALS = (
 
 
 def test_what_is_missing_was_refused_by_the_machine() -> None:
-    missing = feature_probe.find().missing
-    for ability in missing:
-        assert any(words in missing[ability] for words in REFUSALS), missing[ability]
+    missing = feature_probe.probe().missing
+    for capability in missing:
+        assert any(words in missing[capability] for words in REFUSALS), missing[capability]
 
 
 def test_nothing_of_a_trial_is_left() -> None:
     before = os.listdir("/proc/self/fd")
-    feature_probe.find()
+    feature_probe.probe()
 
     assert os.listdir("/proc/self/fd") == before
     with pytest.raises(ChildProcessError):
@@ -53,7 +53,7 @@ def test_an_unknown_kind_of_machine_lacks_what_needs_its_instructions(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr("platform.machine", lambda: "riscv64")
-    found = feature_probe.find()
+    found = feature_probe.probe()
 
     assert {"skew", "slow_disk"} <= set(found.missing)
     assert "riscv64" in found.missing["slow_disk"]
@@ -66,7 +66,7 @@ def test_a_kernel_that_refuses_filters_is_quoted(monkeypatch: pytest.MonkeyPatch
         raise OSError(errno.EPERM, "Operation not permitted")
 
     monkeypatch.setattr(seccomp, "listen", refused)
-    found = feature_probe.find()
+    found = feature_probe.probe()
 
     assert found.missing["fail_fsync"].endswith("Operation not permitted")
     assert "exhaust_files" in found.capabilities
@@ -75,7 +75,7 @@ def test_a_kernel_that_refuses_filters_is_quoted(monkeypatch: pytest.MonkeyPatch
 def test_a_patch_without_effect_is_no_ability(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(vdso_patch.Clock, "set", lambda self, *words: None)
 
-    assert "do not read the clock" in feature_probe.find().missing["drift"]
+    assert "do not read the clock" in feature_probe.probe().missing["drift"]
 
 
 def test_a_world_that_was_not_told_refuses_what_needs_preparation(run: Run) -> None:

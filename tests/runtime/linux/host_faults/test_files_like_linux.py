@@ -13,7 +13,7 @@ import pytest
 from tests.runtime.backends.sim import file_calls
 from tests.runtime.backends.sim.conftest import Stage as SimStage
 from tests.runtime.linux.host_faults.conftest import Stage
-from tests.runtime.linux.host_faults.watched import in_watched_world
+from tests.runtime.linux.host_faults.intercepted_world import in_watched_world
 
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import DiskRule

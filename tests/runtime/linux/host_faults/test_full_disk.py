@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 from tests.runtime.linux.host_faults.conftest import Stage, line_in, lines
+from tests.runtime.linux.host_faults.intercepted_world import in_watched_world
 from tests.runtime.linux.host_faults.redis_server import Redis
-from tests.runtime.linux.host_faults.watched import in_watched_world
 
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus
 from planc_runtime.interfaces.fault_rules import DiskRule
@@ -179,13 +179,13 @@ def test_redis_on_a_full_disk_takes_no_writes_until_healed(tmp_path: Path) -> No
     async def scenario(world: Any) -> tuple[list[str], list[str] | None]:
         redis = Redis(world, "everysec")
         await redis.start()
-        assert await redis.ask("SET k 1") == ["+OK"]
+        assert await redis.request("SET k 1") == ["+OK"]
         lease = await world.set_disk("r1", DiskRule(full=True))
-        answers = await redis.ask("SET k 2", "SET k 3", "GET k")
+        answers = await redis.request("SET k 2", "SET k 3", "GET k")
         assert answers is not None
         assert (await lease.heal()).hold is InjectionStatus.INSTALLED
         async with asyncio.timeout(20):
-            while (found := await redis.ask("SET k 4")) != ["+OK"]:  # noqa: ASYNC110
+            while (found := await redis.request("SET k 4")) != ["+OK"]:  # noqa: ASYNC110
                 await asyncio.sleep(0.05)
         return answers, found
 

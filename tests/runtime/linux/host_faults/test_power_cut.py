@@ -15,7 +15,7 @@ import pytest
 from tests.runtime.backends.sim.conftest import Stage as SimStage
 from tests.runtime.backends.sim.test_disk import CASES, HEAD, after_power_cut
 from tests.runtime.linux.host_faults.conftest import Compiled, Stage, eventually, line_in
-from tests.runtime.linux.host_faults.watched import in_watched_world
+from tests.runtime.linux.host_faults.intercepted_world import in_watched_world
 
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus
 
@@ -174,7 +174,7 @@ def test_nothing_is_known_when_the_keeper_was_killed(run: RunWatched) -> None:
         source = "put('f', 'x', synced=False)\nimport time; time.sleep(1000)"
         node = await stage.python("n1", HELPERS + source)
         await eventually((node.placement.data / "f").exists)
-        os.kill(node.life.started.result().keeper, signal.SIGKILL)
+        os.kill(node.incarnation.started.result().node_supervisor, signal.SIGKILL)
         await node.wait_exit()
         evidence: Evidence = await stage.world.lose_unsynced("n1")
         return evidence

@@ -12,8 +12,8 @@ import httpx
 import pytest
 from tests.runtime.backends.local.test_etcd import NAMES, Etcd
 from tests.runtime.linux.host_faults.conftest import line_in
+from tests.runtime.linux.host_faults.intercepted_world import in_watched_world
 from tests.runtime.linux.host_faults.redis_server import Redis
-from tests.runtime.linux.host_faults.watched import in_watched_world
 
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus
 from planc_runtime.interfaces.node import Launch
@@ -85,11 +85,11 @@ async def _redis_after_a_cut(world: Any, policy: str) -> tuple[int, Evidence]:
     """Return how many of 300 acknowledged writes are left."""
     redis = Redis(world, policy)
     await redis.start()
-    answers = await redis.ask(*(f"SET k{number} {number}" for number in range(300)))
+    answers = await redis.request(*(f"SET k{number} {number}" for number in range(300)))
     assert answers == ["+OK"] * 300
     (loss,) = await _cut_all(world, ("r1",))
     await redis.start()
-    found = await redis.ask("DBSIZE")
+    found = await redis.request("DBSIZE")
     assert found is not None
     return int(found[0].removeprefix(":")), loss
 
@@ -106,7 +106,7 @@ def test_redis_keeps_what_its_policy_says(tmp_path: Path, policy: str, left: set
 async def _syncs(world: Any) -> int:
     """How often the server has synced so far."""
     node = world._nodes["r1"]
-    state = await world._control.ask(node.life, "machine", state=node.machine.disk())
+    state = await world._control.request(node.incarnation, "machine", state=node.machine.disk())
     return int(state["met"]["seen"])
 
 
@@ -116,15 +116,15 @@ def test_redis_that_syncs_every_second_loses_the_last_one_only(tmp_path: Path) -
     async def scenario(world: Any) -> tuple[int, Evidence]:
         redis = Redis(world, "everysec")
         await redis.start()
-        await redis.ask("SET early 1")
+        await redis.request("SET early 1")
         before = await _syncs(world)
         async with asyncio.timeout(30):
             while await _syncs(world) == before:  # noqa: ASYNC110
                 await asyncio.sleep(0.05)
-        await redis.ask(*(f"SET late{number} 1" for number in range(50)))
+        await redis.request(*(f"SET late{number} 1" for number in range(50)))
         (loss,) = await _cut_all(world, ("r1",))
         await redis.start()
-        kept = await redis.ask("EXISTS early")
+        kept = await redis.request("EXISTS early")
         assert kept is not None
         return int(kept[0].removeprefix(":")), loss
 

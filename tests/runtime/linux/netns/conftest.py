@@ -18,7 +18,7 @@ Play = Callable[[Callable[[ClusterFixture], Awaitable[Any]]], Any]
 
 
 @pytest.fixture(params=["userns", "root"])
-def rung(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> str:
+def mode(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> str:
     """Force a rung; skip where it does not carry."""
     found = network_mode.probe(request.param)
     if not found.capabilities:

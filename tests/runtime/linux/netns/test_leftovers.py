@@ -91,7 +91,7 @@ def wait_until(done: Callable[[], bool], what: str) -> None:
         time.sleep(0.01)
 
 
-def test_worlds_come_and_go_without_a_trace(rung: str, tmp_path: Path) -> None:
+def test_worlds_come_and_go_without_a_trace(mode: str, tmp_path: Path) -> None:
     from planc_runtime.backends.local.backend import LocalBackend
     from planc_runtime.interfaces.backend import Settings
 
@@ -117,18 +117,18 @@ def test_worlds_come_and_go_without_a_trace(rung: str, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("killed", ["test", "warden", "warden and test"])
-def test_nobody_is_left_after_a_kill(rung: str, killed: str, tmp_path: Path) -> None:
+def test_nobody_is_left_after_a_kill(mode: str, killed: str, tmp_path: Path) -> None:
     command = [sys.executable, "-c", VICTIM, str(tmp_path)]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as victim:
         assert victim.stdout is not None
-        warden = int(victim.stdout.readline())
+        supervisor = int(victim.stdout.readline())
         family = [p.pid for p in procfs.descendants(victim.pid)]
         with held(family):
             inside = spaces(family) - spaces([os.getpid()])
             # The hub and two hosts with somebody on them; tester's and client's have nobody.
             assert len(inside) == 3
             if "warden" in killed:
-                os.kill(warden, signal.SIGKILL)
+                os.kill(supervisor, signal.SIGKILL)
             if "test" in killed:
                 victim.kill()
             try:

@@ -100,7 +100,9 @@ async def serve(scene: ClusterFixture, name: str, host: str, port: int) -> str:
     return placement.address
 
 
-async def ask(scene: ClusterFixture, name: str, host: str, port: int, within: float = 20.0) -> str:
+async def request(
+    scene: ClusterFixture, name: str, host: str, port: int, within: float = 20.0
+) -> str:
     """Have a node of its own connect; return what it was told."""
     scene.place(name)
     argv = (sys.executable, "-c", ASK, host, str(port), str(within))
@@ -122,10 +124,10 @@ def test_nodes_that_listen_everywhere_have_the_same_port_each(play: Play, host: 
         first = await serve(scene, "n1", host, 8080)
         second = await serve(scene, "n2", host, 8080)
         assert first in scene.node("n1").placement.log.read_text()
-        assert (await ask(scene, "n3", first, 8080)).startswith("n1 saw")
-        told = await ask(scene, "n4", second, 8080)
-        assert told.startswith("n2 saw")
-        assert scene.node("n4").placement.address in told
+        assert (await request(scene, "n3", first, 8080)).startswith("n1 saw")
+        reported = await request(scene, "n4", second, 8080)
+        assert reported.startswith("n2 saw")
+        assert scene.node("n4").placement.address in reported
 
     play(main)
 
@@ -150,9 +152,9 @@ def test_nobody_listening_is_refused_at_once_and_over_a_cut_not_at_all(play: Pla
         world: Any = scene.world
         scene.place("n1", "n2")
         address = scene.node("n2").placement.address
-        assert await ask(scene, "n3", address, 8080) == f"error {errno.ECONNREFUSED}"
+        assert await request(scene, "n3", address, 8080) == f"error {errno.ECONNREFUSED}"
         lease = await world.impair(frozenset({("n2", "n4"), ("n4", "n2")}), LinkRule(cut=True))
-        assert await ask(scene, "n4", address, 8080, within=0.5) == "error TimeoutError"
+        assert await request(scene, "n4", address, 8080, within=0.5) == "error TimeoutError"
         await lease.heal()
 
     play(main)
@@ -226,7 +228,7 @@ def test_worlds_come_and_go_without_a_trace(play: Play) -> None:
     async def main(scene: ClusterFixture) -> None:
         world: Any = scene.world
         await scene.start("n1", "n2")
-        await scene.ask("n1", "hold n2")
+        await scene.request("n1", "hold n2")
         await world.impair(BOTH, LinkRule(cut=True))
         await world.impair(FORTH, LinkRule(delay=0.05))
 
@@ -245,7 +247,7 @@ def test_evidence_is_what_connections_of_our_own_met(play: Play) -> None:
     async def main(scene: ClusterFixture) -> None:
         world: Any = scene.world
         await scene.start("n1", "n2")
-        await scene.ask("n1", "hold n2")
+        await scene.request("n1", "hold n2")
         cut = await world.impair(BOTH, LinkRule(cut=True))
         assert "connections get no answer" in (await cut.proven()).proof
         slow = await world.impair(FORTH, LinkRule(delay=0.05))
@@ -265,7 +267,7 @@ def test_a_rule_that_could_only_hold_in_part_is_refused(play: Play) -> None:
         await scene.start("n1", "n2")
         with pytest.raises(NotSupported, match="streams, which have no packets"):
             await world.impair(FORTH, LinkRule(delay=0.2, loss=0.1))
-        await scene.ask("n1", "hold n2")
+        await scene.request("n1", "hold n2")
         assert await scene.fastest("n1", "held x", 0.2) < 0.2
 
     play(main)
@@ -276,10 +278,10 @@ def test_nobody_is_left_after_a_kill(killed: str, tmp_path: Path) -> None:
     command = [sys.executable, "-c", VICTIM, str(tmp_path)]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as victim:
         assert victim.stdout is not None
-        warden, exchange = map(int, victim.stdout.readline().split())
+        supervisor, exchange = map(int, victim.stdout.readline().split())
         family = [p.pid for p in procfs.descendants(victim.pid)]
-        assert {warden, exchange} < set(family)
-        os.kill({"test": victim.pid, "warden": warden, "exchange": exchange}[killed], 9)
+        assert {supervisor, exchange} < set(family)
+        os.kill({"test": victim.pid, "warden": supervisor, "exchange": exchange}[killed], 9)
         if killed != "test":
             victim.send_signal(signal.SIGINT)
         with contextlib.suppress(subprocess.TimeoutExpired):

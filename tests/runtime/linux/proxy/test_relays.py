@@ -14,7 +14,7 @@ import pytest
 
 from planc_runtime.linux.proxy.connection_relay import Relay
 from planc_runtime.linux.proxy.link_state import Link
-from planc_runtime.linux.proxy.listener import Gate
+from planc_runtime.linux.proxy.listener import Listener
 
 HOST = "127.64.77.9"
 
@@ -25,7 +25,7 @@ def connection() -> socket.socket:
     return made
 
 
-async def connected(gate: Gate, within: float = 0.2) -> str:
+async def connected(gate: Listener, within: float = 0.2) -> str:
     """Say what becomes of a connection to a gate."""
     with connection() as knock:
         knock.connect_ex((HOST, gate.port))
@@ -40,7 +40,7 @@ async def connected(gate: Gate, within: float = 0.2) -> str:
 def test_a_gate_is_open_silent_or_refusing_and_keeps_its_port() -> None:
     async def main() -> None:
         served: list[socket.socket] = []
-        gate = Gate(HOST, served.append)
+        gate = Listener(HOST, served.append)
         port = gate.port
         states = (
             ("open", {"silent": False, "refusing": False}),
@@ -67,7 +67,7 @@ def test_who_asked_over_a_cut_is_let_in_when_it_is_healed() -> None:
 
     async def main() -> None:
         served: list[socket.socket] = []
-        gate = Gate(HOST, served.append)
+        gate = Listener(HOST, served.append)
         gate.set(silent=True, refusing=False)
         with connection() as knock:
             loop = asyncio.get_running_loop()
@@ -110,7 +110,7 @@ def joined(test: Callable[[Link, Link, Ends], Awaitable[None]]) -> None:
             made = Relay(forth, back, lambda _: over.set())
             tasks.append(asyncio.ensure_future(made.run(accepted, HOST, place)))
 
-        gate = Gate(HOST, relay)
+        gate = Listener(HOST, relay)
         gate.set(silent=False, refusing=False)
         reader, writer = await asyncio.open_connection(HOST, gate.port)
         async with asyncio.timeout(60.0):
@@ -120,8 +120,8 @@ def joined(test: Callable[[Link, Link, Ends], Awaitable[None]]) -> None:
                 each.close()
                 with contextlib.suppress(ConnectionError):
                     await each.wait_closed()
-            forth.follow({})
-            back.follow({})
+            forth.set_rule({})
+            back.set_rule({})
             await over.wait()
         assert not forth.flows
         assert not back.flows
@@ -134,7 +134,7 @@ def joined(test: Callable[[Link, Link, Ends], Awaitable[None]]) -> None:
 def test_bytes_are_late_by_the_delay_and_in_order() -> None:
     async def late(forth: Link, back: Link, ends: Ends) -> None:
         reader, writer, far_reader, far_writer = ends
-        forth.follow({"delay": 0.2, "jitter": 0.15})
+        forth.set_rule({"delay": 0.2, "jitter": 0.15})
         began = time.monotonic()
         for number in range(20):
             writer.write(f"{number}\n".encode())
@@ -150,7 +150,7 @@ def test_bytes_are_late_by_the_delay_and_in_order() -> None:
 def test_a_cut_holds_one_way_and_the_end_of_the_stream_with_it() -> None:
     async def held(forth: Link, back: Link, ends: Ends) -> None:
         reader, writer, far_reader, far_writer = ends
-        forth.follow({"cut": True})
+        forth.set_rule({"cut": True})
         writer.write(b"held")
         writer.write_eof()
         far_writer.write(b"free\n")
@@ -159,7 +159,7 @@ def test_a_cut_holds_one_way_and_the_end_of_the_stream_with_it() -> None:
         await asyncio.sleep(0.2)
         assert not waiting.done()
         assert forth.counts["held"] == 4
-        forth.follow({})
+        forth.set_rule({})
         assert await waiting == b"held"
         far_writer.write(b"half open\n")
         assert await reader.readline() == b"half open\n"
@@ -170,14 +170,14 @@ def test_a_cut_holds_one_way_and_the_end_of_the_stream_with_it() -> None:
 def test_a_reset_arrives_as_a_reset_and_not_over_a_cut() -> None:
     async def broken(forth: Link, back: Link, ends: Ends) -> None:
         _, writer, far_reader, _ = ends
-        forth.follow({"cut": True})
+        forth.set_rule({"cut": True})
         sock = writer.get_extra_info("socket")
         sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, b"\1\0\0\0\0\0\0\0")
         writer.transport.abort()
         waiting = asyncio.ensure_future(far_reader.read(1))
         await asyncio.sleep(0.2)
         assert not waiting.done()
-        forth.follow({})
+        forth.set_rule({})
         with pytest.raises(ConnectionResetError):
             await waiting
 
@@ -187,7 +187,7 @@ def test_a_reset_arrives_as_a_reset_and_not_over_a_cut() -> None:
 def test_a_limit_is_kept_and_a_sender_has_to_wait() -> None:
     async def slow(forth: Link, back: Link, ends: Ends) -> None:
         _, writer, far_reader, _ = ends
-        forth.follow({"rate": 800_000.0})
+        forth.set_rule({"rate": 800_000.0})
         began = time.monotonic()
         writer.write(bytes(50_000))
         assert len(await far_reader.readexactly(50_000)) == 50_000
@@ -199,14 +199,14 @@ def test_a_limit_is_kept_and_a_sender_has_to_wait() -> None:
 def test_much_on_a_cut_link_makes_the_sender_wait_and_loses_nothing() -> None:
     async def much(forth: Link, back: Link, ends: Ends) -> None:
         _, writer, far_reader, _ = ends
-        forth.follow({"cut": True})
+        forth.set_rule({"cut": True})
         size = 32 << 20
         writer.write(bytes(size))
         sending = asyncio.ensure_future(writer.drain())
         await asyncio.sleep(0.3)
         assert not sending.done()
         assert forth.counts["held"] < size
-        forth.follow({})
+        forth.set_rule({})
         assert len(await far_reader.readexactly(size)) == size
         await sending
 
@@ -217,7 +217,7 @@ def test_the_error_numbers_are_those_of_the_kernel() -> None:
     """A gate that refuses is a port that nobody listens on, to connect_ex as well."""
 
     async def main() -> None:
-        gate = Gate(HOST, lambda accepted: None)
+        gate = Listener(HOST, lambda accepted: None)
         gate.set(silent=False, refusing=True)
         with socket.socket() as knock:
             assert knock.connect_ex((HOST, gate.port)) == errno.ECONNREFUSED

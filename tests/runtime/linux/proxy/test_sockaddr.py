@@ -38,9 +38,9 @@ def test_what_a_program_names(raw: bytes, named: tuple[str, int, bool] | None) -
 
 @pytest.mark.parametrize("raw", [inet("127.64.0.3", 2379), inet6("::ffff:127.64.0.3", 2379)])
 def test_it_names_something_else_when_written_over(raw: bytes) -> None:
-    words = sockaddr.altered(raw, "127.64.0.255", 40000)
+    words = sockaddr.encode(raw, "127.64.0.255", 40000)
     over = bytearray(raw)
-    over[sockaddr.CHANGED : sockaddr.CHANGED + len(words)] = words
+    over[sockaddr.REWRITE_OFFSET : sockaddr.REWRITE_OFFSET + len(words)] = words
 
     found = sockaddr.read(bytes(over))
     assert found is not None

@@ -48,7 +48,7 @@ class _Measurement:
         signal.signal(_SAVE_SIGNAL, self._on_save)
         if signal.getsignal(signal.SIGTERM) is signal.SIG_DFL:
             signal.signal(signal.SIGTERM, self._on_end)
-        _tell("hello")
+        _notify_supervisor("hello")
         threading.Thread(target=self._ask_now_and_then, name="planc coverage", daemon=True).start()
 
     def save(self) -> None:
@@ -61,9 +61,9 @@ class _Measurement:
             while self._again:
                 self._again = False
                 self._publish()
-        except Exception as trouble:
+        except Exception as error:
             # A full disk must not crash the node, which does not know that it is measured.
-            print(f"planc: coverage was not saved: {trouble!r}", file=sys.stderr)
+            print(f"planc: coverage was not saved: {error!r}", file=sys.stderr)
         finally:
             self._saving = False
 
@@ -86,7 +86,7 @@ class _Measurement:
 
     def _on_save(self, number: int, frame: types.FrameType | None) -> None:
         self.save()
-        _tell("saved")
+        _notify_supervisor("saved")
 
     def _on_end(self, number: int, frame: types.FrameType | None) -> None:
         """Save, and then take the signal's default action as the program would have."""
@@ -95,16 +95,16 @@ class _Measurement:
         os.kill(os.getpid(), number)
 
 
-def _tell(word: str) -> None:
+def _notify_supervisor(word: str) -> None:
     """Send a message to the node supervisor, without ever blocking the node."""
-    keeper = os.environ.get("PLANC_SAVER")
-    if keeper:
+    node_supervisor = os.environ.get("PLANC_SAVER")
+    if node_supervisor:
         with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as line:
             line.setblocking(False)
-            line.sendto(f"{word} {os.getpid()}".encode(), "\0" + keeper)
+            line.sendto(f"{word} {os.getpid()}".encode(), "\0" + node_supervisor)
 
 
-def _run_the_shadowed_one() -> None:
+def _run_shadowed_sitecustomize() -> None:
     here = Path(__file__).parent
     others = [entry for entry in sys.path if entry and Path(entry) != here]
     spec = importlib.machinery.PathFinder.find_spec("sitecustomize", others)
@@ -121,6 +121,6 @@ def _measure(settings: str) -> None:
     _Measurement(coverage, Path(settings)).start()
 
 
-_run_the_shadowed_one()
+_run_shadowed_sitecustomize()
 if "PLANC_COVERAGE" in os.environ:
     _measure(os.environ["PLANC_COVERAGE"])

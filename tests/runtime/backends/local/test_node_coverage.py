@@ -98,7 +98,7 @@ def test_a_node_that_others_kill_was_measured_up_to_a_moment_ago(
         await node.start(_entry(stage, systems))
         await line_in(node.placement.log, "up")
         await eventually(lambda: _lines(tmp_path, "service.py"))
-        os.kill(node.life.started.result().pid, signal.SIGKILL)
+        os.kill(node.incarnation.started.result().pid, signal.SIGKILL)
         await node.wait_exit()
 
     run(main)
@@ -175,7 +175,7 @@ def test_what_a_dying_process_was_writing_is_removed(tmp_path: Path) -> None:
     folder.mkdir()
     for name in (".partial.coverage.n1.abc.7", ".coverage.n1.abc.7"):
         (folder / name).write_text("data")
-    node_coverage.tidy(tmp_path)
+    node_coverage.remove_partial_data(tmp_path)
     assert [path.name for path in folder.iterdir()] == [".coverage.n1.abc.7"]
 
 
@@ -184,7 +184,7 @@ def test_a_go_program_that_never_counted_is_not_one_that_ran_nothing(tmp_path: P
     folder.mkdir(parents=True)
     for name in ("covmeta.aa", "covcounters.aa.7.1", "covmeta.bb"):
         (folder / name).write_text("data")
-    node_coverage.tidy(tmp_path)
+    node_coverage.remove_partial_data(tmp_path)
     assert {path.name for path in folder.iterdir()} == {"covmeta.aa", "covcounters.aa.7.1"}
 
 

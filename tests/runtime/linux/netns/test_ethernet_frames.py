@@ -6,7 +6,7 @@ import struct
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc_runtime.linux.netns.ethernet_frames import VNET_HEADER, checksum, damaged
+from planc_runtime.linux.netns.ethernet_frames import VNET_HEADER, checksum, corrupt
 
 START, OFFSET = 34, 6
 
@@ -19,7 +19,7 @@ def unfinished(body: bytes) -> bytes:
 
 @given(st.binary(min_size=1, max_size=1400), st.integers(0, 1000))
 def test_damage_is_what_the_receivers_checksum_finds(body: bytes, seed: int) -> None:
-    changed = damaged(unfinished(body), random.Random(seed))
+    changed = corrupt(unfinished(body), random.Random(seed))
     assert changed is not None
     assert changed[:VNET_HEADER] == bytes(VNET_HEADER)
     # What is right sums to all ones; one flipped bit never does.
@@ -29,7 +29,7 @@ def test_damage_is_what_the_receivers_checksum_finds(body: bytes, seed: int) -> 
 @given(st.binary(min_size=60, max_size=1500), st.integers(0, 1000))
 def test_a_finished_frame_loses_one_bit_and_keeps_its_addresses(body: bytes, seed: int) -> None:
     frame = bytes(VNET_HEADER) + body
-    changed = damaged(frame, random.Random(seed))
+    changed = corrupt(frame, random.Random(seed))
     assert changed is not None
     different = [bin(a ^ b).count("1") for a, b in zip(frame, changed, strict=True)]
     assert sum(different) == 1
@@ -38,7 +38,7 @@ def test_a_finished_frame_loses_one_bit_and_keeps_its_addresses(body: bytes, see
 
 def test_several_packets_in_one_frame_are_lost_instead() -> None:
     several = struct.pack("=BBHHHH", 1, 1, 54, 1448, START, 16) + bytes(4000)
-    assert damaged(several, random.Random(1)) is None
+    assert corrupt(several, random.Random(1)) is None
 
 
 def test_the_checksum_is_that_of_rfc_1071() -> None:

@@ -30,7 +30,7 @@ BOTH = FORTH | {("n2", "n1")}
 _ATTEMPTS = 20
 
 
-def test_a_partition_takes_hold_on_every_rung(rung: str, play: Play) -> None:
+def test_a_partition_takes_hold_on_every_rung(mode: str, play: Play) -> None:
     async def main(scene: ClusterFixture) -> None:
         world: Any = scene.world
         await scene.start("n1", "n2")
@@ -42,47 +42,47 @@ def test_a_partition_takes_hold_on_every_rung(rung: str, play: Play) -> None:
         healed = await lease.heal()
         assert healed.hold is InjectionStatus.INSTALLED
         assert healed.data["cut off"] >= 1
-        assert await scene.ask("n1", "relay n2 x") == "x"
+        assert await scene.request("n1", "relay n2 x") == "x"
 
     play(main)
 
 
-def test_what_a_kernel_tells_routers_meets_no_partition(rung: str, play: Play) -> None:
+def test_what_a_kernel_tells_routers_meets_no_partition(mode: str, play: Play) -> None:
     async def main(scene: ClusterFixture) -> None:
         world: Any = scene.world
         await scene.start("n1", "n2")
         lease = await world.impair(FORTH, LinkRule(cut=True))
         await lease.proven()
         to = (scene.node("n2").placement.address, 0)
-        seat = NetnsSocketFactory(world._network.line, "n1")
-        made = seat.descriptor(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_IGMP)
+        factory = NetnsSocketFactory(world._network.line, "n1")
+        made = factory.descriptor(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_IGMP)
         with socket.socket(fileno=made) as kernel:
             kernel.sendto(bytes(8), to)
-        await scene.ask("n1", "send n2 2")
+        await scene.request("n1", "send n2 2")
         healed = await lease.heal()
         assert healed.effect.count == 2
 
     play(main)
 
 
-def test_nodes_know_each_other_by_name(rung: str, play: Play) -> None:
+def test_nodes_know_each_other_by_name(mode: str, play: Play) -> None:
     async def main(scene: ClusterFixture) -> None:
         await scene.start("n1", "n2")
         address = scene.node("n2").placement.address
-        assert await scene.ask("n1", "resolve n2") == address
-        assert await scene.ask("n1", "resolve localhost") == "127.0.0.1"
-        assert (await scene.ask("n1", "resolve example.org")).startswith("error")
+        assert await scene.request("n1", "resolve n2") == address
+        assert await scene.request("n1", "resolve localhost") == "127.0.0.1"
+        assert (await scene.request("n1", "resolve example.org")).startswith("error")
 
     play(main)
 
 
-def test_a_node_has_no_privilege_over_its_network(play: Play, rung: str) -> None:
-    if rung != "userns" or os.geteuid() == 0:
+def test_a_node_has_no_privilege_over_its_network(play: Play, mode: str) -> None:
+    if mode != "userns" or os.geteuid() == 0:
         pytest.skip("root is root on its own hosts, too")
 
     async def main(scene: ClusterFixture) -> None:
         await scene.start("n1")
-        pid = scene.node("n1").life.started.result().pid  # type: ignore[attr-defined]
+        pid = scene.node("n1").incarnation.started.result().pid  # type: ignore[attr-defined]
         status = Path(f"/proc/{pid}/status").read_text()  # noqa: ASYNC240
         assert "\nCapEff:\t0000000000000000\n" in status
 
@@ -131,13 +131,15 @@ def test_a_thread_of_somebody_else_stays_outside(play: Play) -> None:
     play(main)
 
 
-def test_programs_are_where_their_context_is(rung: str, play: Play) -> None:
-    ask = "import socket,sys; print(socket.create_connection((sys.argv[1], 7101)).getsockname()[0])"
+def test_programs_are_where_their_context_is(mode: str, play: Play) -> None:
+    request = (
+        "import socket,sys; print(socket.create_connection((sys.argv[1], 7101)).getsockname()[0])"
+    )
 
     async def main(scene: ClusterFixture) -> None:
         await scene.start("n1")
         host = scene.world.host("client-1")
-        argv = (sys.executable, "-c", ask, scene.node("n1").placement.address)
+        argv = (sys.executable, "-c", request, scene.node("n1").placement.address)
         done = await asyncio.create_task(run_program(argv), context=host)
         assert done["exit"] == 0, done["errors"]
         assert done["output"].strip() == scene.world._network.address(  # type: ignore[attr-defined]
@@ -177,21 +179,21 @@ def test_what_is_in_the_switch_does_not_outlive_a_cut(play: Play) -> None:
         await scene.start("n1", "n2")
         await world.impair(FORTH, LinkRule(delay=0.5))
         for _ in range(_ATTEMPTS):
-            before = len((await scene.ask("n2", "received")).split())
+            before = len((await scene.request("n2", "received")).split())
             began = world.now()
-            await scene.ask("n1", "send n2 5")
+            await scene.request("n1", "send n2 5")
             cut = await world.impair(FORTH, LinkRule(cut=True))
             in_time = world.now() - began < 0.5
             await cut.heal()
             await asyncio.sleep(0.8)
-            after = len((await scene.ask("n2", "received")).split())
+            after = len((await scene.request("n2", "received")).split())
             if in_time:
                 break
         assert in_time, "the machine is too busy to cut a link within half a second"
         assert after == before
-        await scene.ask("n1", "send n2 5")
+        await scene.request("n1", "send n2 5")
         async with asyncio.timeout(20.0):
-            while len((await scene.ask("n2", "received")).split()) < after + 5:  # noqa: ASYNC110
+            while len((await scene.request("n2", "received")).split()) < after + 5:  # noqa: ASYNC110
                 await asyncio.sleep(0.05)
 
     play(main)
@@ -216,7 +218,7 @@ def test_a_lab_whose_warden_died_says_so(play: Play) -> None:
         world: Any = scene.world
         await scene.start("n1", "n2")
         lease = await world.impair(BOTH, LinkRule(cut=True))
-        os.kill(world._control.warden_pid, 9)
+        os.kill(world._control.supervisor_pid, 9)
         with pytest.raises(CannotRun, match="lab"):
             await world.impair(FORTH, LinkRule(refuse=True))
         assert (await lease.heal()).hold is InjectionStatus.INDETERMINATE
@@ -303,15 +305,15 @@ def test_runs_side_by_side_do_not_see_each_other(play: Play, user: int | None) -
 
     async def main(scene: ClusterFixture) -> None:
         await scene.start("n1", "n2")
-        await scene.ask("n1", "set who mine")
+        await scene.request("n1", "set who mine")
         with a_neighbour(folder / "world", "theirs", user) as other:
             assert other.stdout
             address = await asyncio.to_thread(other.stdout.readline)
             assert address.strip() == scene.node("n1").placement.address
             assert await asyncio.to_thread(say, other) == "True"
-            assert await scene.ask("n1", "relay n2 x") == "x"
+            assert await scene.request("n1", "relay n2 x") == "x"
             assert await asyncio.to_thread(say, other) == "theirs"
-        assert await scene.ask("n1", "get who") == "mine"
+        assert await scene.request("n1", "get who") == "mine"
 
     try:
         play(main)

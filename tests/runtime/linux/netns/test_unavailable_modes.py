@@ -62,17 +62,17 @@ REFUSALS = {
 
 @pytest.mark.parametrize("words", REFUSALS)
 def test_a_machine_that_refuses_gives_the_next_rung_and_says_why(words: str) -> None:
-    rung, reason = REFUSALS[words]
+    mode, reason = REFUSALS[words]
     done = _denied(words, *DOCTOR)
     found = _examined(done)
-    assert (found["rung"], done.returncode) == (rung, int(rung == "loopback"))
+    assert (found["rung"], done.returncode) == (mode, int(mode == "loopback"))
     assert found["rungs"]["userns"]["missing"]["partition"] == reason
     assert "docker run" in found["remedies"][0]
 
 
 def test_without_ipv6_the_lab_stands_on_ipv4() -> None:
     found = _examined(_denied("ipv6", *DOCTOR))
-    carrying = [rung for rung in ("root", "userns") if found["rungs"][rung]["carries"]]
+    carrying = [mode for mode in ("root", "userns") if found["rungs"][mode]["carries"]]
     if not carrying:
         pytest.skip("there is no lab here to begin with")
     assert found["rung"] == carrying[0]

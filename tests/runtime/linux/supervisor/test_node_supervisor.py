@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 
 from planc_runtime.linux.supervisor.json_lines import LineBuffer, Message
-from planc_runtime.linux.supervisor.node_supervisor import Keeper
-from planc_runtime.linux.supervisor.world_supervisor import _keep
+from planc_runtime.linux.supervisor.node_supervisor import NodeSupervisor
+from planc_runtime.linux.supervisor.world_supervisor import _supervise_node
 
-from .conftest import MARK, eventually_sync, marked, wait_gone
+from ...backends.local.conftest import MARK, eventually_sync, marked, wait_gone
 
 DAEMON = """
 import os, time
@@ -45,7 +45,7 @@ def channel(start: Message) -> Iterator[socket.socket]:
     ours, theirs = socket.socketpair()
     pid = os.fork()
     if pid == 0:
-        _keep(start, theirs, theirs.fileno())
+        _supervise_node(start, theirs, theirs.fileno())
     theirs.close()
     yield ours
     ours.close()
@@ -64,15 +64,15 @@ def test_a_warden_that_dies_without_having_read_is_gone_all_the_same(
 def test_a_keeper_that_breaks_takes_its_node_along(
     start: Message, mark: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def broken(keeper: Keeper, message: Message) -> None:
+    def broken(node_supervisor: NodeSupervisor, message: Message) -> None:
         raise RuntimeError("a mistake in the keeper")
 
-    monkeypatch.setattr(Keeper, "_obey", broken)
+    monkeypatch.setattr(NodeSupervisor, "_handle", broken)
     ours, theirs = socket.socketpair()
     pid = os.fork()
     if pid == 0:
         os.dup2(os.open(tmp_path / "errors", os.O_WRONLY | os.O_CREAT), 2)
-        _keep(start, theirs, theirs.fileno())
+        _supervise_node(start, theirs, theirs.fileno())
     theirs.close()
     eventually_sync((tmp_path / "up").exists)
     (said,) = LineBuffer().feed(ours.recv(4096))

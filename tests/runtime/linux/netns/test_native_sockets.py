@@ -58,7 +58,7 @@ def address_of(scene: ClusterFixture, name: str) -> str:
     return str(world._network.address(name))
 
 
-def test_a_thread_of_a_host_is_on_it_in_c_as_well(rung: str, play: Play) -> None:
+def test_a_thread_of_a_host_is_on_it_in_c_as_well(mode: str, play: Play) -> None:
     async def main(scene: ClusterFixture) -> None:
         await scene.start("n1")
         place = scene.node("n1").placement
@@ -102,7 +102,7 @@ def test_a_blocking_client_of_a_plan_is_on_its_host(play: Play) -> None:
         operation = OperationSpec("echo", ("text",))
         transport = PythonTransport(ClientSpec("c", "python", {"echo": operation}, python=Blocking))
         endpoint = Endpoint("n1", place.address, place.ports["tcp"])
-        asked = transport.ask(endpoint, operation, {"text": "x"})
+        asked = transport.request(endpoint, operation, {"text": "x"})
         reply = await asyncio.create_task(asked, context=scene.world.host("client"))
         assert reply.value == ("ok x", address_of(scene, "client"))
         assert (await transport._instance(endpoint)).made.made == (

@@ -57,15 +57,15 @@ def test_a_warden_without_descriptors_refuses_and_keeps_the_others(run: Run) -> 
     async def main(stage: Stage) -> None:
         first = await stage.program("n1", "sleep", "1000")
         node = stage.place("n2")
-        warden = stage.world._control.warden_pid
-        before = resource.prlimit(warden, resource.RLIMIT_NOFILE)
+        supervisor = stage.world._control.supervisor_pid
+        before = resource.prlimit(supervisor, resource.RLIMIT_NOFILE)
         # What is open stays open, whatever its number; nothing above 2 can be opened any more.
-        resource.prlimit(warden, resource.RLIMIT_NOFILE, (3, before[1]))
+        resource.prlimit(supervisor, resource.RLIMIT_NOFILE, (3, before[1]))
         with pytest.raises(CannotRun, match=r"'n2': cannot .* Too many open files"):
             await node.start(stage.launch("n2", "sleep", "1000"))
         assert node.state is NodeState.CREATED
         assert first.state is NodeState.RUNNING
-        resource.prlimit(warden, resource.RLIMIT_NOFILE, before)
+        resource.prlimit(supervisor, resource.RLIMIT_NOFILE, before)
         await node.start(stage.launch("n2", "sleep", "1000"))
         assert node.state is NodeState.RUNNING
 

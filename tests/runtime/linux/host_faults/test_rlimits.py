@@ -10,8 +10,8 @@ from planc_runtime.interfaces.fault_rules import ResourceRule
 from planc_runtime.linux.host_faults import feature_probe
 
 pytestmark = pytest.mark.skipif(
-    not {"exhaust_files", "limit_memory"} <= set(feature_probe.find().capabilities),
-    reason=f"this machine lacks an ability: {feature_probe.find().missing}",
+    not {"exhaust_files", "limit_memory"} <= set(feature_probe.probe().capabilities),
+    reason=f"this machine lacks an ability: {feature_probe.probe().missing}",
 )
 
 # One write a line: two processes share the log, and an unbuffered print writes its end apart.

@@ -28,9 +28,9 @@ def test_two_worlds_use_the_same_ports_at_the_same_time(tmp_path: Path) -> None:
         async def main(world: Any) -> None:
             scene = ClusterFixture(world)
             await scene.start("n1")
-            await scene.ask("n1", f"set who {name}")
+            await scene.request("n1", f"set who {name}")
             await asyncio.to_thread(both.wait)
-            answers.append((name, await scene.ask("n1", "get who")))
+            answers.append((name, await scene.request("n1", "get who")))
             await asyncio.to_thread(both.wait)
 
         LocalBackend().execute(Settings(1, tmp_path / name), main)
@@ -50,7 +50,9 @@ def test_twenty_nodes_at_once(tmp_path: Path) -> None:
         scene = ClusterFixture(world)
         scene.place(*names)
         await asyncio.gather(*(scene.again(name) for name in names))
-        assert await asyncio.gather(*(scene.ask(name, "echo x") for name in names)) == ["x"] * 20
+        assert (
+            await asyncio.gather(*(scene.request(name, "echo x") for name in names)) == ["x"] * 20
+        )
         await asyncio.gather(*(scene.node(name).kill() for name in names[:10]))
         states = [scene.node(name).state for name in names]
         assert states == [NodeState.CRASHED] * 10 + [NodeState.RUNNING] * 10

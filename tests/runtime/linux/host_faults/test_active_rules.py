@@ -6,7 +6,7 @@ from hypothesis import strategies as st
 
 from planc_runtime.interfaces.fault_rules import ClockRule, DiskRule, ResourceRule
 from planc_runtime.linux.host_faults import active_rules
-from planc_runtime.linux.host_faults.active_rules import Conditions
+from planc_runtime.linux.host_faults.active_rules import ActiveRules
 
 SECOND = 10**9
 
@@ -33,7 +33,7 @@ def time_(monkeypatch: pytest.MonkeyPatch) -> Time:
 
 
 def test_drifts_that_change_keep_what_was_gained(time_: Time) -> None:
-    machine = Conditions()
+    machine = ActiveRules()
     first, second = ClockRule(drift=0.5), ClockRule(drift=-0.25)
     machine.clocks.append(first)
     machine.clock()
@@ -61,7 +61,7 @@ RULES = st.lists(
 
 @given(RULES, st.randoms())
 def test_a_machine_without_troubles_is_sound(rules: list[object], draw: object) -> None:
-    machine = Conditions()
+    machine = ActiveRules()
     kinds = {
         ClockRule: machine.clocks,
         DiskRule: machine.disks,
@@ -82,7 +82,7 @@ def test_a_machine_without_troubles_is_sound(rules: list[object], draw: object) 
 
 
 def test_a_program_cannot_begin_without_descriptors() -> None:
-    machine = Conditions()
+    machine = ActiveRules()
     machine.resources += [ResourceRule(files=True), ResourceRule(cpu=0.5), ResourceRule(cpu=0.2)]
 
     assert machine.states() == [{"what": "cpu", "share": 0.2}]

@@ -54,8 +54,8 @@ def test_an_image_that_is_cut_off_is_said_so(length: int) -> None:
     whole = elf_symbols.functions(image)
     try:
         assert elf_symbols.functions(image[:length]).items() <= whole.items()
-    except ValueError as trouble:
-        assert "image" in str(trouble)  # noqa: PT017
+    except ValueError as fault:
+        assert "image" in str(fault)  # noqa: PT017
 
 
 def test_a_process_that_is_gone_cannot_be_patched() -> None:
@@ -77,4 +77,4 @@ def test_another_kind_of_machine_is_refused(monkeypatch: pytest.MonkeyPatch) -> 
 
 def test_an_image_without_room_is_refused() -> None:
     with pytest.raises(vdso_patch.Unpatchable, match="no room"):
-        vdso_patch._cave(b"x" * 4000 + bytes(96))
+        vdso_patch._code_offset(b"x" * 4000 + bytes(96))

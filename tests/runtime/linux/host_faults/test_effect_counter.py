@@ -3,33 +3,35 @@
 from hypothesis import given
 from hypothesis import strategies as st
 
-from planc_runtime.linux.host_faults.effect_counter import Meter
+from planc_runtime.linux.host_faults.effect_counter import EffectCounter
 
 counts = st.integers(0, 100)
 
 
 def test_a_node_that_ends_of_its_trouble_is_counted_once() -> None:
     """The answer to the beginning and the last word of that life arrive together."""
-    meter = Meter()
+    meter = EffectCounter()
     meter.begin({"first": {"seen": 88, "failed": 1}}, "first", {"seen": 87, "failed": 0})
     met = meter.end({"first": {"seen": 88, "failed": 1}}, None, None)
     assert met == {"seen": 1, "failed": 1}
 
 
 @given(st.lists(st.tuples(counts, counts, counts), min_size=1, max_size=4), st.data())
-def test_every_call_counts_once(lives: list[tuple[int, int, int]], data: st.DataObject) -> None:
+def test_every_call_counts_once(
+    incarnations: list[tuple[int, int, int]], data: st.DataObject
+) -> None:
     """Each life meets some calls before the trouble, some during it, some after it.
 
     The trouble begins in one life and ends in another, and either may have ended meanwhile.
     """
-    first = data.draw(st.integers(0, len(lives) - 1))
-    last = data.draw(st.integers(first, len(lives) - 1))
-    whole = [sum(life) for life in lives]
+    first = data.draw(st.integers(0, len(incarnations) - 1))
+    last = data.draw(st.integers(first, len(incarnations) - 1))
+    whole = [sum(incarnation) for incarnation in incarnations]
     ended = [{n: {"seen": whole[n]} for n in range(at + data.draw(st.booleans()))}
              for at in (first, last)]  # fmt: skip
 
-    meter = Meter()
-    meter.begin(ended[0], first, {"seen": lives[first][0]})
-    met = meter.end(ended[1], last, {"seen": sum(lives[last][:2])})
-    before = sum(whole[:first]) + lives[first][0]
-    assert met["seen"] == sum(whole[:last]) + sum(lives[last][:2]) - before
+    meter = EffectCounter()
+    meter.begin(ended[0], first, {"seen": incarnations[first][0]})
+    met = meter.end(ended[1], last, {"seen": sum(incarnations[last][:2])})
+    before = sum(whole[:first]) + incarnations[first][0]
+    assert met["seen"] == sum(whole[:last]) + sum(incarnations[last][:2]) - before

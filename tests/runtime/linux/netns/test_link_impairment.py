@@ -19,12 +19,12 @@ def carried(one: Link, count: int = 1000, *, every: float = 0.001) -> list[Depar
 
 
 def test_the_same_seed_is_the_same_fate() -> None:
-    troubled: dict[str, Any] = {"delay": 0.02, "jitter": 0.01, "loss": 0.2, "duplicate": 0.1,
+    impaired: dict[str, Any] = {"delay": 0.02, "jitter": 0.01, "loss": 0.2, "duplicate": 0.1,
                                 "reorder": 0.1, "corrupt": 0.1}  # fmt: skip
-    once = carried(link(**troubled))
-    assert once == carried(link(**troubled))
-    assert once != carried(link("8", **troubled))
-    assert once != carried(link(source="c", **troubled))
+    once = carried(link(**impaired))
+    assert once == carried(link(**impaired))
+    assert once != carried(link("8", **impaired))
+    assert once != carried(link(source="c", **impaired))
 
 
 def test_the_share_that_is_lost_is_the_share_asked_for() -> None:

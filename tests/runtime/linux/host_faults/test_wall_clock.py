@@ -13,7 +13,7 @@ from planc_runtime.linux.host_faults import feature_probe
 from planc_runtime.linux.process import procfs
 
 pytestmark = pytest.mark.skipif(
-    "skew" in feature_probe.find().missing, reason=feature_probe.find().missing.get("skew", "")
+    "skew" in feature_probe.probe().missing, reason=feature_probe.probe().missing.get("skew", "")
 )
 
 HOUR = 3600.0
@@ -198,7 +198,7 @@ def test_a_paused_node_is_told_the_time_and_stays_paused(run: Run) -> None:
         pause = await stage.world.pause("n1")
         lease = await stage.world.set_clock("n1", ClockRule(offset=HOUR))
         assert lease.evidence.hold is InjectionStatus.INSTALLED
-        assert procfs.is_stopped(node.life.started.result().pid)
+        assert procfs.is_stopped(node.incarnation.started.result().pid)
         await pause.heal()
         assert abs(await ahead(node) - HOUR) < CLOSE
 

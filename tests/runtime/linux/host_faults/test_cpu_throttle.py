@@ -11,8 +11,8 @@ from planc_runtime.linux.host_faults import feature_probe
 from planc_runtime.linux.process import procfs
 
 pytestmark = pytest.mark.skipif(
-    "throttle_cpu" in feature_probe.find().missing,
-    reason=feature_probe.find().missing.get("throttle_cpu", ""),
+    "throttle_cpu" in feature_probe.probe().missing,
+    reason=feature_probe.probe().missing.get("throttle_cpu", ""),
 )
 
 BUSY = "while True: pass"
@@ -48,9 +48,11 @@ async def _account(stage: Stage) -> dict[str, float]:
     """What the node has used since it was throttled, once it was stopped a few times."""
     while True:
         await asyncio.sleep(0.5)
-        life = stage.world._nodes["n1"].life
-        assert life is not None
-        account = await stage.world._control.ask(life, "machine", state={"what": "account"})
+        incarnation = stage.world._nodes["n1"].incarnation
+        assert incarnation is not None
+        account = await stage.world._control.request(
+            incarnation, "machine", state={"what": "account"}
+        )
         assert account is not None
         if account["seconds"] >= 2.0 and account["stops"] > 3:
             return account
@@ -72,7 +74,7 @@ def test_a_node_that_wants_little_is_never_stopped(run: Run) -> None:
 def test_a_pause_holds_although_the_node_has_processor_to_spend(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.python("n1", BUSY)
-        pid = node.life.started.result().pid
+        pid = node.incarnation.started.result().pid
         throttle = await stage.world.set_resources("n1", ResourceRule(cpu=0.2))
         pause = await stage.world.pause("n1")
         for _ in range(50):
@@ -89,7 +91,7 @@ def test_a_pause_holds_although_the_node_has_processor_to_spend(run: Run) -> Non
 def test_a_node_that_goes_on_after_a_pause_is_throttled_as_before(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.python("n1", BUSY)
-        pid = node.life.started.result().pid
+        pid = node.incarnation.started.result().pid
         await stage.world.set_resources("n1", ResourceRule(cpu=0.02))
         for _ in range(3):
             await eventually(lambda: procfs.is_stopped(pid))
@@ -104,7 +106,7 @@ def test_a_node_that_goes_on_after_a_pause_is_throttled_as_before(run: Run) -> N
 def test_a_healed_node_is_not_left_stopped(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.python("n1", BUSY)
-        pid = node.life.started.result().pid
+        pid = node.incarnation.started.result().pid
         for _ in range(5):
             lease = await stage.world.set_resources("n1", ResourceRule(cpu=0.01))
             await eventually(lambda: procfs.is_stopped(pid))

@@ -7,11 +7,11 @@ from pathlib import Path
 import pytest
 
 from planc_runtime.backends.docker import config
-from planc_runtime.backends.docker.config import Options
+from planc_runtime.backends.docker.config import DockerConfig
 from planc_runtime.errors import CannotRun
 
 
-def _read(folder: Path, text: str) -> Options:
+def _read(folder: Path, text: str) -> DockerConfig:
     (folder / "planc.yaml").write_text(text)
     inside = folder / "plans" / "deep"
     inside.mkdir(parents=True)

@@ -8,7 +8,7 @@ import time
 
 import pytest
 
-from planc_runtime.backends.docker.config import Options
+from planc_runtime.backends.docker.config import DockerConfig
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.fault_rules import ClockRule, ResourceRule
@@ -203,11 +203,11 @@ time.sleep(1000)
 def test_an_image_that_the_engine_does_not_have_is_named(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = stage.place("n1")
-        with pytest.raises(CannotRun, match="no image 'planc-no-such-image:1'") as trouble:
+        with pytest.raises(CannotRun, match="no image 'planc-no-such-image:1'") as fault:
             await stage.begin(node, ("sleep", "1"), service="s")
-        assert "docker pull planc-no-such-image:1" in trouble.value.help
+        assert "docker pull planc-no-such-image:1" in fault.value.help
 
-    run(main, Options(images={"s": "planc-no-such-image:1"}))
+    run(main, DockerConfig(images={"s": "planc-no-such-image:1"}))
 
 
 def test_an_engine_that_ends_a_lab_ends_the_scenario_with_words(run: Run) -> None:
@@ -215,8 +215,8 @@ def test_an_engine_that_ends_a_lab_ends_the_scenario_with_words(run: Run) -> Non
         stage.place("n1")
         await stage.world._holders.of("n1")
         api = stage.world._engine.client.api
-        marks = stage.world._marks
-        for container in api.containers(filters={"label": f"planc.run={marks.run}"}):
+        run_labels = stage.world._run_labels
+        for container in api.containers(filters={"label": f"planc.run={run_labels.run}"}):
             api.kill(container["Id"])
         stage.world.host("client")
 

@@ -121,10 +121,10 @@ def test_a_pause_reaches_those_who_are_forked_meanwhile(run: Run) -> None:
         node = await stage.shell("n1", line.replace('"', '\\"').replace("'", '"'))
         await line_in(node.placement.log, "up", times=3)
         lease = await stage.world.pause("n1")
-        keeper = node.life.started.result().keeper
-        before = procfs.descendants(keeper)
+        node_supervisor = node.incarnation.started.result().node_supervisor
+        before = procfs.descendants(node_supervisor)
         await asyncio.sleep(0.05)
-        assert procfs.descendants(keeper) == before
+        assert procfs.descendants(node_supervisor) == before
         assert {process.state for process in before} == {"T"}
         assert sorted(process.pid for process in before) == sorted(lease.evidence.data["pids"])
 
@@ -167,7 +167,7 @@ def test_a_kill_from_outside_is_seen_with_its_signal(run: Run) -> None:
     async def main(stage: Stage) -> None:
         node = await stage.shell("n1", "echo up; exec sleep 1000")
         await line_in(node.placement.log, "up")
-        os.kill(node.life.started.result().pid, signal.SIGSEGV)
+        os.kill(node.incarnation.started.result().pid, signal.SIGSEGV)
         assert await node.wait_exit() == -signal.SIGSEGV
         assert node.state is NodeState.CRASHED
 

@@ -10,7 +10,7 @@ from pathlib import Path
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from planc_runtime.linux.netns.hosts_files import Names
+from planc_runtime.linux.netns.hosts_files import HostsFiles
 
 NAMES = st.sampled_from(["n1", "n2", "n3", "client"])
 STEPS = st.lists(st.tuples(st.sampled_from(["add", "hide", "show"]), NAMES), max_size=20)
@@ -22,7 +22,7 @@ def test_every_node_knows_whoever_is_there_and_itself_when_names_are_hidden(
     steps: list[tuple[str, str]],
 ) -> None:
     with tempfile.TemporaryDirectory() as folder:
-        names, known, hides = Names(folder), list[str](), Counter[str]()
+        names, known, hides = HostsFiles(folder), list[str](), Counter[str]()
         inodes: dict[str, int] = {}
         for what, name in steps:
             if what == "add" and name not in known:

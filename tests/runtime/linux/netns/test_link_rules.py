@@ -6,8 +6,8 @@ from hypothesis import strategies as st
 
 from planc_runtime.backends.sim.network_link import Link
 from planc_runtime.interfaces.fault_rules import LinkRule
-from planc_runtime.linux.netns.link_faults import arrivals_told
-from planc_runtime.linux.netns.link_rules import Rules, shape_of, total
+from planc_runtime.linux.netns.link_faults import describe_arrivals
+from planc_runtime.linux.netns.link_rules import ActiveLinkRules, shape_of, total
 
 PAIR = ("a", "b")
 PAIRS = frozenset({PAIR})
@@ -40,7 +40,7 @@ def test_the_lab_sums_rules_as_the_simulator_does(held: list[LinkRule]) -> None:
 
 @given(st.lists(rules, min_size=1, max_size=4), st.randoms())
 def test_healing_in_any_order_ends_clean(held: list[LinkRule], random: object) -> None:
-    book = Rules()
+    book = ActiveLinkRules()
     for rule in held:
         book.add(PAIRS, rule)
     order = list(held)
@@ -52,7 +52,7 @@ def test_healing_in_any_order_ends_clean(held: list[LinkRule], random: object) -
 
 
 def test_two_equal_rules_are_two() -> None:
-    book = Rules()
+    book = ActiveLinkRules()
     first, second = LinkRule(cut=True), LinkRule(cut=True)
     book.add(PAIRS, first)
     book.add(PAIRS, second)
@@ -74,5 +74,7 @@ def test_a_cut_is_no_work_for_the_switch() -> None:
         (0, 0, "no probe was sent: they have other troubles"),
     ],
 )
-def test_what_is_told_of_a_heal_is_what_probes_have_shown(sent: int, lost: int, told: str) -> None:
-    assert arrivals_told(sent, lost) == told
+def test_what_is_told_of_a_heal_is_what_probes_have_shown(
+    sent: int, lost: int, reported: str
+) -> None:
+    assert describe_arrivals(sent, lost) == reported

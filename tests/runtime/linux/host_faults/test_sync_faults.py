@@ -12,8 +12,8 @@ from planc_runtime.linux.host_faults import feature_probe
 from planc_runtime.linux.process import procfs
 
 pytestmark = pytest.mark.skipif(
-    "slow_disk" in feature_probe.find().missing,
-    reason=feature_probe.find().missing.get("slow_disk", ""),
+    "slow_disk" in feature_probe.probe().missing,
+    reason=feature_probe.probe().missing.get("slow_disk", ""),
 )
 
 FOREVER = 1000.0
@@ -161,7 +161,7 @@ def test_a_call_in_which_the_node_died_has_met_the_delay(run: Run) -> None:
         lease = await stage.world.set_disk("n1", DiskRule(delay=FOREVER))
         (node.placement.data / "orders").write_text("fsync\n")
         await eventually(lambda: "fsync begins" in lines(node.placement.log))
-        pid = node.life.started.result().pid
+        pid = node.incarnation.started.result().pid
         # It waits, interruptibly until its keeper has taken the call in and for good afterwards.
         await eventually(lambda: getattr(procfs.read(pid), "state", "") in ("S", "D"))
         # Whoever has been asked for something, and for something else, has seen what came before.

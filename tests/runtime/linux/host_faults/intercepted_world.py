@@ -12,17 +12,17 @@ from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.interfaces.backend import Settings
 
 
-def in_watched_world(folder: Path, trouble: str, scenario: Callable[[Any], Awaitable[Any]]) -> Any:
+def in_watched_world(folder: Path, fault: str, scenario: Callable[[Any], Awaitable[Any]]) -> Any:
     """Run a scenario in a world that may lay this trouble; skip where no world can."""
     reasons: list[str] = []
 
     async def main(world: Any) -> Any:
-        if trouble in world.capabilities:
+        if fault in world.capabilities:
             return await scenario(world)
-        reasons.append(world.missing[trouble])
+        reasons.append(world.missing[fault])
         return None
 
-    answer = LocalBackend().execute(Settings(1, folder, faults=frozenset({trouble})), main)
+    answer = LocalBackend().execute(Settings(1, folder, faults=frozenset({fault})), main)
     if reasons:
         pytest.skip(reasons[0])
     return answer
