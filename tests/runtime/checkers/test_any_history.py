@@ -1,4 +1,4 @@
-"""Whatever stands in a history, a judge answers: it never breaks down over it."""
+"""Robustness of all checkers, which must return a verdict for any history."""
 
 from __future__ import annotations
 
@@ -55,13 +55,15 @@ def operations(draw: st.DrawFn) -> History:
 @pytest.mark.parametrize("name", HISTORY_CHECKS)
 @settings(max_examples=60, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(made=operations())
-def test_every_judge_answers_and_shows_why_if_it_says_no(name: str, made: History) -> None:
+def test_every_checker_returns_a_verdict_and_evidence_for_a_failure(
+    name: str, made: History
+) -> None:
     _check_answer(made, HISTORY_CHECKS[name](made, options={}, budget=Budget(10_000)))
 
 
 @settings(max_examples=40, deadline=None)
 @given(seed=st.integers(0, 2**32))
-def test_every_judge_answers_careless_clients(seed: int) -> None:
+def test_every_checker_tolerates_malformed_operations(seed: int) -> None:
     made = scribbles.scribbled_history(seed)
     for judge in HISTORY_CHECKS.values():
         _check_answer(made, judge(made, options={}, budget=Budget(10_000)))
@@ -79,8 +81,8 @@ def _check_answer(made: History, verdict: Verdict) -> None:
         assert picture["operations"]
 
 
-def test_what_judges_say_is_the_same_in_every_process() -> None:
-    """Sets of texts have another order in each, and so would whatever walks through one."""
+def test_verdicts_are_the_same_in_every_process() -> None:
+    """The iteration order of a set of strings differs between processes."""
     said = [
         subprocess.run(
             [sys.executable, scribbles.__file__, "0", "40"],
@@ -100,7 +102,7 @@ def test_what_judges_say_is_the_same_in_every_process() -> None:
 
 @pytest.mark.parametrize("name", ["linearizable", "sequential"])
 @pytest.mark.parametrize("f", ["enqueue", "push", "add", "append", "write", "cas"])
-def test_a_verb_without_its_value_is_judged_like_anything_else(name: str, f: str) -> None:
+def test_a_verb_without_its_value_gets_a_verdict(name: str, f: str) -> None:
     made = history(unknown(0, f, at=0.0))
     assert HISTORY_CHECKS[name](made, options={}, budget=Budget(10_000)).measured
 
@@ -115,7 +117,7 @@ def test_a_verb_without_its_value_is_judged_like_anything_else(name: str, f: str
         ("pop", (op(1, "pop", "x", at=(1, 2), value=7),)),
     ],
 )
-def test_a_look_that_never_answered_may_be_at_anything(
+def test_an_indeterminate_lookup_may_have_any_arguments(
     f: str, wrong: tuple[Operation, ...], args: tuple[object, ...]
 ) -> None:
     made = history(*wrong, unknown(0, f, *args, at=0.0))
@@ -123,7 +125,7 @@ def test_a_look_that_never_answered_may_be_at_anything(
     assert verdict.measured
 
 
-def test_a_failed_operation_of_another_kind_is_none_of_the_quick_pass() -> None:
+def test_a_failed_operation_of_another_kind_disables_the_fast_path() -> None:
     made = history(
         op(1, "cas", "x", 1, 2, at=(0, 1), value=True),
         failed(1, "acquire", "lock", at=(2, 3), error="refused"),
@@ -132,7 +134,7 @@ def test_a_failed_operation_of_another_kind_is_none_of_the_quick_pass() -> None:
     assert verdict.result is Result.FAILED
 
 
-def test_an_addition_of_nothing_is_none_that_could_be_lost() -> None:
+def test_an_add_without_a_value_cannot_be_lost() -> None:
     made = history(
         op(0, "append", at=(0, 1)),
         op(0, "append", "x", 1, at=(2, 3)),
@@ -155,8 +157,10 @@ def test_a_list_that_is_read_as_a_set_was_read_without_its_order() -> None:
     assert verdict.measured == "1 was read from x, but not by a later read"
 
 
-def test_what_the_quick_pass_need_not_look_at_must_still_be_of_its_kind() -> None:
-    """A read of unknown outcome says nothing, but one of three arguments is no read of a key."""
+def test_the_fast_path_validates_operations_that_it_skips() -> None:
+    """An indeterminate read constrains nothing, but one with three arguments is not a keyed
+    read.
+    """
     check = HISTORY_CHECKS["linearizable"]
     seen = op(0, "write", "x", 1, at=(0, 1)), op(0, "read", "x", at=(2, 3), value=1)
     for strange in (unknown(1, "read", "x", 1, 2, at=4), unknown(1, "read", "x", 1, at=4)):
@@ -168,7 +172,7 @@ def test_what_the_quick_pass_need_not_look_at_must_still_be_of_its_kind() -> Non
     assert verdict.result is Result.INCONCLUSIVE, verdict.measured
 
 
-def test_a_list_of_which_reads_show_one_value_alone_is_one_of_one_element() -> None:
+def test_a_scalar_read_of_a_list_is_a_list_of_one_element() -> None:
     made = history(
         op(0, "txn", [("append", "x", 1)], at=(0, 1), value=[("append", "x", 1)]),
         op(0, "txn", [("r", "x", None)], at=(2, 3), value=[("r", "x", 1)]),

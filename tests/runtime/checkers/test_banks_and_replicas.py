@@ -1,4 +1,4 @@
-"""Totals that transfers keep, and replicas that agree when all is mended."""
+"""The checkers `bank-total` and `replicas-equal`."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def test_records_and_transactions_of_reads_are_reads() -> None:
     assert judge("bank-total", record, txn, single).result is Result.PASSED
 
 
-def test_an_account_that_is_gone_or_came_from_nowhere_breaks_the_total() -> None:
+def test_a_missing_or_unexpected_account_breaks_the_total() -> None:
     def shown(at: int, **accounts: int) -> Operation:
         return op(1, "read_all", at=(at, at + 1), value=accounts)
 
@@ -111,7 +111,7 @@ def test_replicas_that_hold_the_same_pass() -> None:
     silent = final("x", "n3", None, Outcome.UNKNOWN)
     assert judge("replicas-equal", *reads[:2], silent).result is Result.INCONCLUSIVE
     assert judge("replicas-equal", reads[0]).result is Result.INCONCLUSIVE
-    # Who was silent first and answered then has answered.
+    # A node that responded after an earlier failed read has responded.
     assert judge("replicas-equal", silent, *reads).result is Result.PASSED
 
 
@@ -125,7 +125,7 @@ def test_replicas_that_hold_the_same_pass() -> None:
         ([1, 1], [1], "x differs on n1 and n2 from position 2 on"),
     ],
 )
-def test_what_differs_between_replicas_is_told(one: Any, other: Any, said: str) -> None:
+def test_the_difference_between_replicas_is_reported(one: Any, other: Any, said: str) -> None:
     verdict = judge("replicas-equal", final("x", "n1", one), final("x", "n2", other))
     assert verdict.measured == said
 

@@ -1,6 +1,6 @@
-"""What Jepsen's own tests expect of its checkers, and where planc answers otherwise on purpose.
+"""The cases from Jepsen's own checker tests, including those in which planc deliberately differs.
 
-Jepsen calls an empty history valid; here it proves nothing (docs/internals/checkers.md).
+For example, Jepsen calls an empty history valid, and planc calls it inconclusive.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ def test_a_read_among_increments_may_show_any_of_them(found: int, result: str) -
         == result  # fmt: skip
 
 
-def test_what_was_counted_before_a_read_began_is_in_it() -> None:
+def test_a_read_includes_earlier_acknowledged_increments() -> None:
     counted = op(1, "increment", "c", 1, at=(1, 4)), op(1, "increment", "c", 2, at=(5, 8))
     reads = op(0, "read", "c", at=(3, 6), value=3), op(0, "read", "c", at=(7, 9), value=5)
     assert judge("counter-total", *counted, reads[0]) != "failed"
@@ -55,14 +55,14 @@ def test_what_was_counted_before_a_read_began_is_in_it() -> None:
 # --- sets ---------------------------------------------------------------------------------------
 
 
-def test_an_element_that_was_never_looked_for_proves_nothing() -> None:
+def test_an_element_that_was_never_read_is_inconclusive() -> None:
     assert judge("set-total", add(0, (0, 1))) == "inconclusive"
     assert judge("set-total", unknown(0, "add", "s", 0, at=0), read(1, (1, 2))) == "inconclusive"
 
 
 @pytest.mark.parametrize("at", [(0, 5), (0, 3), (2, 3), (2, 5), (6, 7)])
-def test_an_element_is_found_by_a_read_beside_or_after_its_addition(at: tuple[int, int]) -> None:
-    """Absence counts only against a read that began when the addition was over."""
+def test_an_element_is_found_by_a_read_during_or_after_its_add(at: tuple[int, int]) -> None:
+    """Only a read that began after the add completed must return the element."""
     added = add(0, (1, 4))
     assert judge("linearizable", added, read(1, at, 0)) == "passed"
     assert judge("linearizable", added, read(1, at)) == ("failed" if at[0] > 4 else "inconclusive")
@@ -75,7 +75,7 @@ def test_elements_that_were_there_and_then_were_not_are_lost() -> None:
     assert judge("set-total", add(0, (1, 3)), add(1, (1, 3)), *reads[:2]) == "passed"
 
 
-def test_an_element_from_nowhere_is_wrong_unless_the_set_began_with_it() -> None:
+def test_an_unexpected_element_fails_unless_it_is_initial() -> None:
     made = add(0, (0, 1)), read(1, (2, 3), 0, 9)
     assert judge("set-total", *made) == "failed"
     assert judge("set-total", *made, initial=[9]) == "passed"
@@ -84,7 +84,7 @@ def test_an_element_from_nowhere_is_wrong_unless_the_set_began_with_it() -> None
 # --- queues -------------------------------------------------------------------------------------
 
 
-def test_a_message_that_nobody_acknowledged_may_come_out() -> None:
+def test_an_unacknowledged_message_may_be_delivered() -> None:
     made = (
         unknown(1, "enqueue", "q", 1, at=0),
         op(2, "enqueue", "q", 2, at=(1, 2)),
@@ -95,7 +95,7 @@ def test_a_message_that_nobody_acknowledged_may_come_out() -> None:
         assert judge(name, *made) == "passed"
 
 
-def test_lost_doubled_and_invented_messages_are_each_told() -> None:
+def test_lost_duplicated_and_unexpected_messages_are_each_reported() -> None:
     made = (
         unknown(1, "enqueue", "q", "hung", at=0),
         op(2, "enqueue", "q", "kept", at=(1, 2)),
@@ -113,7 +113,7 @@ def test_lost_doubled_and_invented_messages_are_each_told() -> None:
     )
 
 
-def test_a_message_that_comes_out_beside_its_enqueue_is_in_order() -> None:
+def test_a_message_may_be_delivered_during_its_enqueue() -> None:
     taken = op(2, "dequeue", "q", at=(0, 3), value=1)
     assert judge("linearizable", taken, unknown(1, "enqueue", "q", 1, at=1)) == "passed"
     assert judge("linearizable", op(1, "dequeue", "q", at=(0, 1), value=1)) == "failed"
@@ -122,23 +122,23 @@ def test_a_message_that_comes_out_beside_its_enqueue_is_in_order() -> None:
 # --- ids and locks ------------------------------------------------------------------------------
 
 
-def test_an_id_is_given_out_once() -> None:
+def test_an_id_is_issued_once() -> None:
     made = [op(n, "generate", at=(n, n + 1), value=n) for n in range(3)]
     assert judge("unique-ids", *made) == "passed"
     assert judge("unique-ids", *made, op(9, "generate", at=(9, 10), value=1)) == "failed"
 
 
-def test_a_mutex_is_held_by_one_and_released_by_who_holds_it() -> None:
+def test_a_mutex_has_one_holder_and_only_the_holder_releases_it() -> None:
     taken, back = op(0, "acquire", at=(0, 1)), op(0, "release", at=(2, 3))
     assert judge("linearizable", taken, back, op(1, "acquire", at=(4, 5))) == "passed"
     assert judge("linearizable", taken, op(1, "acquire", at=(4, 5))) == "failed"
     assert judge("linearizable", taken, back, op(0, "release", at=(4, 5))) == "failed"
-    # Knossos' mutex knows no owner, and would let this pass.
+    # Knossos's mutex has no owner and would accept this history.
     assert judge("linearizable", taken, op(1, "release", at=(4, 5))) == "failed"
 
 
-def test_what_was_refused_and_came_out_all_the_same_is_wrong_by_itself() -> None:
-    """Also where nothing else was ever acknowledged."""
+def test_the_delivery_of_a_refused_message_fails() -> None:
+    """It fails even if no other message was acknowledged."""
     refused = failed(0, "enqueue", "q", 1, at=(0, 1), error="no")
     taken = op(1, "dequeue", "q", at=(2, 3), value=1)
     assert judge("queue-total", refused, taken) == "failed"

@@ -1,4 +1,4 @@
-"""Of a violation one operation is pointed at, and accused of what is true."""
+"""Selection of the culprit of a violation, and the correctness of its explanation."""
 
 from __future__ import annotations
 
@@ -35,7 +35,8 @@ CASES = {
             op(4, "read", "x", at=(3.62, 4.0), value=7),
         ),
         3,
-        "client 4 read x = 7 although client 3 had already read the newer x = 9, answered 120 ms"
+        "client 4 read x = 7 although client 3 had already read the newer x = 9, which"
+        " completed 120 ms"
         " before this read began",
     ),
     "an acknowledged write that nobody sees": (
@@ -55,7 +56,7 @@ CASES = {
             op(2, "write", "x", 9, at=(2.035, 3.0)),
         ),
         0,
-        "client 1 read x = 9, answered 35 ms before client 2 began to write it",
+        "client 1 read x = 9, which completed 35 ms before client 2 began to write that value",
     ),
     "a cas that was undone": (
         history(
@@ -96,7 +97,7 @@ CASES = {
 
 
 @pytest.mark.parametrize("case", CASES)
-def test_who_is_to_blame_and_for_what(case: str) -> None:
+def test_the_culprit_and_its_explanation(case: str) -> None:
     operations, culprit, sentence = CASES[case]
     verdict = judge(operations)
     assert verdict.result is Result.FAILED
@@ -106,7 +107,7 @@ def test_who_is_to_blame_and_for_what(case: str) -> None:
 
 
 def test_two_cas_of_unknown_outcome_that_must_both_have_happened() -> None:
-    """One of them found what it left itself: that it happened is shown by the other alone."""
+    """One cas expects its own new value, so only the other proves that it took effect."""
     operations = history(
         unknown(0, "cas", "x", 2, 1, at=1.0),
         unknown(1, "cas", "x", 2, 2, at=3.0),
@@ -121,10 +122,10 @@ def test_two_cas_of_unknown_outcome_that_must_both_have_happened() -> None:
 
 @settings(max_examples=200, deadline=None)
 @given(st.integers(0, 1 << 32), st.sampled_from([None, 3]))
-def test_the_others_can_be_ordered_and_the_accusation_is_true(
+def test_the_rest_is_linearizable_and_the_explanation_is_true(
     seed: int, values: int | None
 ) -> None:
-    """A lawful history with one answer swapped: whatever is found to be wrong, it is shown."""
+    """Swap one response in a valid history, and verify any violation that is found."""
     rng = random.Random(seed)
     kinds = ("read", "read", "write") if values is None else ("read", "read", "write", "cas")
     shape = Shape(operations=7, values=values, unknown=0.1, kinds=kinds)
@@ -136,7 +137,7 @@ def test_the_others_can_be_ordered_and_the_accusation_is_true(
     culprit = operations[blamed(verdict)]
     assert culprit in proof
     if values is not None:
-        # The search shows its violation by the moment at which it got stuck.
+        # The search's counterexample ends at the time at which it got stuck.
         proof = [_as_seen_by(culprit, each) for each in proof]
     reads = [each for each in proof if each.f == "read" and _in_order(proof, each)]
     assert _in_order(proof, culprit) or len(proof) == 1
@@ -155,7 +156,7 @@ def _one_swapped(rng: random.Random, lawful_one: History) -> History:
 
 
 def _in_order(proof: list[Operation], without: Operation) -> bool:
-    """Say whether a proof proves nothing once one of its operations is not claimed any more."""
+    """Return whether a counterexample becomes valid once one operation is indeterminate."""
     rest = [o for o in proof if o is not without]
     if without.f != "read":
         rest.append(replace(without, outcome=Outcome.UNKNOWN, value=None))
@@ -163,7 +164,7 @@ def _in_order(proof: list[Operation], without: Operation) -> bool:
 
 
 def _as_seen_by(culprit: Operation, other: Operation) -> Operation:
-    """Return an operation as it was known when the culprit ended: open ones may not happen."""
+    """Return an operation as it was known when the culprit completed."""
     assert culprit.completed is not None
     still_open = other.completed is None or other.completed > culprit.completed
     if still_open and other.f != "read":
@@ -190,7 +191,7 @@ def _check_accusation(said: str, culprit: Operation, proof: list[Operation]) -> 
 
 
 def test_a_long_chain_is_not_tried_one_by_one() -> None:
-    """Every cas found what the one before left; real time puts the first behind the last."""
+    """Each cas expects the previous one's value, but real time puts the first after the last."""
     chain = [op(1, "cas", "x", n, n + 1, at=(100, 101), value=True) for n in range(1, 100)]
     verdict = judge(
         history(op(0, "write", "x", 1, at=(200, 201)), *chain, unknown(2, "write", "x", 1000, at=1))

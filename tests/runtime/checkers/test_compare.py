@@ -1,4 +1,4 @@
-"""Slower, no slower, or can't tell: against brute force, against scipy, and how often it errs."""
+"""The baseline comparison, checked against brute force and scipy, and its error rate."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ SAMPLES = st.lists(st.floats(0.001, 1000), min_size=4, max_size=9)
 
 @given(SIZES, SIZES)
 @settings(max_examples=20)
-def test_orders_are_those_that_one_can_count(first: int, second: int) -> None:
+def test_the_null_distribution_matches_enumeration(first: int, second: int) -> None:
     counts = [0] * (first * second + 1)
     for places in combinations(range(first + second), first):
         counts[sum(place - before for before, place in enumerate(places))] += 1
@@ -37,7 +37,7 @@ def test_orders_are_those_that_one_can_count(first: int, second: int) -> None:
 
 @given(SAMPLES, SAMPLES, st.floats(0.01, 100))
 @settings(deadline=None)
-def test_the_interval_holds_what_the_test_does_not_refuse(
+def test_the_interval_contains_the_ratios_that_the_test_does_not_reject(
     baseline: list[float], present: list[float], ratio: float
 ) -> None:
     stats = pytest.importorskip("scipy.stats")
@@ -78,8 +78,8 @@ def test_few_blocks_and_zeros() -> None:
 
 @pytest.mark.parametrize("blocks", [LEAST_BLOCKS, 8, MOST_BLOCKS])
 @pytest.mark.parametrize("spread", [0.05, 0.5])
-def test_it_errs_as_seldom_as_it_says(blocks: int, spread: float) -> None:
-    """Exactly at the limit either answer is an error half the time it is given: 2.5 % each."""
+def test_the_error_rate_is_as_stated(blocks: int, spread: float) -> None:
+    """Exactly at the limit, each wrong answer has a nominal rate of 2.5 %."""
     random, rounds = Random(blocks), 1500
     answers = []
     for _ in range(rounds):
@@ -90,7 +90,7 @@ def test_it_errs_as_seldom_as_it_says(blocks: int, spread: float) -> None:
         assert answers.count(error) / rounds < 0.04
 
 
-def test_a_large_difference_is_seen_and_a_wild_block_is_not() -> None:
+def test_a_large_difference_is_detected_and_an_outlier_is_not() -> None:
     random = Random(1)
     then = [random.lognormvariate(0, 0.1) for _ in range(MOST_BLOCKS)]
     now = [random.lognormvariate(0, 0.1) for _ in range(MOST_BLOCKS)]
@@ -104,7 +104,7 @@ def test_a_large_difference_is_seen_and_a_wild_block_is_not() -> None:
     st.sampled_from([1, 2, 100, 1000]),
 )
 @example([(26.0, 400), (27.0, 400)], 100)
-def test_blocks_hold_what_they_need(stretches: list[tuple[float, int]], least: int) -> None:
+def test_blocks_hold_enough_operations(stretches: list[tuple[float, int]], least: int) -> None:
     cut = block_length(stretches, least)
     if cut.reason:
         longest_need = max(max(s / MOST_BLOCKS, least * s / n) for s, n in stretches)

@@ -1,7 +1,7 @@
-"""Checkers that are clever, against their definitions tried on every pair: small random histories.
+"""Optimized checkers, compared with their naive definitions on small random histories.
 
-Linearizability, sequential consistency, isolation, locks, watches, banks and lost writes have their
-oracles beside them.
+The oracles for linearizability, sequential consistency, isolation, locks, watches, banks and lost
+writes are in the tests of those checkers.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 import pytest
-from hypothesis import assume, given, settings
+from hypothesis import assume, example, given, settings
 from hypothesis import strategies as st
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
@@ -29,7 +29,7 @@ def fails(name: str, made: History) -> bool:
 
 
 def shuffled(rng: random.Random, made: History) -> History:
-    """Exchange the answers of two operations of one name, twice."""
+    """Swap the responses of two operations with the same name, twice."""
     operations = list(made)
     for _ in range(2):
         one = rng.choice(operations)
@@ -47,19 +47,20 @@ def shuffled(rng: random.Random, made: History) -> History:
 )
 @settings(max_examples=150, deadline=None)
 @given(seed=SEEDS)
-def test_sessions_are_judged_as_defined(guarantee: str, seed: int) -> None:
+@example(seed=7057)
+def test_session_guarantees_match_their_definitions(guarantee: str, seed: int) -> None:
     rng = random.Random(seed)
     shape = Shape(operations=16, keys=2, unknown=0.1, kinds=("read", "read", "write"))
     made = shuffled(rng, lawful(rng, MODELS["register"], shape))
     writes = {(o.key, str(o.args[1])): o for o in made if o.f == "write"}
     reads = [(o, writes.get((o.key, str(o.value)))) for o in made if o.f == "read"]
-    # What is read before it is written is no matter of sessions.
+    # A read that precedes its write is outside the scope of the session guarantees.
     assume(not any(write is not None and precedes(read, write) for read, write in reads))
     assert fails(guarantee, made) == any(_behind(made, guarantee))
 
 
 def _behind(made: History, guarantee: str) -> Iterator[bool]:
-    """Yield for each demand on each read whether the read falls behind it."""
+    """Yield for each requirement on each read whether the read is older than it."""
     writers = {(o.key, str(o.args[1])): o for o in made if o.f == "write"}
     happened = [o for o in made if o.outcome is not Outcome.FAIL]
 
@@ -73,7 +74,7 @@ def _behind(made: History, guarantee: str) -> Iterator[bool]:
         return [p for p in happened if p.process == o.process and p.index < o.index and told(p)]
 
     def demands(read: Operation) -> Iterator[tuple[Operation, Operation]]:
-        """Yield (what must be seen, who had it) for a read."""
+        """Yield (required access, the access that imposes it) for a read."""
         kind = "write" if guarantee in ("read-your-writes", "monotonic-writes") else "read"
         if guarantee in ("read-your-writes", "monotonic-reads"):
             yield from ((p, p) for p in before(read) if p.f == kind)
@@ -91,7 +92,9 @@ def _behind(made: History, guarantee: str) -> Iterator[bool]:
             wanted = version(holder)
             if wanted is None or holder.key != read.key or wanted is got:
                 continue
-            had = [version(p) for p in before(source) if p.key == read.key]
+            # A read after the session's own write may be stale, so it orders no versions.
+            ordered = [p for p in before(source) if source.f == "write" or p.f == "read"]
+            had = [version(p) for p in ordered if p.key == read.key]
             yield got is None or precedes(got, wanted) or any(v is got for v in had)
 
 
@@ -133,7 +136,7 @@ def test_messages_are_counted_as_defined(seed: int, drained: bool) -> None:
 
 @settings(max_examples=200, deadline=None)
 @given(seed=SEEDS)
-def test_the_order_of_a_sender_is_judged_as_defined(seed: int) -> None:
+def test_the_order_per_sender_matches_its_definition(seed: int) -> None:
     rng = random.Random(seed)
     made = shuffled(rng, queue(rng, drained=False))
     sent = {str(o.args[1]): o for o in made if o.f == "enqueue" and o.outcome is not Outcome.FAIL}
@@ -158,7 +161,7 @@ def test_the_order_of_a_sender_is_judged_as_defined(seed: int) -> None:
 
 @settings(max_examples=200, deadline=None)
 @given(seed=SEEDS)
-def test_a_counter_is_judged_as_by_trying_every_choice_of_what_was_counted(seed: int) -> None:
+def test_a_counter_agrees_with_brute_force(seed: int) -> None:
     rng = random.Random(seed)
     shape = Shape(operations=9, unknown=0.3, kinds=("read", "increment"))
     made = lawful(rng, MODELS["counter"], shape)
@@ -167,7 +170,7 @@ def test_a_counter_is_judged_as_by_trying_every_choice_of_what_was_counted(seed:
             operation.value = rng.randrange(-1, 6)
     adds = [o for o in made if o.f == "increment" and o.outcome is not Outcome.FAIL]
     reads = [o for o in made if o.f == "read" and o.outcome is Outcome.OK]
-    # What it began with is known to be 0 where something was certainly counted.
+    # The initial value is taken to be 0 once a change is acknowledged.
     counted = any(add.outcome is Outcome.OK for add in adds)
     beginnings = [0] if counted else range(-9, 9)
 
@@ -183,7 +186,7 @@ def test_a_counter_is_judged_as_by_trying_every_choice_of_what_was_counted(seed:
 
 @settings(max_examples=200, deadline=None)
 @given(seed=SEEDS)
-def test_a_set_is_judged_element_by_element_as_by_trying_every_order(seed: int) -> None:
+def test_each_set_element_agrees_with_brute_force(seed: int) -> None:
     rng = random.Random(seed)
     shape = Shape(operations=7, values=2, unknown=0.2, kinds=("add", "remove"))
     made = list(lawful(rng, MODELS["set"], shape))
@@ -203,7 +206,7 @@ def test_a_set_is_judged_element_by_element_as_by_trying_every_order(seed: int) 
 
 
 def _may_be_left(element: int, made: list[Operation], *, absent: bool = False) -> bool:
-    """Say whether some operation on an element that can have been the last one leaves it so."""
+    """Return whether an operation that can be the last on an element leaves it in that state."""
     of = [o for o in made if o.args[1] == element and o.outcome is not Outcome.FAIL]
     certain = [o for o in of if o.outcome is Outcome.OK]
     wanted = "remove" if absent else "add"
@@ -217,7 +220,7 @@ def _may_be_left(element: int, made: list[Operation], *, absent: bool = False) -
 
 @settings(max_examples=100, deadline=None)
 @given(seed=SEEDS)
-def test_ids_are_judged_as_by_comparing_all_pairs(seed: int) -> None:
+def test_ids_agree_with_a_comparison_of_all_pairs(seed: int) -> None:
     rng = random.Random(seed)
     made = history(*(op(n, "generate", at=(n, n + 1), value=rng.randrange(40)) for n in range(6)))
     values = [o.value for o in made]

@@ -1,4 +1,4 @@
-"""Evidence as data: the shape that reports draw."""
+"""The structured counterexample that reports draw."""
 
 from __future__ import annotations
 
@@ -76,12 +76,12 @@ def test_a_cycle_comes_with_its_edges_in_order() -> None:
     assert all(edge["text"] for edge in found["edges"])
 
 
-def test_a_picture_is_bounded_and_counts_what_it_leaves_out() -> None:
+def test_a_counterexample_is_bounded_and_counts_its_omissions() -> None:
     lost = [op(1, "add", "s", n, at=(n, n + 0.5)) for n in range(MAX_OPERATIONS + 20)]
     found = evidence("set-total", *lost, op(2, "final_read", "s", at=(999, 1000), value=[]))
     assert len(found["operations"]) == MAX_OPERATIONS
     assert found["omitted"] == 21
-    # What they are missing from is seen beside them.
+    # The read that misses the writes is included.
     assert [bar["culprit"] for bar in found["operations"]] == [True] * (MAX_OPERATIONS - 1) + [
         False
     ]
@@ -112,7 +112,7 @@ def test_a_picture_is_bounded_and_counts_what_it_leaves_out() -> None:
         ),
     ],
 )
-def test_what_is_to_blame_is_marked_with_what_is_wrong(
+def test_culprits_are_marked_with_the_kind_of_anomaly(
     name: str, operations: list[Operation], mark: str
 ) -> None:
     assert evidence(name, *operations)["mark"] == mark

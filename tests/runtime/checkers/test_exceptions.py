@@ -1,4 +1,4 @@
-"""Exceptions in logs are told with the line of the author's code that raised them."""
+"""Extraction of exceptions from logs, with their location in user code."""
 
 from __future__ import annotations
 
@@ -52,11 +52,11 @@ Traceback (most recent call last):
         ("Traceback (most recent call last):\n  File", []),
     ],
 )
-def test_what_was_raised(text: str, found: list[LoggedException]) -> None:
+def test_exceptions_are_parsed(text: str, found: list[LoggedException]) -> None:
     assert list(exceptions_in(text.splitlines(), ROOT)) == found
 
 
-def test_one_kind_is_told_once_and_the_most_frequent_first(tmp_path: Path) -> None:
+def test_each_kind_is_reported_once_and_the_most_frequent_first(tmp_path: Path) -> None:
     logs = []
     for number, kinds in enumerate([["KeyError: 1", "KeyError: 22"], ["KeyError: 3", "Odd: one"]]):
         path = tmp_path / f"n{number}.log"

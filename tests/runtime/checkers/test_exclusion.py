@@ -73,7 +73,7 @@ def test_a_lease_that_was_renewed_lasts_longer() -> None:
     assert judge("mutually-exclusive", *leases, late).result is Result.PASSED
 
 
-def test_owners_are_told_by_their_names() -> None:
+def test_owners_are_identified_by_name() -> None:
     verdict = judge("mutually-exclusive", acquire(1, 0, "ann"), acquire(2, 1, "ben"))
     assert verdict.measured == "ben got l at 1.500 s, which ann held from 0.500 s for good"
 
@@ -91,13 +91,13 @@ def test_one_owner_alone_tests_nothing() -> None:
     assert verdict.measured == "no two owners ever acquired the same lock, so nothing was tested"
 
 
-def test_who_was_refused_a_release_relies_on_the_lock_no_more() -> None:
+def test_a_refused_release_still_ends_the_holding() -> None:
     refused = failed(1, "release", "l", at=(3, 3.5), error="409")
     after = judge("mutually-exclusive", acquire(1, 0), refused, acquire(2, 4))
     assert after.result is Result.PASSED
     both = judge("mutually-exclusive", acquire(1, 0), acquire(2, 2), refused)
     assert both.result is Result.FAILED
-    # It is the end of the holding before it, and of none that begins later.
+    # It ends the holding before it, but none that begins later.
     later = judge("mutually-exclusive", acquire(2, 0), release(2, 1), refused, acquire(1, 4),
                   acquire(2, 5))  # fmt: skip
     assert later.result is Result.FAILED
@@ -126,12 +126,12 @@ def test_overlaps_are_found_as_by_comparing_all_pairs(seed: int) -> None:
 
 @settings(max_examples=100, deadline=None)
 @given(seed=st.integers(0, 2**32))
-def test_a_lawful_lock_is_exclusive_until_a_release_is_dropped(seed: int) -> None:
+def test_a_valid_lock_is_exclusive_until_a_release_is_dropped(seed: int) -> None:
     rng = random.Random(seed)
     shape = Shape(operations=30, kinds=("acquire", "release"), unknown=0)
     made = list(lawful(rng, MODELS["lock"], shape))
     assert judge("mutually-exclusive", *made).result is not Result.FAILED
-    # Who asked in vain gives the lock up as well.
+    # A failed release also ends the holding.
     made = [o for o in made if o.f != "release" or o.outcome is Outcome.OK]
     released = [o for o in made if o.f == "release" and o.outcome is Outcome.OK]
     after = max((o.completed or 0 for o in made), default=0) + 1
@@ -170,7 +170,7 @@ def test_tokens_grow_and_older_ones_are_refused() -> None:
         (Outcome.UNKNOWN, "500"),
     ],
 )
-def test_a_stale_token_that_the_resource_never_looked_at_proves_nothing(
+def test_a_stale_token_that_the_resource_never_processed_is_inconclusive(
     outcome: Outcome, error: str
 ) -> None:
     grants = [acquire(1, 0, value=1), acquire(2, 5, value=2)]
@@ -182,7 +182,7 @@ def test_a_stale_token_that_the_resource_never_looked_at_proves_nothing(
 
 
 @pytest.mark.parametrize("token", [1, 0])
-def test_a_token_given_out_again_or_a_smaller_one_is_found(token: int) -> None:
+def test_a_repeated_or_smaller_token_is_found(token: int) -> None:
     grants = [acquire(1, 0, value=1), acquire(2, 5, value=token)]
     verdict = judge("fenced", *grants)
     assert verdict.result is Result.FAILED
@@ -202,7 +202,7 @@ def test_concurrent_operations_may_carry_any_tokens() -> None:
 
 @settings(max_examples=200, deadline=None)
 @given(seed=st.integers(0, 2**32))
-def test_tokens_are_judged_as_by_comparing_all_pairs(seed: int) -> None:
+def test_tokens_agree_with_a_comparison_of_all_pairs(seed: int) -> None:
     rng = random.Random(seed)
     writes = []
     for process in range(6):

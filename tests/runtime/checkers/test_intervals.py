@@ -1,4 +1,4 @@
-"""A measure is an interval: whatever the run leaves unknown, the true value lies inside it."""
+"""Bounds of measures, which must contain the true value whatever the run leaves unknown."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ def load(
     mode: str = "500",
     step: float = 0.02,
 ) -> list[Operation]:
-    """Send reads and writes in turn to a service that is down for some kinds for some time."""
+    """Send alternating reads and writes to a service with outages of some kinds of operation."""
     operations = []
     for number in range(round(END / step)):
         kind, due = SERVICE[number % 2], number * step
@@ -96,7 +96,7 @@ def test_a_comparison_holds_for_all_values_for_none_or_is_inconclusive(symbol: s
 
 
 @pytest.mark.parametrize("share", [0.0, 0.5])
-def test_so_does_a_tolerance(share: float) -> None:
+def test_a_tolerance_holds_for_all_values_for_none_or_is_inconclusive(share: float) -> None:
     for left, right in product(INTERVALS, repeat=2):
         expected = by_enumeration(left, right, lambda a, b: abs(a - b) <= share * abs(b))
         assert decide_within(left, share, right) is expected, (left, right)
@@ -224,7 +224,7 @@ def test_a_value_that_is_still_stale_at_the_end_is_a_lower_bound() -> None:
     assert measured("staleness", [request("write", 1, 2), *reads], stat="max").interval == (3, inf)
 
 
-# --- no false doubts -----------------------------------------------------------------------------
+# --- no needless inconclusive verdicts ---
 
 
 def test_connections_refused_during_a_crash_have_no_latency() -> None:

@@ -1,4 +1,4 @@
-"""Isolation against the oracle: small histories, every level, no answer wrong either way."""
+"""The isolation checkers, compared with a brute-force oracle at every level."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from support.isolation import Judge, judged, scribbled_transactions
 @pytest.mark.parametrize("lists", [True, False], ids=["lists", "registers"])
 @settings(max_examples=150, deadline=None)
 @given(seed=st.integers(0, 2**48))
-def test_every_level_is_judged_exactly(seed: int, lists: bool) -> None:
+def test_every_level_is_decided_exactly(seed: int, lists: bool) -> None:
     made = scribbled_transactions(random.Random(seed), lists=lists)
     judge = Judge(made, lists=lists)
     for level in LEVELS:

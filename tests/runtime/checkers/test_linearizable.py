@@ -1,4 +1,6 @@
-"""Linearizability, against an oracle that tries every order, and against planted damage."""
+"""The linearizability checker, compared with a brute-force oracle and run on corrupted
+histories.
+"""
 
 from __future__ import annotations
 
@@ -113,7 +115,9 @@ def test_an_unknown_write_that_was_seen_cannot_be_unseen() -> None:
 
 
 def test_a_value_may_come_from_one_unknown_write_so_that_another_is_left_for_later() -> None:
-    """The search tries the first two for the read of 1, and then lacks the first for that of 2."""
+    """The search uses the first two for the read of 1, and then lacks the first for the read of
+    2.
+    """
     verdict = judge(
         history(
             unknown(1, "write", "x", 2, at=0),
@@ -128,7 +132,7 @@ def test_a_value_may_come_from_one_unknown_write_so_that_another_is_left_for_lat
 
 
 @pytest.mark.parametrize(("begun", "expected"), [(3, Result.PASSED), (7, Result.FAILED)])
-def test_a_message_may_have_been_taken_unseen_but_only_by_who_had_asked_by_then(
+def test_only_an_already_invoked_dequeue_may_have_taken_a_message_unseen(
     begun: float, expected: Result
 ) -> None:
     verdict = judge(
@@ -142,8 +146,8 @@ def test_a_message_may_have_been_taken_unseen_but_only_by_who_had_asked_by_then(
     assert verdict.result is expected
 
 
-def test_evidence_does_not_hold_a_call_to_its_answer_before_it_was_given() -> None:
-    """The read that fails returns while a dequeue is open whose message comes only later."""
+def test_a_counterexample_does_not_use_a_response_that_arrived_later() -> None:
+    """The failing read returns while a dequeue is pending whose message is enqueued later."""
     model = MODELS["queue"]
     operations = (
         op(1, "dequeue", "q", at=(0, 9), value=5),
@@ -220,16 +224,14 @@ def test_operations_no_model_knows_are_inconclusive() -> None:
     assert "ponder" in verdict.measured
 
 
-def test_a_value_that_nobody_wrote_is_named_also_where_the_search_finds_it() -> None:
+def test_an_unwritten_value_is_named_when_the_search_finds_it() -> None:
     writes = [op(1, "write", "x", 1, at=(0, 1)), op(1, "delete", "x", at=(2, 3))]
     verdict = judge(history(*writes, op(3, "read", "x", at=(4, 5), value=7)))
     assert verdict.measured.startswith("x never held 7: no client wrote it")
     assert len(verdict.evidence) == 1
 
 
-def test_a_doubtful_cas_that_found_what_nobody_wrote_is_shown_with_the_read_that_proves_it() -> (
-    None
-):
+def test_an_indeterminate_cas_of_an_unwritten_value_is_shown_with_its_witness() -> None:
     verdict = judge(
         history(
             unknown(1, "cas", "x", 7, 8, at=0),
@@ -240,7 +242,7 @@ def test_a_doubtful_cas_that_found_what_nobody_wrote_is_shown_with_the_read_that
     assert verdict.data["operations"] == [0, 1]
 
 
-def test_a_model_of_the_users_own() -> None:
+def test_a_custom_model() -> None:
     def stack(state: tuple[Any, ...] | None, operation: Any) -> Any:
         items = state or ()
         if operation.f == "push":
@@ -259,7 +261,7 @@ def test_a_model_of_the_users_own() -> None:
 @pytest.mark.parametrize("name", KINDS)
 @settings(max_examples=150, deadline=None)
 @given(seed=st.integers(0, 2**32), values=st.sampled_from([None, 2]))
-def test_a_lawful_history_passes(name: str, seed: int, values: int | None) -> None:
+def test_a_valid_history_passes(name: str, seed: int, values: int | None) -> None:
     rng = random.Random(seed)
     shape = Shape(operations=rng.randrange(1, 30), keys=2, values=values, kinds=KINDS[name])
     made = lawful(rng, MODELS[name], shape)
@@ -271,7 +273,7 @@ def test_a_lawful_history_passes(name: str, seed: int, values: int | None) -> No
 @pytest.mark.parametrize("name", KINDS)
 @settings(max_examples=150, deadline=None)
 @given(seed=st.integers(0, 2**32), values=st.sampled_from([None, 2]))
-def test_a_damaged_history_is_judged_as_by_trying_every_order(
+def test_a_corrupted_history_agrees_with_brute_force(
     name: str, seed: int, values: int | None
 ) -> None:
     rng = random.Random(seed)
@@ -285,7 +287,7 @@ def test_a_damaged_history_is_judged_as_by_trying_every_order(
     assert judge(damaged, model=name).result is expected
 
 
-def test_what_nothing_could_contradict_proves_nothing() -> None:
+def test_a_vacuous_history_is_inconclusive() -> None:
     written = (op(1, "write", "x", 1, at=(0, 1)), op(2, "write", "x", 2, at=(2, 3)))
     verdict = judge(history(*written))
     assert verdict.result is Result.INCONCLUSIVE
@@ -323,7 +325,7 @@ def _is_pure(name: str, operation: Operation) -> bool:
 
 
 def _damage(rng: random.Random, made: History) -> History:
-    """Change one thing: an answer, a time, an outcome."""
+    """Change one response, time or outcome."""
     operations = list(made)
     victim = rng.randrange(len(operations))
     old = operations[victim]
@@ -368,9 +370,7 @@ def _counts_and_good(tell: Any, operations: list[Operation]) -> tuple[Any, Any]:
 
 @settings(max_examples=300, deadline=None)
 @given(seed=st.integers(0, 2**32), numbered=st.booleans())
-def test_the_quick_pass_vouches_for_just_those_registers_that_are_in_order(
-    seed: int, numbered: bool
-) -> None:
+def test_the_fast_path_proves_exactly_the_linearizable_registers(seed: int, numbered: bool) -> None:
     rng = random.Random(seed)
     shape = Shape(operations=rng.randrange(2, 25), keys=2, kinds=("read", "read", "write"))
     damaged = _damage(rng, lawful(rng, MODELS["register"], shape))
@@ -393,9 +393,7 @@ def test_the_quick_pass_vouches_for_just_those_registers_that_are_in_order(
 
 @settings(max_examples=300, deadline=None)
 @given(seed=st.integers(0, 2**32), numbered=st.booleans())
-def test_a_walk_vouches_for_repeated_values_only_where_an_order_exists(
-    seed: int, numbered: bool
-) -> None:
+def test_the_quiescence_walk_proves_only_linearizable_registers(seed: int, numbered: bool) -> None:
     rng = random.Random(seed)
     kinds = ("read", "write", "cas", "cas", "delete")
     shape = Shape(
@@ -424,7 +422,7 @@ def test_a_walk_vouches_for_repeated_values_only_where_an_order_exists(
 
 
 @pytest.mark.parametrize("tell", [in_python, with_numpy])
-def test_a_walk_tries_operations_that_meet_in_every_order(tell: Any) -> None:
+def test_the_quiescence_walk_tries_overlapping_operations_in_every_order(tell: Any) -> None:
     meeting = [
         op(1, "write", "x", 2, at=(0, 3)),
         op(2, "write", "x", 1, at=(1, 2)),
@@ -438,7 +436,7 @@ def test_a_walk_tries_operations_that_meet_in_every_order(tell: Any) -> None:
 
 @pytest.mark.parametrize("tell", [in_python, with_numpy])
 @pytest.mark.parametrize(("seen", "fine"), [("7", True), (7, True), ("07", False), ("7.0", False)])
-def test_a_number_is_its_text_and_no_other_one(tell: Any, seen: object, fine: bool) -> None:
+def test_a_number_equals_only_its_canonical_string(tell: Any, seen: object, fine: bool) -> None:
     made = [op(1, "write", "x", 7, at=(0, 1)), op(1, "read", "x", at=(2, 3), value=seen)]
     assert _counts_and_good(tell, made) == ({"x": 2}, {"x"} if fine else set())
 
@@ -473,15 +471,15 @@ def test_the_near_linear_method_for_queues_and_the_search_agree(seed: int, lost:
 @settings(max_examples=100, deadline=None)
 @given(seed=st.integers(0, 2**32), name=st.sampled_from(["register", "queue", "set"]))
 def test_the_evidence_alone_is_a_violation(seed: int, name: str) -> None:
-    """Whatever else is in the history may have happened or not.
+    """Treat all operations outside the counterexample as indeterminate.
 
-    For queues this holds of what the search shows. The near-linear method may say that a message
-    never came out, which rests on the answers of all dequeues.
+    For queues this holds only for the search's counterexamples. The near-linear algorithm may
+    report that a message was never dequeued, which depends on the results of all dequeues.
     """
     rng = random.Random(seed)
     model = MODELS[name]
     shape = Shape(operations=14, values=3, kinds=KINDS[name])
-    # Of sets in which much happens at once, one damage in fifteen does harm.
+    # In highly concurrent sets, only one corruption in fifteen causes a violation.
     for _ in range(2000):
         damaged = _damage(rng, lawful(rng, model, shape))
         verdict = judge(damaged, model=name)
@@ -497,7 +495,7 @@ def test_the_evidence_alone_is_a_violation(seed: int, name: str) -> None:
         for o in damaged
         if o.index in proof or (o.outcome is not Outcome.FAIL and not _is_pure(name, o))
     ]
-    # Without any change that was acknowledged, nobody would be held to what he never wrote.
+    # Without an acknowledged write, an unwritten value could be the initial state.
     change = {"register": "write", "queue": "enqueue", "set": "add"}[name]
     elsewhere = op(99, change, "elsewhere", 1, at=(0, 1))
     assert judge(history(*kept, elsewhere), model=name).result is Result.FAILED
@@ -505,7 +503,7 @@ def test_the_evidence_alone_is_a_violation(seed: int, name: str) -> None:
 
 @settings(max_examples=100, deadline=None)
 @given(seed=st.integers(0, 2**32))
-def test_an_invented_value_a_dropped_acknowledgement_or_a_swapped_read_turns_to_no(
+def test_an_unwritten_value_a_dropped_write_or_a_swapped_read_fails(
     seed: int,
 ) -> None:
     rng = random.Random(seed)
@@ -531,7 +529,7 @@ def test_an_invented_value_a_dropped_acknowledgement_or_a_swapped_read_turns_to_
 
 
 def doubtful(*last: Operation) -> History:
-    """Many writes of few values whose outcomes are unknown, then reads that need some of them."""
+    """Return many indeterminate writes of few values, followed by reads that need some of them."""
     rng = random.Random(4)
     writes = [unknown(100 + n, "write", "x", n % 4, at=n / 100) for n in range(48)]
     reads = [op(1, "read", "x", at=(2 + n, 2.5 + n), value=rng.randrange(4)) for n in range(40)]
@@ -540,7 +538,7 @@ def doubtful(*last: Operation) -> History:
 
 @pytest.mark.parametrize("value", [0, 9])
 def test_many_unknown_outcomes_of_few_values_are_decided_in_a_small_budget(value: int) -> None:
-    """In full, such a search meets every choice of the writes that may have happened."""
+    """An exhaustive search would visit every subset of the indeterminate writes."""
     last = [
         op(2, "write", "x", 9, at=(60, 61)),
         op(2, "write", "x", 9, at=(60.1, 61)),
@@ -554,7 +552,7 @@ def test_many_unknown_outcomes_of_few_values_are_decided_in_a_small_budget(value
 
 @settings(max_examples=150, deadline=None)
 @given(seed=st.integers(0, 2**32))
-def test_the_attempts_that_forget_never_decide_otherwise_than_the_search_in_full(seed: int) -> None:
+def test_the_forgetting_attempts_agree_with_the_exhaustive_search(seed: int) -> None:
     rng = random.Random(seed)
     model = MODELS["register"]
     shape = Shape(

@@ -1,4 +1,4 @@
-"""Forbidden log lines: which lines count, what is told of them."""
+"""The checker for forbidden log lines."""
 
 from __future__ import annotations
 
@@ -35,12 +35,12 @@ def test_a_line_that_matches_is_shown_with_its_node_and_time(tmp_path: Path) -> 
     assert verdict.result is Result.FAILED
     assert verdict.evidence == ["n1, line 3 at 5.000 s: panic again"]
     assert verdict.measured.startswith(
-        "1 of 5 lines of 2 logs matches, of n1; the first: n1, line 3"
+        "1 of 5 lines of 2 logs matches, on n1; the first: n1, line 3"
     )
     assert verdict.data["lines"] == [{"node": "n1", "line": 3, "t": 5.0, "text": "panic again"}]
 
 
-def test_without_one_the_number_of_lines_says_what_was_looked_at(tmp_path: Path) -> None:
+def test_a_pass_reports_the_number_of_lines_searched(tmp_path: Path) -> None:
     verdict = judged(tmp_path, "deadlock")
     assert (verdict.result, verdict.measured) == (
         Result.PASSED,
@@ -96,14 +96,14 @@ def test_of_a_long_line_the_part_that_matches_is_shown(tmp_path: Path) -> None:
     assert (len(short), short[0]) == (301, "a")
 
 
-def test_logs_that_are_empty_or_not_there_say_so(tmp_path: Path) -> None:
+def test_empty_or_missing_logs_are_reported(tmp_path: Path) -> None:
     silent = no_line_matches("panic", [log(tmp_path, "n1", [])])
     assert (silent.result, silent.measured) == (Result.PASSED, "no line was written to 1 log")
     none = no_line_matches("panic", [])
     assert (none.result, none.measured) == (Result.INCONCLUSIVE, "there is no log to read")
 
 
-def test_a_line_of_an_unknown_time_may_lie_in_the_window(tmp_path: Path) -> None:
+def test_a_line_without_a_timestamp_may_be_in_the_window(tmp_path: Path) -> None:
     path = tmp_path / "n1.log"
     path.write_text("panic\n")
     part = Intervals(((1.0, 2.0),))
@@ -122,7 +122,7 @@ def test_an_endless_line_is_one_line(tmp_path: Path) -> None:
     assert verdict.measured.startswith("1 of 3 lines of 1 log")
 
 
-def test_a_log_that_cannot_be_read_leaves_it_open(tmp_path: Path) -> None:
+def test_an_unreadable_log_is_inconclusive(tmp_path: Path) -> None:
     gone = Log("n3", tmp_path / "gone.log", LogSizes())
     verdict = no_line_matches("nothing", [log(tmp_path), gone])
     assert verdict.result is Result.INCONCLUSIVE
@@ -132,7 +132,7 @@ def test_a_log_that_cannot_be_read_leaves_it_open(tmp_path: Path) -> None:
     assert broken.result is Result.INCONCLUSIVE
 
 
-def test_notes_of_a_log_that_was_cut_are_forgotten(tmp_path: Path) -> None:
+def test_the_timestamps_of_a_truncated_log_are_discarded(tmp_path: Path) -> None:
     path = tmp_path / "arrivals.jsonl"
     rows = ['{"log":"a","size":10,"t":1}', '{"log":"a","size":4,"t":2}', "{", '{"log":"a"}', "[1]"]
     path.write_text("\n".join(rows))

@@ -1,4 +1,4 @@
-"""`no acknowledged write is lost`, with its doubts."""
+"""The checker `no acknowledged write is lost`, including its inconclusive cases."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def test_a_record_or_a_list_is_a_value_like_any(value: Any) -> None:
 
 
 @pytest.mark.parametrize("left", [None, 1, 77])
-def test_an_older_value_a_strange_one_or_nothing_is_a_loss(left: Any) -> None:
+def test_an_older_unknown_or_missing_value_is_a_loss(left: Any) -> None:
     verdict = judge(*WRITES, final("x", left))
     assert verdict.result is Result.FAILED
     assert verdict.measured == "1 of 2 acknowledged writes lost"
@@ -73,7 +73,7 @@ def test_a_failed_write_excuses_nothing() -> None:
     assert judge(*WRITES, refused, final("x", 9)).result is Result.FAILED
 
 
-def test_could_not_read_is_not_lost() -> None:
+def test_an_unreadable_key_is_not_a_loss() -> None:
     broken = op(9, "final_read", "x", at=(100, 101), outcome=Outcome.UNKNOWN, workload="")
     verdict = judge(*WRITES, broken)
     assert verdict.result is Result.INCONCLUSIVE
@@ -93,7 +93,7 @@ def test_nothing_acknowledged_is_inconclusive() -> None:
 
 
 def test_all_that_was_lost_is_in_the_evidence() -> None:
-    """Whoever shows it shows its beginning: the report has to have the rest."""
+    """The terminal shows only the first lines, so the report must have the rest."""
     added = [op(0, "add", number, at=(number, number + 0.5)) for number in range(30)]
     left = op(9, "final_read", at=(100, 101), value=[], workload="")
     verdict = judge(*added, left)
@@ -139,7 +139,7 @@ def test_a_loss_is_found_exactly_when_no_order_of_the_writes_ends_with_the_value
     assert (verdict.result is Result.FAILED) == (not possible)
 
 
-def test_every_read_tells_what_became_of_the_writes_before_it() -> None:
+def test_every_read_is_evidence_for_the_writes_before_it() -> None:
     writes = [op(1, "write", "x", n, at=(10 * n, 10 * n + 1)) for n in range(1, 5)]
     read = op(2, "read", "x", at=(22, 23), value=2)
     verdict = judge(*writes, read, final("x", 4))
@@ -150,8 +150,8 @@ def test_every_read_tells_what_became_of_the_writes_before_it() -> None:
     assert "could be judged" not in whole.measured
 
 
-def test_where_no_final_read_was_made_the_last_one_tells() -> None:
-    """So it is in histories of other tools."""
+def test_without_final_reads_the_last_read_decides() -> None:
+    """Imported histories have no final reads."""
     read = op(2, "read", "x", at=(50, 51), value=2)
     assert judge(*WRITES, read).result is Result.PASSED
     lost = judge(*WRITES, replace(read, value=1), replace(read, invoked=40, intended=40))
@@ -159,7 +159,7 @@ def test_where_no_final_read_was_made_the_last_one_tells() -> None:
 
 
 @pytest.mark.parametrize("check", ["no-acknowledged-write-lost", "set-total"])
-def test_a_loss_is_told_once_however_many_reads_show_it(check: str) -> None:
+def test_a_loss_is_reported_once_however_many_reads_show_it(check: str) -> None:
     adds = [op(0, "add", "x", number, at=(number, number + 0.5)) for number in range(50)]
     nodes = enumerate(["n1", "n2", "n1"], 100)
     reads = [replace(final("x", list(range(49)), at), node=node) for at, node in nodes]
@@ -168,7 +168,7 @@ def test_a_loss_is_told_once_however_many_reads_show_it(check: str) -> None:
     assert sum("add(x, 49)" in line for line in verdict.evidence) == 1
 
 
-def test_reads_are_told_by_what_they_lack() -> None:
+def test_reads_are_described_by_their_missing_elements() -> None:
     adds = [op(0, "add", "x", number, at=(number, number + 0.5)) for number in range(50)]
     left = enumerate([49, 49, 48], 1)
     reads = [replace(final("x", list(range(count)), 100 + n), node=f"n{n}") for n, count in left]
@@ -218,7 +218,7 @@ def test_the_last_final_read_of_each_node_counts() -> None:
     assert judge(*WRITES, behind, replace(caught_up, node="n2")).result is Result.FAILED
 
 
-def test_what_is_no_plain_register_or_set_is_not_accused() -> None:
+def test_objects_other_than_plain_registers_and_sets_do_not_fail() -> None:
     pieces = [op(0, "append", "x", piece, at=(at, at + 1)) for at, piece in ((0, "a"), (2, "b"))]
     assert judge(*pieces, final("x", "ab")).result is Result.PASSED
     assert judge(*pieces, final("x", "b")).result is Result.FAILED

@@ -1,4 +1,4 @@
-"""Numbers over a history, and when there are too few to speak of."""
+"""Measures over a history, including those with too little data."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ QUIET = Timeline(0, 10)
 
 
 def steady(start: float, end: float, every: float = 0.1, lasts: float = 0.01) -> list[Operation]:
-    """Make reads due at even times, each of which takes equally long."""
+    """Return evenly scheduled reads with equal latency."""
     count = round((end - start) / every)
     moments = [start + every * n for n in range(count)]
     return [op(0, "read", "x", at=(t, t + lasts), node="n1") for t in moments]
@@ -59,7 +59,7 @@ def test_latency_counts_from_the_intended_start() -> None:
     assert measured("latency", operations, stat="max").value == 4
 
 
-def test_an_operation_given_up_is_as_slow_as_the_wait_for_it() -> None:
+def test_an_abandoned_operation_is_as_slow_as_the_wait_for_it() -> None:
     operations = [*steady(0, 10), unknown(1, "read", "x", at=3, until=8)]
     assert measured("latency", operations, stat="max").value == 5
 
@@ -71,7 +71,7 @@ def test_an_error_response_is_a_lower_bound_on_latency() -> None:
 
 
 @pytest.mark.parametrize(("stat", "needed"), [("p50", 2), ("p99", 100), ("p99.9", 1000)])
-def test_a_percentile_of_too_few_operations_is_no_number(stat: str, needed: int) -> None:
+def test_a_percentile_of_too_few_operations_has_no_value(stat: str, needed: int) -> None:
     operations = steady(0, 10, every=10 / needed)
     assert measured("latency", operations, stat=stat).value is not None
     few = measured("latency", operations[1:], stat=stat)
@@ -90,7 +90,7 @@ def test_the_engines_final_reads_never_count() -> None:
     assert measured("latency", [*steady(0, 1), final], stat="max").value == pytest.approx(0.01)
 
 
-def test_a_window_without_operations_is_no_number() -> None:
+def test_a_window_without_operations_has_no_value() -> None:
     timeline = Timeline(0, 10, [FaultWindow("crash", 8, 9)])
     for name in ("latency", "availability", "error rate", "throughput", "goodput", "downtime"):
         nothing = measured(
@@ -120,7 +120,7 @@ def test_availability_is_the_share_of_operations_served() -> None:
 
 
 def test_a_change_that_is_answered_with_a_redirect_was_served() -> None:
-    """As forms are: whether it was done, its outcome leaves open."""
+    """Forms respond with a redirect, which leaves the outcome unknown."""
     sent = [
         op(n, "write", "x", n, at=(n, n + 0.01), outcome=Outcome.UNKNOWN, error=error)
         for n, error in enumerate(("302", "303", "503", "timeout"))
@@ -135,7 +135,9 @@ def test_a_rate_is_what_was_offered_however_long_an_answer_takes(lasts: float, r
 
 
 def test_bytes_are_those_of_the_values_that_were_written_and_read() -> None:
-    """20 bytes written, 4 of them in UTF-8; 30 read; 4 in a transaction; none of what failed."""
+    """20 bytes are written (4 of them UTF-8), 30 read and 4 in a transaction. Failures count
+    nothing.
+    """
     operations = [
         op(0, "write", "a-long-key", "x" * 16 + "éé", at=(1, 1.1)),
         op(0, "read", "a-long-key", at=(2, 2.1), value={"name of a field": "y" * 30}),
@@ -149,11 +151,11 @@ def test_bytes_are_those_of_the_values_that_were_written_and_read() -> None:
     assert measured("throughput in bytes", steady(0, 5)).value is None
 
 
-def test_what_an_outage_kept_waiting_was_not_served_in_it() -> None:
+def test_requests_delayed_by_an_outage_are_not_served_during_it() -> None:
     """Writes are due from 4 to 9 s, and answered soon after 9 s."""
     waiting = [op(0, "write", "x", at=(4 + n / 10, 9.05 + n / 1000)) for n in range(50)]
-    timeline = Timeline(0, 15, marks={"cut": 4.0, "mended": 9.0})
-    cut = Window(WindowKind.BETWEEN, "cut", "mended")
+    timeline = Timeline(0, 15, marks={"cut": 4.0, "healed": 9.0})
+    cut = Window(WindowKind.BETWEEN, "cut", "healed")
     for name in ("throughput", "goodput"):
         assert measured(name, waiting, timeline, window=cut).value == 0
 
@@ -176,14 +178,14 @@ def test_availability_over_time_is_the_share_of_time_that_is_no_downtime() -> No
     assert available.data == {"downtime": pytest.approx(2.31), "seconds": 10}
 
 
-def test_a_thousand_refused_in_a_second_are_a_second() -> None:
+def test_a_thousand_refusals_in_one_second_count_as_one_second() -> None:
     refused = [failed(0, "read", "x", at=(5 + t / 1000,) * 2, error="503") for t in range(1000)]
     operations = [*steady(0, 5, every=0.5), *refused, *steady(6, 10, every=0.5)]
     assert measured("availability over time", operations).value == pytest.approx(1 - 1.01 / 10)
     assert (measured("availability", operations).value or 0) < 0.02
 
 
-def test_one_who_waits_alone_makes_time_count() -> None:
+def test_a_single_waiting_request_counts_as_downtime() -> None:
     hanging = unknown(0, "read", "x", at=2, until=8)
     operations = [*steady(0, 2, every=0.5), hanging, *steady(8, 10, every=0.5)]
     assert measured("availability over time", operations).value == pytest.approx(1 - 6.01 / 10)
@@ -292,7 +294,7 @@ def test_the_interval_of_a_slope_holds_the_true_one_as_often_as_it_says(alike: f
     assert hits / rounds > 0.91
 
 
-def test_every_measure_can_be_asked_for_by_name() -> None:
+def test_every_measure_is_available_by_name() -> None:
     readings = {"n1": [(float(t), 1.0) for t in range(10)]}
     timeline = Timeline(0, 10, [FaultWindow("crash", 4, 5)])
     operations = [*steady(0, 10), op(1, "write", "x", "v", at=(1, 1.1))]

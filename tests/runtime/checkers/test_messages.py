@@ -1,4 +1,4 @@
-"""Queues and logs: lost, duplicated, out of nowhere, out of order."""
+"""The message delivery checkers: lost, duplicated, unexpected and reordered messages."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ ALL = ("queue-total", "exactly-once", "at-least-once")
 
 
 @pytest.mark.parametrize("name", ALL)
-def test_everything_came_out(name: str) -> None:
+def test_all_messages_are_delivered(name: str) -> None:
     verdict = judge(name, *PUTS, take(1, 3), take([2, 3], 4), EMPTY)
     assert verdict.result is Result.PASSED
     assert verdict.data["acknowledged"] == 3
@@ -70,7 +70,7 @@ def test_a_batch_without_an_answer_may_have_taken_any_number(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", ["at-least-once", "exactly-once"])
-def test_what_was_removed_from_a_set_need_not_come_out(name: str) -> None:
+def test_an_element_removed_from_a_set_need_not_be_delivered(name: str) -> None:
     adds = [op(1, "add", "s", n, at=(n, n + 0.5)) for n in (1, 2, 3)]
     gone = op(1, "remove", "s", 2, at=(5, 6))
     left = op(9, "final_read", "s", at=(50, 51), value=[1, 3])
@@ -79,17 +79,17 @@ def test_what_was_removed_from_a_set_need_not_come_out(name: str) -> None:
     assert judge(name, *adds, refused, left).measured == "1 lost of 3 acknowledged messages"
 
 
-def test_a_message_that_came_out_twice() -> None:
+def test_a_duplicated_message() -> None:
     operations = (*PUTS, take([1, 2, 3], 3), take(2, 5), EMPTY)
     assert judge("at-least-once", *operations).result is Result.PASSED
     verdict = judge("exactly-once", *operations)
     assert verdict.result is Result.FAILED
     assert verdict.measured == "1 duplicated of 3 acknowledged messages"
-    assert len(verdict.evidence) == 3  # Put in once, taken out twice.
+    assert len(verdict.evidence) == 3  # The message is sent once and delivered twice.
     assert judge("queue-total", *operations).result is Result.FAILED
 
 
-def test_a_message_that_was_never_put_in_or_surely_not() -> None:
+def test_a_message_that_was_never_sent_or_whose_send_failed() -> None:
     refused = failed(1, "enqueue", "q", 4, at=(3, 4), error="503")
     for value in (4, 77):
         operations = (*PUTS, refused, take([1, 2, 3], 5), take(value, 6), EMPTY)
@@ -117,7 +117,7 @@ def test_nothing_acknowledged_is_inconclusive(name: str) -> None:
     assert judge(name, EMPTY).result is Result.INCONCLUSIVE
 
 
-def test_a_log_is_judged_by_its_final_read() -> None:
+def test_a_log_is_checked_by_its_final_read() -> None:
     appends = [op(1, "append", "log", n, at=(n, n + 0.5)) for n in range(3)]
 
     def final(*values: int) -> Operation:
@@ -169,7 +169,7 @@ def test_consumers_share_no_order() -> None:
 
 @settings(max_examples=100, deadline=None)
 @given(seed=st.integers(0, 2**32))
-def test_a_lawful_queue_never_fails_and_a_damaged_one_does(seed: int) -> None:
+def test_a_valid_queue_never_fails_and_a_corrupted_one_does(seed: int) -> None:
     rng = random.Random(seed)
     shape = Shape(operations=30, kinds=("enqueue", "dequeue"), unknown=0.1)
     made = list(lawful(rng, MODELS["queue"], shape))
@@ -192,14 +192,14 @@ def test_a_lawful_queue_never_fails_and_a_damaged_one_does(seed: int) -> None:
     assert judge("exactly-once", *unsent).result is Result.FAILED
 
 
-def test_a_long_message_is_told_by_its_beginning() -> None:
+def test_a_long_message_is_truncated() -> None:
     long = op(1, "enqueue", "q", "1." + "x" * 50_000, at=(0, 0.5))
     verdict = judge("exactly-once", long, put(2, 1), take(2, 3), EMPTY)
     assert verdict.evidence[0].startswith("1.xxx")
     assert len(verdict.evidence[0]) < 300
 
 
-def test_one_read_that_found_a_message_twice_is_told_once() -> None:
+def test_one_read_with_a_duplicate_is_reported_once() -> None:
     added = op(1, "add", None, 7, at=(0, 0.5))
     read = op(1, "final_read", None, at=(9, 9.5), value=[7, 7])
     verdict = judge("exactly-once", added, read)

@@ -1,4 +1,4 @@
-"""No property passes on a history that could not have gone against it."""
+"""Vacuous histories, on which no property may pass."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ READS = {
 TRANSACTIONS = {
     name for name in HISTORY_CHECKS if name.startswith("read-") or "serializable" in name
 } | {"snapshot-isolated", "strong-snapshot-isolated", "repeatable-read"}
-"""Not held to it: they pass reads alone, whatever was not committed beside them."""
+"""These properties are exempt: they pass on reads alone, whatever else failed to commit."""
 
 
 def done(f: str, args: tuple[object, ...], at: int, value: object = None) -> Operation:
@@ -77,7 +77,7 @@ def test_reads_of_nothing(name: str, f: str) -> None:
 
 @pytest.mark.parametrize("outcome", [Outcome.FAIL, Outcome.UNKNOWN])
 @pytest.mark.parametrize("name", sorted(HISTORY_CHECKS.keys() - TRANSACTIONS))
-def test_reads_after_changes_that_nobody_acknowledged(name: str, outcome: Outcome) -> None:
+def test_reads_after_unacknowledged_writes(name: str, outcome: Outcome) -> None:
     for change in CHANGES:
         tried = [replace(each, outcome=outcome) for each in changes(change)]
         for read in READS:
@@ -91,12 +91,12 @@ def test_nothing_but_failures(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", HISTORY_CHECKS)
-def test_a_lock_that_one_client_alone_ever_wanted(name: str) -> None:
+def test_an_uncontended_lock(name: str) -> None:
     check(name, done("acquire", ("l",), 1))
 
 
 @pytest.mark.parametrize("f", ["increment", "add", "write"])
-def test_a_service_that_refuses_every_change_is_told_as_such(f: str) -> None:
+def test_a_service_that_refuses_every_write_is_reported_as_such(f: str) -> None:
     refused = [replace(each, outcome=Outcome.FAIL, error="409") for each in changes(f)]
     value = {"increment": 0, "add": []}.get(f)
     seen = [done("read", ("x",), at, value) for at in range(10, 13)]

@@ -1,4 +1,4 @@
-"""Operations in words."""
+"""Human-readable descriptions of operations."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ from support.histories import op, unknown
         ("get", None, ["x"], "read x = nothing"),
     ],
 )
-def test_an_operation_is_told_by_what_it_does(
+def test_an_operation_is_described_by_its_action(
     name: str, verb: str | None, args: list[object], words: str
 ) -> None:
     means = Meaning(verb, tuple(range(len(args)))) if verb else None

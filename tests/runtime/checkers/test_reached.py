@@ -1,4 +1,4 @@
-"""`reached "name"`: whether a run visited a state, by the lines of its nodes."""
+"""The checker for `reached "name"`, which searches the nodes' logs."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def judged(folder: Path, text: str, name: str = "two leaders", **options: Any) -
         'reached "one leader", reached "two leaders"',
     ],
 )
-def test_a_line_of_any_form_tells_of_a_state(tmp_path: Path, line: str) -> None:
+def test_a_line_of_any_format_reports_a_state(tmp_path: Path, line: str) -> None:
     verdict = judged(tmp_path, line)
     assert verdict.result is Result.PASSED
     assert verdict.measured == "reached 1 time, first by n1 at 2.000 s"
@@ -40,11 +40,11 @@ def test_a_line_of_any_form_tells_of_a_state(tmp_path: Path, line: str) -> None:
     "line",
     ['reached "two leaders and more"', "two leaders", 'unreached "two leaders"', "reached two"],
 )
-def test_other_lines_do_not(tmp_path: Path, line: str) -> None:
+def test_other_lines_do_not_report_a_state(tmp_path: Path, line: str) -> None:
     assert judged(tmp_path, line).result is Result.INCONCLUSIVE
 
 
-def test_what_was_not_reached_says_what_may_bring_it_about(tmp_path: Path) -> None:
+def test_an_unreached_state_comes_with_a_remedy(tmp_path: Path) -> None:
     calm = judged(tmp_path, "started").measured
     assert calm.startswith('no line `reached "two leaders"` in 1 log: the run had no fault')
     assert "the run had no fault" not in judged(tmp_path, "started", faults=1).measured

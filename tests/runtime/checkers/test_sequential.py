@@ -1,4 +1,4 @@
-"""Sequential consistency: each process's order, whatever the clock says."""
+"""The sequential consistency checker, which respects process order and ignores real time."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def test_a_stale_read_by_another_process_is_allowed() -> None:
     assert verdict.wanted == "sequential"
 
 
-def test_a_process_that_goes_back_is_not() -> None:
+def test_a_process_must_not_read_an_older_value_again() -> None:
     noise = [op(7, "write", "y", n, at=(n, n + 0.5)) for n in range(5)]
     verdict = judge(
         *noise,
@@ -42,7 +42,7 @@ def test_a_process_that_goes_back_is_not() -> None:
     assert len(verdict.evidence) == 2
 
 
-def test_it_is_not_judged_object_by_object() -> None:
+def test_sequential_consistency_is_not_local() -> None:
     """Each queue alone can be ordered, both together cannot (Herlihy and Wing, 1990)."""
     operations = (
         op(1, "write", "x", 1, at=(0, 1)),
@@ -80,7 +80,7 @@ def test_out_of_budget_is_inconclusive() -> None:
 
 @settings(max_examples=150, deadline=None)
 @given(seed=st.integers(0, 2**32))
-def test_the_verdict_is_that_of_trying_every_order(seed: int) -> None:
+def test_the_verdict_agrees_with_brute_force(seed: int) -> None:
     rng = random.Random(seed)
     shape = Shape(operations=6, keys=2, values=2, unknown=0.1)
     made = list(lawful(rng, MODELS["register"], shape))

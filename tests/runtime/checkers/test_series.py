@@ -1,4 +1,4 @@
-"""Increase, rate and extremes of metrics: resets, gaps, series that appear, windows."""
+"""Measures of Prometheus metrics, with resets, gaps, new series and windows."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ WHOLE = Intervals(((0.0, 100.0),))
 
 
 def counter(*values: float | None, start: float = 0.0) -> ScrapedMetric:
-    """One reading a second; None is a reading that failed."""
+    """Return one scrape per second. None is a failed scrape."""
     moments = [start + at for at, value in enumerate(values) if value is not None]
     shown = [value for value in values if value is not None]
     gaps = {
@@ -33,12 +33,12 @@ def measured(stat: str, scraped: ScrapedMetric, spans: Intervals = WHOLE) -> flo
     return of_metric("x_total", stat, {"n1": scraped}, spans).value
 
 
-def test_a_counter_that_falls_began_anew() -> None:
+def test_a_decreasing_counter_was_reset() -> None:
     assert measured("increase", counter(5, 8, 10, 2, 3)) == 5 + 3
     assert measured("rate", counter(5, 8, 10, 2, 3)) == 2
 
 
-def test_a_gap_is_no_zero() -> None:
+def test_a_gap_is_not_zero() -> None:
     down = counter(10, 20, None, None, None, 3, 5)
     assert measured("increase", down) == 10 + 3 + 2
     assert measured("rate", down) == (10 + 2) / 2
@@ -76,14 +76,14 @@ def test_a_window_begins_and_ends_with_the_next_reading() -> None:
     assert measured("increase", scraped, Intervals(((4.5, 99.0),))) is None
 
 
-def test_what_is_behind_a_gap_is_measured_from_before_it() -> None:
+def test_a_window_after_a_gap_starts_at_the_scrape_before_it() -> None:
     killed = counter(10, 20, None, None, 4, 5)
     assert measured("increase", killed, Intervals(((2.0, 4.0),))) == 4
     assert measured("increase", killed, Intervals(((1.0, 2.0),))) is None
     assert measured("rate", killed, Intervals(((1.5, 3.0),))) is None
 
 
-def test_every_node_is_told_and_one_without_a_reading_is_left_out() -> None:
+def test_every_node_is_reported_and_one_without_a_scrape_is_excluded() -> None:
     nodes = {"n1": counter(1, 2), "n2": counter(1, 9), "n3": counter(1, 2, start=200)}
     found = of_metric("x_total", "increase", nodes, WHOLE)
     assert found.each == {"n1": 1, "n2": 8}
@@ -97,7 +97,7 @@ def test_every_node_is_told_and_one_without_a_reading_is_left_out() -> None:
     assert nothing.reason.startswith("no node could be read in this part of the run")
 
 
-def test_pictures_have_gaps_where_nothing_was_read() -> None:
+def test_charts_have_gaps_for_failed_scrapes() -> None:
     found = of_metric("x", "max", {"n1": counter(1, None, 3)}, WHOLE)
     assert found.data["series"] == {"n1": [[0.0, 1], [1.0, None], [2.0, 3]]}
     long = of_metric("x", "max", {"n1": counter(*range(1700))}, WHOLE)
@@ -120,6 +120,6 @@ def test_units_follow_the_names(name: str, stat: str, shown: str) -> None:
 
 
 @given(st.lists(st.lists(st.integers(0, 5), min_size=1, max_size=5), min_size=1, max_size=4))
-def test_increase_counts_what_every_life_counted(lives: list[list[int]]) -> None:
+def test_increase_sums_all_incarnations(lives: list[list[int]]) -> None:
     readings = [reading for steps in lives for reading in accumulate(steps, initial=0)]
     assert measured("increase", counter(*readings)) == sum(map(sum, lives))

@@ -1,4 +1,4 @@
-"""Session guarantees, each broken by hand, none broken by a linearizable store."""
+"""The session guarantee checkers, on constructed violations and on linearizable histories."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ def test_each_violation_is_found_by_its_guarantee(guarantee: str) -> None:
 
 @pytest.mark.parametrize("guarantee", GUARANTEES)
 @pytest.mark.parametrize("broken", GUARANTEES)
-def test_and_by_no_other(guarantee: str, broken: str) -> None:
+def test_no_other_guarantee_reports_the_violation(guarantee: str, broken: str) -> None:
     for operations in VIOLATIONS[broken]:
         expected = guarantee == broken
         assert (judge(guarantee, *operations).result is Result.FAILED) == expected
@@ -110,7 +110,7 @@ def test_a_write_of_unknown_outcome_may_never_have_happened(guarantee: str) -> N
     assert judge(guarantee, sure, kept, later, *reads).result is Result.FAILED
 
 
-def test_what_was_seen_of_a_session_grows() -> None:
+def test_the_observed_prefix_of_a_session_grows() -> None:
     writes = [write(1, "y", 1, 0), write(1, "x", 5, 1), write(1, "y", 2, 2)]
     reads = [read(3, "y", 1, 3), read(3, "x", None, 4), read(3, "y", 2, 5), read(3, "x", None, 6)]
     assert judge("monotonic-writes", *writes, *reads[:3]).result is not Result.FAILED

@@ -1,4 +1,4 @@
-"""How old reads were, by hand and against the definition itself."""
+"""The staleness measure, on constructed histories and compared with its definition."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def test_a_read_is_as_old_as_the_write_that_replaced_it(read: Operation, age: fl
     assert oldest(A, B, read) == age
 
 
-def test_writes_side_by_side_replace_each_other_in_no_known_order() -> None:
+def test_concurrent_writes_overwrite_each_other_in_no_known_order() -> None:
     assert oldest(A, op("write", 1.5, 4, "b"), op("read", 9, 10, "a")) == 0.0
 
 
@@ -62,7 +62,7 @@ def test_writes_side_by_side_replace_each_other_in_no_known_order() -> None:
     st.lists(st.tuples(st.integers(0, 20), st.integers(1, 9)), min_size=1, max_size=8),
     st.lists(st.tuples(st.integers(0, 40), st.integers(0, 7)), min_size=1, max_size=8),
 )
-def test_it_is_what_the_definition_says(
+def test_staleness_matches_its_definition(
     writes: list[tuple[int, int]], reads: list[tuple[int, int]]
 ) -> None:
     made = [op("write", begin, begin + length, f"v{i}") for i, (begin, length) in enumerate(writes)]

@@ -1,4 +1,4 @@
-"""Sums that must come out right: sets, counters, ids."""
+"""The checkers `set-total`, `counter-total` and `unique-ids`."""
 
 from __future__ import annotations
 
@@ -89,7 +89,7 @@ def test_a_counter_lies_between_what_must_and_what_may_be_counted() -> None:
     assert judge("counter-total", final(3, "c"), initial=3).result is Result.PASSED
 
 
-def test_an_increment_that_returns_a_number_tells_the_sum() -> None:
+def test_an_increment_that_returns_a_number_is_a_read() -> None:
     first = op(1, "increment", "c", 2, at=(0, 1), value=2)
     for answer in (2, 5):
         second = op(1, "increment", "c", 3, at=(2, 3), value=answer)
@@ -112,13 +112,13 @@ def test_ids_must_differ() -> None:
     assert judge("unique-ids", made[0]).result is Result.INCONCLUSIVE
 
 
-def test_answers_that_say_how_it_went_are_no_ids() -> None:
+def test_status_results_are_not_ids() -> None:
     written = [op(1, "write", "x", n, at=(n, n + 0.5), value="OK") for n in range(2)]
     swapped = [op(1, "swap", "x", n, at=(n, n + 0.5), value=True) for n in range(2, 4)]
     assert judge("unique-ids", *written, *swapped).result is Result.INCONCLUSIVE
 
 
-def test_a_set_that_could_not_be_read_is_left_open() -> None:
+def test_an_unreadable_set_is_inconclusive() -> None:
     other = op(2, "add", "t", 1, at=(0, 1))
     verdict = judge("set-total", *ADDS, other, final([2, 1, 0], "s"))
     assert verdict.result is Result.INCONCLUSIVE
@@ -129,7 +129,7 @@ def test_a_set_that_could_not_be_read_is_left_open() -> None:
     assert lost.result is Result.FAILED
 
 
-def test_a_counter_of_which_nothing_certain_was_read_is_left_open() -> None:
+def test_a_counter_without_a_conclusive_read_is_inconclusive() -> None:
     one = op(1, "increment", "c", at=(1, 2))
     early, maybe = op(2, "read", "c", at=(0, 0.5), value=0), unknown(1, "increment", "c", at=1)
     assert judge("counter-total", early, one).result is Result.INCONCLUSIVE
@@ -142,7 +142,7 @@ def test_a_counter_of_which_nothing_certain_was_read_is_left_open() -> None:
     assert judge("counter-total", one, read, silent, final(1, "c")).result is Result.PASSED
 
 
-def test_what_a_counter_returned_is_told_as_it_was() -> None:
+def test_a_counters_result_is_reported_verbatim() -> None:
     one = op(1, "increment", "c", at=(1, 2))
     for value, told in ((None, "nothing"), ("many", "many")):
         verdict = judge("counter-total", one, final(value, "c"))
@@ -151,7 +151,7 @@ def test_what_a_counter_returned_is_told_as_it_was() -> None:
 
 @settings(max_examples=100, deadline=None)
 @given(seed=st.integers(0, 2**32))
-def test_a_lawful_counter_passes_and_one_that_lost_everything_does_not(seed: int) -> None:
+def test_a_valid_counter_passes_and_one_that_lost_everything_does_not(seed: int) -> None:
     shape = Shape(operations=25, kinds=("increment", "read"))
     made = list(lawful(random.Random(seed), MODELS["counter"], shape))
     assert judge("counter-total", *made).result is not Result.FAILED
@@ -162,7 +162,7 @@ def test_a_lawful_counter_passes_and_one_that_lost_everything_does_not(seed: int
 
 @settings(max_examples=100, deadline=None)
 @given(seed=st.integers(0, 2**32))
-def test_a_lawful_set_passes(seed: int) -> None:
+def test_a_valid_set_passes(seed: int) -> None:
     shape = Shape(operations=25, values=5, kinds=("add", "remove", "read"), unknown=0)
     made = list(lawful(random.Random(seed), MODELS["set"], shape))
     added = {str(o.args[1]) for o in made if o.f == "add" and o.outcome is Outcome.OK}

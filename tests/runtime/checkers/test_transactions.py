@@ -1,4 +1,4 @@
-"""Isolation: every anomaly by hand, and no false alarm on what did run one after the other."""
+"""The isolation checkers, on each constructed anomaly and on serial histories."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def judge(*operations: Operation, **options: Any) -> Verdict:
 
 
 def txn(process: int, steps: Steps, at: tuple[float, float] = (0, 10)) -> Operation:
-    """Make a committed transaction whose reads found what `steps` says."""
+    """Return a committed transaction whose reads returned the values in `steps`."""
     asked = [[f, key, None if f == "r" else value] for f, key, value in steps]
     return op(process, "txn", asked, at=at, value=steps)
 
@@ -148,8 +148,8 @@ def test_reads_that_disagree_on_an_order() -> None:
     )
 
 
-def test_a_register_written_between_a_write_and_a_read_of_it_finds_no_place() -> None:
-    """No read says that x = 2 came after x = 1, but y and z do."""
+def test_a_write_between_a_write_and_its_read_has_no_version_order() -> None:
+    """No read shows that x = 2 followed x = 1, but y and z imply it."""
     made = [
         txn(0, [["w", "x", 1], ["w", "y", 1]]),
         txn(1, [["r", "y", 1], ["w", "x", 2], ["w", "z", 1]]),
@@ -166,7 +166,7 @@ def test_a_register_written_between_a_write_and_a_read_of_it_finds_no_place() ->
     ]
     assert "serializable" in verdict.data["rules_out"]
     assert verdict.data["also"] == "fractured read"
-    # T2 saw T1 in z and not in x: no snapshot shows that, nor anything atomic.
+    # T2 observed T1 in z but not in x, which violates snapshot isolation and read atomicity.
     assert at_level("snapshot-isolated", *made).result is Result.FAILED
     assert at_level("read-atomic", *made).result is Result.FAILED
     assert at_level("read-committed", *made).result is Result.PASSED
@@ -174,7 +174,7 @@ def test_a_register_written_between_a_write_and_a_read_of_it_finds_no_place() ->
     assert judge(*apart).result is Result.PASSED
 
 
-def test_what_real_time_puts_between_is_no_fault_of_serializability() -> None:
+def test_serializability_ignores_real_time() -> None:
     made = [
         txn(0, [["w", "x", 1], ["w", "y", 1]], at=(0, 1)),
         txn(1, [["w", "x", 2], ["r", "y", 1]], at=(2, 3)),
@@ -199,8 +199,10 @@ PAPER = [
 ]
 
 
-def test_what_one_reads_after_its_own_append_orders_that_append() -> None:
-    """As in the example of Elle's paper: nobody else read the list that closes the cycle."""
+def test_a_read_after_an_own_append_orders_that_append() -> None:
+    """As in the example in the Elle paper, no other transaction read the list that closes the
+    cycle.
+    """
     verdict = judge(*PAPER)
     assert verdict.data["anomaly"] == "G-single"
     assert [edge["kind"] for edge in verdict.data["evidence"]["edges"]] == ["rw", "wr", "ww"]
@@ -210,7 +212,7 @@ def test_what_one_reads_after_its_own_append_orders_that_append() -> None:
 
 
 def test_snapshots_may_not_overlap_where_both_write() -> None:
-    """Neither order of the appends to k is seen, and neither can be."""
+    """No read shows the order of the appends to k, and neither order is valid."""
     skewed = [["r", "a", []], ["append", "b", 1]], [["r", "b", []], ["append", "a", 1]]
     assert at_level("snapshot-isolated", *map(txn, (1, 2), skewed)).result is Result.PASSED
     writing = [[*steps, ["append", "k", n]] for n, steps in enumerate(skewed)]
@@ -219,7 +221,7 @@ def test_snapshots_may_not_overlap_where_both_write() -> None:
     assert verdict.data["also"] == "read skew"
 
 
-def test_evidence_of_an_order_that_is_not_there_names_only_who_is_needed() -> None:
+def test_a_version_order_counterexample_has_only_the_necessary_transactions() -> None:
     made = [
         txn(0, [["w", "x", 1], ["r", "a", None]]),
         txn(1, [["w", "x", 2], ["r", "b", None]]),
@@ -237,7 +239,7 @@ def test_a_transaction_of_unknown_outcome_counts_once_it_was_seen() -> None:
     lost = unknown(1, "txn", [["append", "x", 1], ["append", "y", 1]], at=0)
     assert judge(lost, txn(2, [["r", "x", []], ["r", "y", []]])).result is Result.PASSED
     torn = txn(2, [["r", "x", [1]], ["r", "y", []]])
-    # Seen in one key, it happened in all of them.
+    # A transaction that was observed in one key took effect in all of them.
     assert anomaly(lost, torn) == "G-single"
 
 
@@ -252,7 +254,7 @@ def test_plain_operations_are_transactions_of_one_step() -> None:
     assert anomaly(*operations, stale, strict=True) == "G-single-realtime"
 
 
-def test_a_value_that_came_back_is_not_taken_for_its_first_time() -> None:
+def test_a_rewritten_value_is_not_mistaken_for_its_first_write() -> None:
     operations = (
         op(1, "write", "x", 1, at=(0, 1)),
         op(1, "cas", "x", 1, 2, at=(2, 3)),
@@ -281,7 +283,7 @@ def test_registers_may_begin_with_a_value() -> None:
 
 
 @pytest.mark.parametrize("step", ["increment", "inc"])
-def test_what_changes_a_key_in_another_way_is_not_judged(step: str) -> None:
+def test_a_key_changed_by_another_operation_is_not_checked(step: str) -> None:
     counted = [txn(1, [[step, "x", 1], ["r", "x", 1]]), txn(2, [["r", "x", 1], ["w", "y", 1]])]
     verdict = judge(*counted)
     assert verdict.result is Result.INCONCLUSIVE
@@ -349,8 +351,8 @@ def test_an_alarm_is_never_false(seed: int, lists: bool) -> None:
         assert not runs_in_some_order(made, lists=lists)
 
 
-def test_versions_that_find_no_place_have_none() -> None:
-    """Also the other way round, which is not promised of large histories."""
+def test_a_reported_missing_version_order_does_not_exist() -> None:
+    """The converse holds too, although it is not guaranteed for large histories."""
     for seed in range(150):
         made = of_registers(random.Random(seed))
         if made:
@@ -362,7 +364,7 @@ def test_versions_that_find_no_place_have_none() -> None:
 
 
 def of_registers(rng: random.Random) -> list[Operation]:
-    """Make transactions of which each read finds what some other one wrote."""
+    """Return transactions in which each read returns another transaction's write."""
     values = iter(range(1, 1000))
     plans: list[Steps] = []
     for _ in range(rng.randrange(3, 6)):
@@ -583,7 +585,7 @@ def test_each_anomaly_is_named_and_breaks_its_level_and_all_stronger_ones(name: 
             assert not {*WEAKEST_FIRST[:broken]} & {*verdict.data["rules_out"]}
 
 
-def test_a_session_that_falls_behind_itself_breaks_what_orders_sessions() -> None:
+def test_a_stale_read_in_a_session_violates_the_session_levels() -> None:
     operations = [
         txn(1, [["append", "x", 1]], at=(0, 1)),
         txn(1, [["r", "x", []]], at=(2, 3)),
@@ -610,7 +612,7 @@ def test_a_register_written_twice_had_the_first_value_earlier(reader: int, level
     assert at_level(level, *operations).data["anomaly"].startswith("G-single-")
 
 
-def test_many_readers_of_nothing_and_many_writers_need_no_edge_each_with_each() -> None:
+def test_many_readers_and_writers_need_no_quadratic_number_of_edges() -> None:
     readers = [txn(n, [["r", "x", None]]) for n in range(400)]
     writers = [txn(400 + n, [["w", "x", n]]) for n in range(400)]
     txns = transactions(history(*readers, *writers))
@@ -624,7 +626,7 @@ def test_many_readers_of_nothing_and_many_writers_need_no_edge_each_with_each() 
 
 
 class Database:
-    """Runs transactions interleaved, at one of three levels: an oracle that is right by design."""
+    """A database that interleaves transactions at one of three levels and is correct by design."""
 
     def __init__(self, rng: random.Random, level: str, *, lists: bool) -> None:
         self.rng, self.level, self.lists = rng, level, lists
@@ -715,13 +717,13 @@ def test_what_a_weaker_database_did_fails_a_stronger_level_sooner_or_later(
     for seed in range(30):
         made = Database(random.Random(seed), level, lists=lists).run(40)
         found += at_level(stronger, *made).result is Result.FAILED
-    # What is known of the order of a register's versions is little.
+    # Reads reveal little about the version order of a register.
     assert found >= (10 if lists else 2)
 
 
 @settings(max_examples=60, deadline=None)
 @given(seed=st.integers(0, 2**32), lists=st.booleans())
-def test_a_dropped_commit_a_swapped_read_or_an_invented_value_turns_to_no(
+def test_a_dropped_commit_a_swapped_read_or_an_unwritten_value_fails(
     seed: int, lists: bool
 ) -> None:
     made = list(Database(random.Random(seed), "strict-serializable", lists=lists).run(30))
@@ -742,7 +744,7 @@ def test_a_dropped_commit_a_swapped_read_or_an_invented_value_turns_to_no(
 
 
 def _seen_across(made: list[Operation]) -> list[tuple[Operation, int, Operation]]:
-    """Return reads of what another transaction alone wrote and had committed before."""
+    """Return reads of a value that a single, already committed transaction wrote."""
     found = []
     for reader in made:
         for place, (f, key, value) in enumerate(reader.value):

@@ -1,4 +1,4 @@
-"""Values as judges compare them, and as plans print them: alike."""
+"""Canonical values, which must match the strings that plans send."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ SCALARS = st.one_of(
 
 
 @given(SCALARS)
-def test_what_a_plan_sends_as_text_is_what_a_judge_compares(value: Any) -> None:
+def test_a_checker_compares_the_string_that_a_plan_sends(value: Any) -> None:
     assert canonical(value) == canonical(as_text(value)) == as_text(value)
 
 
@@ -32,5 +32,5 @@ def test_equal_values_have_one_form(one: Any, other: Any) -> None:
 
 
 @pytest.mark.parametrize(("one", "other"), [(None, "none"), (None, ""), (1, True), ([], None)])
-def test_others_have_two(one: Any, other: Any) -> None:
+def test_different_values_have_different_forms(one: Any, other: Any) -> None:
     assert canonical(one) != canonical(other)

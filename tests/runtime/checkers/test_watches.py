@@ -1,4 +1,4 @@
-"""What watchers are told: order, truth, agreement, completeness."""
+"""The watch checkers: order, validity, agreement and completeness of events."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ WRITES = [write(n, n) for n in range(1, 5)]
 
 
 @pytest.mark.parametrize("name", BOTH)
-def test_everything_told_in_order_passes(name: str) -> None:
+def test_events_in_order_pass(name: str) -> None:
     verdict = judge(name, *WRITES, told(1, 2), told(3, 4, at=30), told(2, 3, process=6))
     assert verdict.result is Result.PASSED
     assert verdict.measured == "6 events received by 2 watchers match the writes"
@@ -47,7 +47,7 @@ def test_everything_told_in_order_passes(name: str) -> None:
         ((9,), "x = 9 was delivered, but no client wrote it"),
     ],
 )
-def test_what_is_wrong_is_named(events: tuple[int, ...], reason: str) -> None:
+def test_each_anomaly_is_named(events: tuple[int, ...], reason: str) -> None:
     for name in BOTH:
         verdict = judge(name, *WRITES, told(*events))
         assert verdict.result is Result.FAILED
@@ -55,16 +55,16 @@ def test_what_is_wrong_is_named(events: tuple[int, ...], reason: str) -> None:
         assert any(bar["culprit"] for bar in verdict.data["evidence"]["operations"])
 
 
-def test_a_gap_matters_only_where_all_must_be_told() -> None:
+def test_a_gap_violates_only_watch_complete() -> None:
     assert judge("watch-ordered", *WRITES, told(1, 4)).result is Result.PASSED
     verdict = judge("watch-complete", *WRITES, told(1, 4))
     assert verdict.result is Result.FAILED
     assert verdict.measured == "x = 2 was never delivered to the watcher on client 5"
-    # What was written before the first event or after the last may lie outside the watch.
+    # A write before the first event or after the last may be outside the watch.
     assert judge("watch-complete", *WRITES, told(2, 3)).result is Result.PASSED
 
 
-def test_a_write_of_unknown_outcome_may_be_told_or_not() -> None:
+def test_an_indeterminate_write_may_be_delivered_or_not() -> None:
     maybe = replace(WRITES[1], outcome=Outcome.UNKNOWN)
     rest = [WRITES[0], *WRITES[2:]]
     assert judge("watch-complete", maybe, *rest, told(1, 3, 4)).result is Result.PASSED
@@ -108,7 +108,7 @@ def test_no_watcher_or_no_event_is_inconclusive() -> None:
         assert judge(name, *WRITES, told(1), told(2, process=6)).result is Result.INCONCLUSIVE
 
 
-def test_a_watcher_that_looks_again_and_again_in_vain_is_left_behind() -> None:
+def test_a_watcher_that_repeatedly_misses_a_write_is_inconclusive() -> None:
     looks = [told(at=at) for at in (30, 40, 50)]
     assert judge("watch-ordered", *WRITES, told(1, 2), *looks).result is Result.PASSED
     verdict = judge("watch-complete", *WRITES, told(1, 2), *looks)
@@ -121,7 +121,7 @@ def test_a_watcher_that_looks_again_and_again_in_vain_is_left_behind() -> None:
     assert judge("watch-complete", *WRITES, told(1, 2), *looks, told(3, 4, at=60)).result is (
         Result.PASSED
     )
-    # One that was told nothing at all is behind with what was written after it began to look.
+    # A watcher without any event has missed the writes after its first poll.
     early = [told(at=at, process=6) for at in (0, 30, 40, 50)]
     silent = judge("watch-complete", *WRITES, told(1, 2, 3, 4), *early)
     assert silent.measured.startswith("the watcher on client 6 did not receive x = 2")
@@ -129,8 +129,8 @@ def test_a_watcher_that_looks_again_and_again_in_vain_is_left_behind() -> None:
 
 @settings(max_examples=100, deadline=None)
 @given(seed=st.integers(0, 2**32))
-def test_any_damage_to_what_was_told_is_found(seed: int) -> None:
-    """Writers one after the other: then the events are known in full, and so is every mistake."""
+def test_any_corruption_of_the_events_is_found(seed: int) -> None:
+    """The writes are sequential, so the expected events and every corruption are fully known."""
     rng = random.Random(seed)
     writes = [write(n, n) for n in range(1, rng.randrange(4, 12))]
     start = rng.randrange(len(writes) - 2)

@@ -1,4 +1,4 @@
-"""A window accuses no history that is right, and excuses nothing that was seen in it."""
+"""Windowed histories, which must accept valid runs and keep the violations inside the window."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def serial(rng: Random, kind: str) -> list[Step]:
 
 
 @pytest.mark.parametrize("prop", sorted(WINDOWED_PROPERTIES - {"unique-ids"}))
-def test_what_holds_of_a_run_holds_of_its_windows(prop: str) -> None:
+def test_a_property_of_a_run_holds_for_its_windows(prop: str) -> None:
     rng = Random(prop)
     kind = "register" if prop in {"linearizable", "sequential", *SESSION_PROPERTIES} else "lists"
     for _ in range(30):

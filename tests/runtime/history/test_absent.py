@@ -1,4 +1,4 @@
-"""404 to a read is an answer, unless everything is answered so."""
+"""Interpretation of HTTP 404, which means "absent" unless every request gets it."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def missing(f: str, *args: object, at: tuple[float, float], error: str = "404") 
         ([WROTE, missing("read", "x", at=(4, 5))], Result.INCONCLUSIVE),
     ],
 )
-def test_a_read_that_is_told_404_found_nothing(operations: list[Operation], result: Result) -> None:
+def test_a_read_that_gets_404_found_nothing(operations: list[Operation], result: Result) -> None:
     check = HISTORY_CHECKS["linearizable"]
     verdict = check(history(*operations), options={}, budget=Budget())
     assert verdict.result is result
@@ -35,7 +35,7 @@ def test_a_read_that_is_told_404_found_nothing(operations: list[Operation], resu
         assert any("read x = nothing (404)" in line for line in verdict.evidence)
 
 
-def test_such_an_answer_counts_as_service_where_the_same_works_elsewhere() -> None:
+def test_a_404_is_served_if_the_same_operation_also_succeeds() -> None:
     gone = missing("delete", "x", at=(4, 5))
     for others, share in (([WROTE, FOUND], 2 / 3), ([op(0, "delete", "y", at=(0, 1))], 1.0)):
         made = history(*others, gone)

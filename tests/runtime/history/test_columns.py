@@ -1,4 +1,4 @@
-"""What a load records becomes operations when somebody looks, whenever that is."""
+"""The columnar buffer, whose operations can be materialized at any time."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ STEPS = st.lists(st.sampled_from(["begin", "end", "object", "look"]), max_size=3
 
 
 def recorded(steps: list[str], *, looks: bool) -> list[Operation]:
-    """Record by steps; the operation that has been open the longest ends first."""
+    """Record operations step by step, always completing the oldest pending one first."""
     history, still_open = History(), []
     for moment, step in enumerate(steps):
         match step:
@@ -39,7 +39,7 @@ def recorded(steps: list[str], *, looks: bool) -> list[Operation]:
 
 
 @given(STEPS)
-def test_it_does_not_matter_when_somebody_looks(steps: list[str]) -> None:
+def test_the_time_of_materialization_does_not_matter(steps: list[str]) -> None:
     operations = recorded(steps, looks=True)
     assert operations == recorded(steps, looks=False)
     assert [each.index for each in operations] == list(range(len(operations)))
@@ -60,6 +60,6 @@ def test_many_operations_are_recorded_whole() -> None:
     assert [each.value for each in history] == list(range(5000))
 
 
-def test_a_history_can_be_sent() -> None:
+def test_a_history_can_be_pickled() -> None:
     history = History(recorded(["begin", "end", "begin"], looks=False))
     assert pickle.loads(pickle.dumps(history)) == history

@@ -1,4 +1,4 @@
-"""Histories of other tools, as their users have them: read, paired and judged."""
+"""Import of other tools' histories: parsing, pairing and checking."""
 
 from __future__ import annotations
 
@@ -56,12 +56,12 @@ def test_an_invocation_and_its_completion_are_one_operation(tmp_path: Path) -> N
     ],
     ids=["lines", "vector", "list", "tagged", "CRLF", "BOM", "UTF-16"],
 )
-def test_it_is_read_however_it_was_saved(tmp_path: Path, wrapped: str | bytes) -> None:
+def test_any_encoding_is_read(tmp_path: Path, wrapped: str | bytes) -> None:
     made = read(tmp_path, wrapped)
     assert (len(made), verdict(made)) == (3, "failed")
 
 
-def test_json_and_logs_tell_the_same(tmp_path: Path) -> None:
+def test_json_and_logs_give_the_same_history(tmp_path: Path) -> None:
     rows = (
         '{"process":0,"type":"invoke","f":"write","value":1}\n'
         '{"process":0,"type":"ok","f":"write","value":1}\n'
@@ -89,7 +89,7 @@ def test_what_ended_with_info_or_never_may_have_happened(tmp_path: Path) -> None
     assert made[2].args == (1, 2)
 
 
-def test_pairs_of_key_and_value_are_told_by_the_reads(tmp_path: Path) -> None:
+def test_pairs_of_key_and_value_are_inferred_from_the_reads(tmp_path: Path) -> None:
     keyed = (
         "{:process 0 :type :invoke :f :write :value [x 1]}{:process 0 :type :ok :f :write}"
         "{:process 0 :type :invoke :f :cas :value [x [1 2]]}"
@@ -106,7 +106,7 @@ def test_pairs_of_key_and_value_are_told_by_the_reads(tmp_path: Path) -> None:
     assert verdict(made) == "passed"
 
 
-def test_what_could_be_either_is_asked_for(tmp_path: Path) -> None:
+def test_an_ambiguous_history_asks_for_the_keyed_option(tmp_path: Path) -> None:
     text = "{:process 0 :type :invoke :f :write :value [3 1]} {:process 0 :type :ok :f :write}"
     with pytest.raises(ValueError, match="pairs of a key and a value"):
         read(tmp_path, text)
@@ -114,7 +114,7 @@ def test_what_could_be_either_is_asked_for(tmp_path: Path) -> None:
     assert read(tmp_path, text, keyed=False)[0].args == ([3, 1],)
 
 
-def test_to_add_is_to_count_where_reads_return_a_number(tmp_path: Path) -> None:
+def test_add_is_an_increment_if_reads_return_a_number(tmp_path: Path) -> None:
     text = (
         "{:process 0 :type :invoke :f :add :value 5} {:process 0 :type :ok :f :add :value 5}"
         "{:process 0 :type :invoke :f :read} {:process 0 :type :ok :f :read :value FOUND}"
@@ -141,10 +141,10 @@ def test_steps_are_a_transaction_whatever_it_is_called(tmp_path: Path) -> None:
         ("[{:type :invoke :f}]", "no value"),
         ("[{:type :start}]", "entry 1 is not an operation"),
         ("{:type :invoke :f :read} 3", "entry 2 is not an operation"),
-        ("{:type :info :process :nemesis}", "there is not an operation"),
+        ("{:type :info :process :nemesis}", "it contains no operations"),
     ],
 )
-def test_what_cannot_be_read_is_said(tmp_path: Path, text: str, why: str) -> None:
+def test_malformed_input_is_reported(tmp_path: Path, text: str, why: str) -> None:
     with pytest.raises(ValueError, match=why):
         read(tmp_path, text)
 
@@ -174,7 +174,9 @@ def test_edn_as_clojure_writes_it() -> None:
         ("porcupine-kv-bad.txt", "failed", "linearizable"),
     ],
 )
-def test_their_own_files_have_their_own_verdict(name: str, wanted: str, check: str) -> None:
+def test_the_tools_own_test_files_get_their_expected_verdicts(
+    name: str, wanted: str, check: str
+) -> None:
     if not (SAMPLES / name).exists():
         pytest.skip("the samples of other projects are not beside this one")
     assert verdict(read_histories(SAMPLES / name)[""], check) == wanted

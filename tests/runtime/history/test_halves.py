@@ -1,6 +1,7 @@
-"""Answers that are no text break no record of the run: bytes of a damaged store, half a character.
+"""Lone surrogates in responses, which must not break any file of a run.
 
-The client of Redis hands such bytes on as lone surrogates, and JSON can name them. UTF-8 cannot.
+The Redis client returns undecodable bytes as lone surrogates. JSON can represent them, but UTF-8
+cannot.
 """
 
 from __future__ import annotations
@@ -33,7 +34,7 @@ def test_events_keep_them(tmp_path: Path) -> None:
     assert json.loads(line) == {"t": 1.0, "kind": "mark", "name": HALF, "version": 2}
 
 
-def test_a_summary_shows_them_escaped_wherever_they_stand(tmp_path: Path) -> None:
+def test_a_summary_escapes_them_in_every_field(tmp_path: Path) -> None:
     judged = ExpectationSummary(
         line="x.plan:1",
         text="expect reply == 1",

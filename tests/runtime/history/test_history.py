@@ -1,4 +1,4 @@
-"""Recording, writing, reading back."""
+"""Recording, writing and reading of histories."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from planc_runtime.history import History, Operation, Outcome
 from support.histories import op, unknown
 
 HALVES = st.characters(min_codepoint=0xDC00, max_codepoint=0xDFFF, categories=["Cs"])
-"""What is left of bytes that are no text, as the client of Redis hands them on."""
+"""Lone surrogates, as the Redis client returns them for undecodable bytes."""
 TEXTS = st.text(st.characters(codec="utf-8") | HALVES)
 JSON = st.recursive(
     st.none() | st.booleans() | st.integers() | TEXTS | st.floats(allow_nan=False),

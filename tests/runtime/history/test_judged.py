@@ -1,4 +1,6 @@
-"""Judges get one form; what was recorded, written and told stays in the client's words."""
+"""Normalization, which gives checkers one form and keeps the client's names for files and
+evidence.
+"""
 
 from __future__ import annotations
 
@@ -35,12 +37,12 @@ def lost_booking() -> History:
     )
 
 
-def test_one_that_the_judges_understand_is_handed_over_as_it_is() -> None:
+def test_a_normalized_history_is_returned_unchanged() -> None:
     operation = recorded("write", ("k", 1))
     assert normalize_operation(operation) is operation
 
 
-def test_key_first_and_the_judges_word() -> None:
+def test_normalization_puts_the_key_first_and_uses_the_standard_verb() -> None:
     operation = recorded("book", ("ann", "seat-1"), means="write(value, key)")
     judged = normalize_operation(operation)
     assert (judged.f, judged.args, judged.key) == ("write", ("seat-1", "ann"), "seat-1")
@@ -48,7 +50,7 @@ def test_key_first_and_the_judges_word() -> None:
     assert operation.key == "seat-1"
 
 
-def test_evidence_speaks_in_the_clients_words() -> None:
+def test_evidence_uses_the_clients_names() -> None:
     verdict = HISTORY_CHECKS["linearizable"](lost_booking(), options={}, budget=Budget())
     assert verdict.result is Result.FAILED
     assert any("book(ann, seat-1)" in line for line in verdict.evidence)
@@ -61,7 +63,7 @@ def test_a_file_says_what_its_operations_mean(tmp_path: Path) -> None:
     assert [normalize_operation(o).f for o in again] == ["write", "read"]
 
 
-def test_a_model_of_the_users_own_gets_the_clients_words() -> None:
+def test_a_custom_model_gets_the_clients_names() -> None:
     seen = []
 
     def model(state: object, operation: Operation) -> object:
@@ -78,7 +80,7 @@ def test_a_model_of_the_users_own_gets_the_clients_words() -> None:
     ("text", "holds"), [("1 2 3", True), ("[1, 2, 3]", True), ("1,3", False), ("", False)]
 )
 def test_a_collection_may_come_as_text(name: str, put: str, text: str, holds: bool) -> None:
-    """A protocol of lines knows nothing else."""
+    """A line protocol supports only strings."""
     puts = [recorded(put, (number,)) for number in (1, 2, 3)]
     seen = recorded("read", (), "1 2 3")
     verdict = HISTORY_CHECKS[name](
@@ -88,7 +90,7 @@ def test_a_collection_may_come_as_text(name: str, put: str, text: str, holds: bo
     assert holds or verdict.result is Result.FAILED
 
 
-def test_a_text_that_grows_is_no_list() -> None:
+def test_a_growing_string_is_not_a_list() -> None:
     texts = recorded("append", ("k", "x 0 y")), recorded("append", ("k", "x 1 y"))
     found = recorded("read", ("k",), "x 0 yx 1 y")
     history = run(*texts, found)
@@ -97,7 +99,7 @@ def test_a_text_that_grows_is_no_list() -> None:
 
 @pytest.mark.parametrize("key", [(), ("likes",)])
 @pytest.mark.parametrize(("found", "result"), [(5, "passed"), (3, "failed")])
-def test_to_add_is_to_count_where_reads_return_a_number(
+def test_add_is_an_increment_if_reads_return_a_number(
     key: tuple[str, ...], found: int, result: str
 ) -> None:
     history = run(

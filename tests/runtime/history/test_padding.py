@@ -1,4 +1,4 @@
-"""Large values take little room, and come back whole."""
+"""Lossless compression of the padding in large values."""
 
 import json
 

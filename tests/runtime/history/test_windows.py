@@ -1,4 +1,4 @@
-"""Windows: which moments and which operations belong to them."""
+"""The intervals and the operations that belong to each window."""
 
 from __future__ import annotations
 

@@ -1,8 +1,9 @@
-"""A green says what it would have noticed, and is none where that is nothing."""
+"""Power analysis: a pass reports the anomalies it would detect, or becomes inconclusive."""
 
 from __future__ import annotations
 
 import random
+import re
 from collections.abc import Callable
 from typing import Any
 
@@ -23,7 +24,7 @@ def judged(name: str, made: History, seed: int = 1, **options: Any) -> Verdict:
 
 
 def green(name: str, made: History) -> Verdict:
-    """Return what becomes of a green, whether today's check would give it or not."""
+    """Apply the power analysis to a passed verdict, whatever the checker itself would return."""
     passed = Verdict(Result.PASSED, "all is well")
     return with_power(name, passed, made, options={}, rng=random.Random(1))
 
@@ -41,7 +42,7 @@ def read(process: int, value: Any, at: float, key: str = "x") -> Operation:
 
 
 def rewritten(n: int) -> Made:
-    """A key that is written, read, written over and read again by the same client."""
+    """Return a key that one client writes, reads, overwrites and reads again."""
     at = 10 * n
     return [write(1, 2 * n, at), read(1, 2 * n, at + 2), write(1, 2 * n + 1, at + 4),
             read(1, 2 * n + 1, at + 6)]  # fmt: skip
@@ -133,7 +134,7 @@ HONEST: dict[str, History] = {
 
 
 @pytest.mark.parametrize("name", HISTORY_CHECKS)
-def test_every_property_tells_what_it_would_have_noticed(name: str) -> None:
+def test_every_property_reports_its_power(name: str) -> None:
     verdict = judged(name, HONEST[name])
     power = power_of(verdict.data)
     assert verdict.result is Result.PASSED, verdict
@@ -153,16 +154,16 @@ def test_every_property_tells_what_it_would_have_noticed(name: str) -> None:
         ), "no client requested a lock while another held it"),
     ],
 )  # fmt: skip
-def test_a_green_that_could_not_have_been_red_is_inconclusive(
+def test_a_pass_that_could_not_have_failed_is_inconclusive(
     name: str, made: History, reason: str
 ) -> None:
     verdict = green(name, made)
     assert verdict.result is Result.INCONCLUSIVE
     assert f"which is inconclusive: {reason}" in verdict.measured
-    assert "It takes" in verdict.measured
+    assert re.search(r"\. (Run|Use) ", verdict.measured), "the reason is followed by a remedy"
 
 
-def test_what_never_succeeded_is_the_reason() -> None:
+def test_an_operation_that_never_succeeded_is_the_reason() -> None:
     refused = [op(n, "write", "x", n, at=(n, n + 0.5), outcome=Outcome.UNKNOWN, error="500")
                for n in range(4)]  # fmt: skip
     verdict = green("linearizable", history(*refused, read(9, None, 5), read(9, None, 7)))
@@ -170,8 +171,8 @@ def test_what_never_succeeded_is_the_reason() -> None:
     assert "no `write` ever succeeded, in 4 attempts (500)" in verdict.measured
 
 
-def test_values_that_come_again_and_lost_answers_leave_something_to_notice() -> None:
-    """No old value is impossible by its making, as a lost write of it may still take effect."""
+def test_repeated_values_and_unknown_outcomes_still_give_power() -> None:
+    """No old value is invalid by construction, because an indeterminate write may restore it."""
     lost = [op(n + 9, "write", n % 3, at=(n / 9, None), outcome=Outcome.UNKNOWN) for n in range(3)]
     own = [(write, value) for value in (0, 1, 2, 0, 1, 2) for write in (True, False)]
     done = [
@@ -188,7 +189,7 @@ def test_a_verdict_that_is_not_passed_stays_as_it_is() -> None:
     assert with_power("linearizable", red, made, options={}, rng=random.Random(1)) is red
 
 
-def test_the_same_seed_invents_the_same() -> None:
+def test_the_same_seed_injects_the_same_anomalies() -> None:
     made = each(40, rewritten)
     assert judged("linearizable", made, 3) == judged("linearizable", made, 3)
 
@@ -201,21 +202,21 @@ def seats(state: Any, operation: Operation) -> Any:
     return state
 
 
-def test_a_model_of_the_users_own_is_asked_about_answers_that_were_exchanged() -> None:
+def test_a_custom_model_is_run_on_swapped_responses() -> None:
     booked = [op(n, "book", n // 2, at=(n, n + 0.5), value=("yes", "no")[n % 2]) for n in range(8)]
     power = power_of(judged("linearizable", history(*booked), model=seats).data)
     assert power is not None
     assert power.noticed
 
 
-def test_a_model_that_allows_everything_proves_nothing() -> None:
+def test_a_model_that_allows_everything_is_inconclusive() -> None:
     booked = [op(n, "book", n, at=(n, n + 0.5), value=str(n)) for n in range(8)]
     verdict = judged("linearizable", history(*booked), model=lambda state, operation: state)
     assert verdict.result is Result.INCONCLUSIVE
     assert "its model accepts every response" in verdict.measured
 
 
-def test_a_share_in_words_and_back_from_data() -> None:
+def test_power_as_a_sentence_and_as_data() -> None:
     power = Power((Noticed("stale reads", 47, 50), Noticed("lost writes", 31, 50)))
     assert str(power) == (
         "47 of 50 stale reads and 31 of 50 lost writes would have been detected "

@@ -1,6 +1,6 @@
-"""What is invented is wrong: by trying every order, or by the definition, on small histories.
+"""Injected anomalies, verified by brute force or by definition on small histories.
 
-What the check notices must be a violation, and so must be what counts although it was not noticed.
+Every anomaly that counts must be a real violation, whether or not the checker detected it.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ MOST = 12
 def invented(
     name: str, made: History, seed: int, **options: Any
 ) -> Iterator[tuple[InjectedAnomaly, History]]:
-    """Yield what counts: noticed, or wrong by its making."""
+    """Yield the anomalies that count: those that are detected or invalid by construction."""
     method = method_of(name, made, options)
     assert method is not None
     recorded = RecordedRun(made.operations, options, random.Random(seed))
@@ -70,10 +70,10 @@ KINDS = {
 @pytest.mark.parametrize("model", KINDS)
 @settings(max_examples=60, deadline=None)
 @given(seed=SEEDS, values=st.sampled_from([None, 2, 3]), keys=st.integers(0, 2))
-def test_no_order_explains_what_counts_against_linearizability(
+def test_counted_anomalies_are_not_linearizable(
     model: str, seed: int, values: int | None, keys: int
 ) -> None:
-    """With no key at all there is one object, which nobody names."""
+    """A history without keys has one unnamed object."""
     shape = Shape(
         operations=10, keys=keys or 1, values=values, unknown=0.1, kinds=KINDS[model], hits=0.5
     )
@@ -98,9 +98,7 @@ def test_a_wrong_read_is_wrong_in_the_whole_history_too(seed: int, values: int |
 
 @settings(max_examples=100, deadline=None)
 @given(seed=SEEDS, values=st.sampled_from([None, 2]))
-def test_no_order_that_keeps_each_clients_own_explains_what_counts(
-    seed: int, values: int | None
-) -> None:
+def test_counted_anomalies_are_not_sequentially_consistent(seed: int, values: int | None) -> None:
     shape = Shape(operations=8, values=values, unknown=0.1, kinds=("read", "read", "write"))
     made = lawful(random.Random(seed), MODELS["register"], shape)
     for _, copy in invented("sequential", made, seed):
@@ -133,7 +131,7 @@ GUARANTEES = ("read-your-writes", "monotonic-reads", "monotonic-writes", "writes
 @pytest.mark.parametrize("guarantee", GUARANTEES)
 @settings(max_examples=60, deadline=None)
 @given(seed=SEEDS, values=st.sampled_from([None, None, 4]))
-def test_a_read_that_falls_behind_is_older_than_what_its_client_had_to_see(
+def test_an_injected_session_read_is_older_than_required(
     guarantee: str, seed: int, values: int | None
 ) -> None:
     shape = Shape(operations=25, keys=2, values=values, unknown=0.05, kinds=("read", "write"))
@@ -151,7 +149,7 @@ def test_a_read_that_falls_behind_is_older_than_what_its_client_had_to_see(
 
 
 def _demanded(guarantee: str, made: History, read: Operation) -> Iterator[Operation]:
-    """Yield the writes that a read must not fall behind, by the definition of Terry et al."""
+    """Yield the writes that a read must not be older than, as defined by Terry et al."""
     own = _before(made, read)
     if guarantee == "read-your-writes":
         yield from (o for o in own if o.f == "write" and o.key == read.key)
@@ -181,7 +179,7 @@ def _seen(made: History, read: Operation) -> list[Operation]:
 @pytest.mark.parametrize("level", LEVELS)
 @settings(max_examples=60, deadline=None)
 @given(seed=SEEDS, lists=st.booleans())
-def test_no_order_of_transactions_explains_what_counts_against_a_level(
+def test_counted_anomalies_violate_their_isolation_level(
     level: str, seed: int, lists: bool
 ) -> None:
     made = scribbled_transactions(random.Random(seed), lists=lists)
@@ -191,7 +189,7 @@ def test_no_order_of_transactions_explains_what_counts_against_a_level(
 
 
 def _comparable(operation: Operation) -> Operation:
-    """Return a transaction whose values are texts, as judges compare them."""
+    """Return a transaction with its values as strings, as checkers compare them."""
     asked = [[f, key, canonical(value)] for f, key, value in operation.args[0]]
     found = [[f, key, canonical(value)] for f, key, value in operation.value or ()]
     return replace(operation, args=(asked,), value=found or None)

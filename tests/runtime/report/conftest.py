@@ -1,4 +1,4 @@
-"""Folders of scenarios as the engine leaves them."""
+"""Fixtures that write scenario folders as the engine does."""
 
 from __future__ import annotations
 
@@ -71,7 +71,7 @@ def summary(**fields: Any) -> ScenarioSummary:
 
 
 def failed(**fields: Any) -> dict[str, Any]:
-    """Return the fields of a scenario that failed in every way there is."""
+    """Return the summary fields of a scenario with every kind of failure."""
     return {
         "verdict": ScenarioVerdict.FAILED,
         "because": "the history of registers is not linearizable: key k3, 4 operations",

@@ -1,4 +1,4 @@
-"""One run, told five times: page, Markdown, JSON, JUnit and the last line say the same."""
+"""Agreement of a run's five outputs: HTML, Markdown, JSON, JUnit and the totals line."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ SOME = settings(
 
 @SOME
 @given(st.lists(st.sampled_from(list(ScenarioVerdict)), min_size=1, max_size=6))
-def test_every_telling_gives_every_scenario_its_verdict(
+def test_every_output_gives_every_scenario_its_verdict(
     tmp_path_factory: object, verdicts: list[ScenarioVerdict]
 ) -> None:
     reports = tmp_path_factory.mktemp("reports")  # type: ignore[attr-defined]

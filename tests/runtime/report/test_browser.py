@@ -1,7 +1,7 @@
-"""The page of a plan in a real browser: everything that a reader can do there.
+"""Interaction with a plan's page in a real browser.
 
-The report is of a real run: a store with a bug planted that goes through everything a lane shows,
-judged and found guilty.
+The report comes from a real run of a store with a planted bug, whose nodes go through every state
+that a lane can show.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ CHROMIUM = shutil.which("chromium") or shutil.which("google-chrome")
 REQUIRED = bool(os.environ.get("PLANC_REQUIRE_SYSTEMS"))
 MANY = 100_000
 OURS = ("COVERAGE_", "COV_", "PYTEST_", "PLANC_")
-"""What the tests tell their own children: nothing of it is meant for a user's run."""
+"""The variables that the test suite sets for its own subprocesses must not reach this run."""
 
 pytestmark = [
     pytest.mark.skipif(
@@ -70,7 +70,7 @@ def browser() -> Iterator[Any]:
 
 @pytest.fixture
 def page(browser: Any) -> Iterator[Any]:
-    """A page whose every complaint fails the test."""
+    """Return a page on which any console error fails the test."""
     context = browser.new_context(viewport={"width": 1280, "height": 900})
     context.grant_permissions(["clipboard-read", "clipboard-write"])
     page = context.new_page()
@@ -84,16 +84,16 @@ def page(browser: Any) -> Iterator[Any]:
 
 
 def open_page(page: Any, path: Path) -> Any:
-    """Return the time line of the scenario that stands open, once it is drawn."""
+    """Return the timeline of the expanded scenario, once it is drawn."""
     page.goto(path.as_uri())
     plot = page.locator("details[open] .plot").first
     plot.locator("canvas").wait_for()
-    # The pointer reaches only what is in the window.
+    # The pointer can reach only elements inside the viewport.
     plot.locator("svg").scroll_into_view_if_needed()
     return plot
 
 
-def test_the_verdict_stands_first_and_the_counterexample_is_drawn(page: Any, found: Path) -> None:
+def test_the_verdict_comes_first_and_the_counterexample_is_drawn(page: Any, found: Path) -> None:
     open_page(page, found)
     first = page.locator("details[open]").first
     words = first.locator("dl.sentences").inner_text()
@@ -140,7 +140,9 @@ def test_every_state_of_a_node_is_named_on_its_lane(page: Any, found: Path) -> N
     assert "links troubled" in legend
 
 
-def test_what_lies_under_the_pointer_is_told_and_a_click_pins_it(page: Any, found: Path) -> None:
+def test_the_item_under_the_pointer_is_described_and_a_click_pins_it(
+    page: Any, found: Path
+) -> None:
     plot = open_page(page, found)
     lanes = plot.locator("svg").bounding_box()
     page.mouse.move(lanes["x"] + lanes["width"] / 2, lanes["y"] + lanes["height"] * 0.8)
@@ -182,7 +184,7 @@ def test_a_bar_of_the_counterexample_leads_to_its_operation(page: Any, found: Pa
     assert f"number\n{number}" in words or number in words
 
 
-def test_logs_turn_to_the_moment_that_was_clicked(page: Any, tmp_path: Path) -> None:
+def test_logs_scroll_to_the_clicked_time(page: Any, tmp_path: Path) -> None:
     plot = open_page(page, many(tmp_path, 2_000, logs=400))
     lines = page.locator("details[open] .logs .lines").first
     before = lines.evaluate("box => box.scrollTop")
@@ -220,7 +222,7 @@ def test_the_replay_command_can_be_copied(page: Any, found: Path) -> None:
     assert page.evaluate("navigator.clipboard.readText()") == wanted
 
 
-def test_light_and_dark_and_as_the_system_has_it(page: Any, found: Path) -> None:
+def test_the_light_dark_and_system_themes(page: Any, found: Path) -> None:
     open_page(page, found)
     button = page.locator("[data-theme-button]")
     colours = []
@@ -230,13 +232,13 @@ def test_light_and_dark_and_as_the_system_has_it(page: Any, found: Path) -> None
     assert len(set(colours)) == 2
 
 
-def test_nothing_is_wider_than_a_telephone(page: Any, found: Path) -> None:
+def test_the_page_fits_a_phone_screen(page: Any, found: Path) -> None:
     page.set_viewport_size({"width": 390, "height": 844})
     open_page(page, found)
     assert page.evaluate("document.documentElement.scrollWidth") <= 390
 
 
-def test_paper_gets_the_page_in_light(page: Any, found: Path, tmp_path: Path) -> None:
+def test_printing_uses_the_light_theme(page: Any, found: Path, tmp_path: Path) -> None:
     page.emulate_media(color_scheme="dark")
     open_page(page, found)
     page.evaluate(
@@ -266,12 +268,12 @@ def test_a_hundred_thousand_operations_open_and_zoom(page: Any, tmp_path: Path) 
 
 
 def settle(page: Any) -> None:
-    """Wait until what was asked for is drawn."""
+    """Wait until pending drawing has finished."""
     page.evaluate("new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)))")
 
 
 def many(folder: Path, operations: int, logs: int = 0, line: str = "line") -> Path:
-    """Return the page of a scenario with so many operations and lines of a log."""
+    """Return the page of a scenario with the given numbers of operations and log lines."""
     reports = folder / "reports"
     scenario = reports / "consensus/first/scenarios/test_kept"
     (scenario / "logs").mkdir(parents=True)

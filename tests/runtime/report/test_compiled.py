@@ -1,4 +1,4 @@
-"""Templates are compiled once for all processes, and anew when they change."""
+"""The bytecode cache of the templates."""
 
 from __future__ import annotations
 
@@ -11,7 +11,9 @@ from jinja2 import DictLoader, Environment
 from planc_runtime.report import template_cache
 
 
-def test_bytecode_is_kept_where_it_may_be(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_bytecode_is_cached_where_permitted(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     folder = tmp_path / "__pycache__"
     monkeypatch.setattr(template_cache, "FOLDER", folder)
 

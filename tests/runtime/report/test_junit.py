@@ -35,7 +35,9 @@ def one(verdict: ScenarioVerdict, **fields: object) -> ScenarioSummary:
 
 
 @pytest.mark.parametrize("verdict", list(ScenarioVerdict))
-def test_every_verdict_is_valid_and_only_good_ones_are_green(verdict: ScenarioVerdict) -> None:
+def test_every_verdict_is_valid_and_only_passed_and_skipped_succeed(
+    verdict: ScenarioVerdict,
+) -> None:
     root = parse(junit.render(plan_of(one(verdict))))
     bad = int(root.get("failures", "")) + int(root.get("errors", ""))
     assert bad == (verdict not in {ScenarioVerdict.PASSED, ScenarioVerdict.SKIPPED})
@@ -63,7 +65,7 @@ def test_what_ran_several_times_has_several_names() -> None:
     ]
 
 
-def test_what_each_line_would_have_noticed_is_a_property_and_stands_with_the_scenario() -> None:
+def test_the_power_of_each_line_is_a_property_and_in_the_scenarios_output() -> None:
     data = {"power": {"kinds": {"stale reads": [24, 25], "lost writes": [25, 25]}}}
     judged = {"text": "expect history is linearizable", "result": "passed", "data": data}
     others = {"line": "x.plan:8", "text": "expect p99 latency < 1s", "result": "passed"}
@@ -101,7 +103,7 @@ def test_the_plan_line_comes_first_in_a_failure(leave: Leave, reports: Path) -> 
 @given(text=st.text(st.characters(exclude_categories=[])))
 def test_nothing_a_plan_says_breaks_the_file(text: str) -> None:
     summary = one(ScenarioVerdict.FAILED)
-    # Past pydantic, which would refuse what can't be written as UTF-8 anyway.
+    # This bypasses pydantic, which would reject strings that UTF-8 cannot encode.
     fields = dict.fromkeys(("title", "because", "owner", "line", "plan_title", "replay"), text)
     summary = summary.model_copy(update=fields)
     parse(junit.render(plan_of(summary)))

@@ -1,4 +1,4 @@
-"""What the nodes were, and when, from the event log."""
+"""Reconstruction of each node's role over time from the event log."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from planc_runtime.report.node_lanes import ScenarioEvents, read_events
 from planc_runtime.results.summary import FaultSummary, NodeSummary
 
 DIED = 8.351180117904873
-"""As a summary has it; the event log has six digits of it, and so an earlier moment."""
+"""The summary has the full time. The event log rounds it to six digits, which is earlier."""
 
 
 @pytest.fixture
@@ -50,7 +50,7 @@ CRASHED = FaultSummary(
 SUMMARY = summary(nodes=[NodeSummary(name="n1")], faults=[PAUSED, CRASHED], duration=10.0)
 
 
-def test_a_lane_has_no_gaps_and_a_pause_lies_over_the_role(scene: ScenarioEvents) -> None:
+def test_a_lane_has_no_gaps_and_a_pause_overrides_the_role(scene: ScenarioEvents) -> None:
     [lane] = scene.lanes
     roles = [segment.role for segment in lane.segments]
     assert roles == [
@@ -61,7 +61,7 @@ def test_a_lane_has_no_gaps_and_a_pause_lies_over_the_role(scene: ScenarioEvents
     assert (lane.segments[0].start, lane.segments[-1].end) == (0.0, 10.0)
 
 
-def test_who_was_hit_is_what_it_was_before_the_fault(scene: ScenarioEvents) -> None:
+def test_a_targets_role_is_the_one_before_the_fault(scene: ScenarioEvents) -> None:
     assert [(hit.kind, hit.role) for hit in hits(SUMMARY, scene)] == [
         ("pause", "leader"),
         ("crash", "leader"),

@@ -1,4 +1,4 @@
-"""Coverage of nodes: combined, labelled with the scenario, and forgiving about cut files."""
+"""Code coverage of nodes: combining, scenario contexts and truncated files."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def run_measured(folder: Path, node: Path, word: str, *, branch: bool = True) ->
     subprocess.run([*command, str(node), word], check=True, cwd=node.parent)
 
 
-def test_scenarios_add_up_and_contexts_tell_them_apart(
+def test_scenarios_add_up_and_contexts_distinguish_them(
     leave: Leave, reports: Path, tmp_path: Path
 ) -> None:
     node = tmp_path / "node.py"

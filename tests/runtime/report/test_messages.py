@@ -1,4 +1,4 @@
-"""Messages between nodes as the page gets them: all of a few, of many those that matter."""
+"""The selection of messages between nodes for a page."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def test_a_lost_message_has_no_duration_and_one_without_text_its_size(tmp_path: 
     assert [found["words"][n] for n in found["text"]] == ["hello", "3 bytes"]
 
 
-def test_of_many_those_near_the_moments_that_matter_are_kept(tmp_path: Path) -> None:
+def test_messages_near_times_of_interest_are_kept(tmp_path: Path) -> None:
     write(tmp_path, 3 * FEWEST)
     found = read_messages(tmp_path, [float(FEWEST)], share=0.0)
     assert found is not None

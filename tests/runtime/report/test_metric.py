@@ -1,4 +1,4 @@
-"""Metrics that were judged, as charts: a line per node, broken where it showed nothing."""
+"""Metric charts, with one line per node and gaps for missing samples."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def svg(leave: Leave, reports: Path, data: Any, result: str = "failed") -> Any:
     return document.xpath("//figure[@class='metric']/svg")
 
 
-def test_a_line_per_node_and_the_one_to_blame(leave: Leave, reports: Path) -> None:
+def test_each_node_has_a_line_and_the_violator_is_marked(leave: Leave, reports: Path) -> None:
     [chart] = svg(leave, reports, JUDGED)
     curves = {
         each.xpath("string(text)"): each for each in chart.xpath("g[contains(@class, 'curve')]")
@@ -51,7 +51,7 @@ def test_a_line_per_node_and_the_one_to_blame(leave: Leave, reports: Path) -> No
     assert times == ["0 s", "5 s", "10 s", "15 s", "20 s", "25 s", "30 s"]
 
 
-def test_nobody_is_to_blame_for_what_held(leave: Leave, reports: Path) -> None:
+def test_no_node_is_marked_for_a_passed_expectation(leave: Leave, reports: Path) -> None:
     [chart] = svg(leave, reports, JUDGED, "passed")
     assert not chart.xpath("g[contains(@class, 'broke')]")
 

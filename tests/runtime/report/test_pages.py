@@ -1,4 +1,4 @@
-"""The pages: complete, linked, and unable to run what a plan or a node says."""
+"""The HTML pages: completeness, links, and escaping of text from plans and nodes."""
 
 from __future__ import annotations
 
@@ -86,7 +86,7 @@ def test_pages_run_one_script_and_no_other(leave: Leave, reports: Path) -> None:
 
 
 def test_a_thousand_repeats_still_make_a_page(leave: Leave, reports: Path) -> None:
-    """Those that failed keep their pictures; the others keep their tables."""
+    """The failed scenarios keep their timelines, and the others keep their tables."""
     for number in range(DRAWN + 5):
         bad = number == DRAWN + 4
         leave(test=f"test_{number:03}", verdict="failed" if bad else "passed")
@@ -105,7 +105,7 @@ def test_a_log_outside_the_folder_is_not_linked(leave: Leave, reports: Path, log
     assert "passwd" not in (reports / "consensus/first/index.html").read_text()
 
 
-def test_what_was_measured_stands_beside_what_was_wanted(leave: Leave, reports: Path) -> None:
+def test_the_measured_value_is_next_to_the_limit(leave: Leave, reports: Path) -> None:
     expectation = {
         "line": "first.plan:38",
         "text": "expect p99 latency < 100ms",
@@ -133,7 +133,9 @@ its log is here; the last lines:
     @octocat \x1b[31m#12"""
 
 
-def test_one_sentence_tells_why_and_the_log_stands_behind_it(leave: Leave, reports: Path) -> None:
+def test_the_reason_is_one_sentence_and_the_log_is_in_the_details(
+    leave: Leave, reports: Path
+) -> None:
     leave(verdict="error", because=LOG, title="asks @octocat about #12")
     assemble(reports)
     text = (reports / "summary.md").read_text()
@@ -145,7 +147,7 @@ def test_one_sentence_tells_why_and_the_log_stands_behind_it(leave: Leave, repor
     index = html.parse(str(reports / "index.html"))
     assert [each.text for each in index.xpath("//li/p")] == ["n1 was not ready"]
     page = html.parse(str(reports / "consensus/first/index.html"))
-    [known] = page.xpath("//details[summary[starts-with(., 'What else is known')]]/pre")
+    [known] = page.xpath("//details[summary[starts-with(., 'More details')]]/pre")
     assert known.text.startswith("It takes longer\nits log is here")
 
 
@@ -181,8 +183,10 @@ def test_durations_read_well(value: float, text: str) -> None:
     assert seconds(value) == text
 
 
-def test_one_bug_is_told_once(leave: Leave, reports: Path) -> None:
-    """Of two plans, the one that is not green stands first; numbers alone make no other cause."""
+def test_one_bug_is_reported_once(leave: Leave, reports: Path) -> None:
+    """The plan that did not pass comes first, and reasons that differ only in numbers are one
+    cause.
+    """
     leave(plan="a/green", test="test_fine")
     for number in range(20):
         because = f"the log of n{number} lost {number + 3} entries"

@@ -1,4 +1,4 @@
-"""Verdicts of the checkers, drawn: who is blamed is marked, what speaks against it points there."""
+"""Counterexample diagrams of real verdicts, with their culprits and arrows."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ def page(leave: Leave, reports: Path) -> Callable[..., Any]:
 
 
 def said(document: Any) -> dict[str, str]:
-    """Return the verdict's sentences by their names."""
+    """Return the sentences of the verdict's explanation by their headings."""
     [box] = document.xpath("//dl[contains(@class, 'sentences')]")
     names = [each.text_content() for each in box.xpath("dt")]
     return dict(
@@ -74,7 +74,7 @@ def said(document: Any) -> dict[str, str]:
     )
 
 
-def test_every_property_says_what_it_demands() -> None:
+def test_every_property_has_a_definition() -> None:
     named = set(HISTORY_CHECKS) - {"no-acknowledged-write-lost"}
     assert set(MEANING) == named
     assert meaning("expect history of postings is serializable") == MEANING["serializable"]
@@ -88,11 +88,13 @@ def test_a_stale_read_is_pointed_at_by_what_it_missed(page: Callable[..., Any]) 
     [culprit] = document.xpath("//g[contains(@class, 'culprit')]/@data-operation")
     assert culprit == "2"
     assert len(document.xpath("//path[@class='before']")) == 1
-    [accuser] = document.xpath("//g[contains(@aria-label, 'this speaks against it')]/@aria-label")
+    [accuser] = document.xpath(
+        "//g[contains(@aria-label, 'this contradicts the culprit')]/@aria-label"
+    )
     assert "wrote x = 9" in accuser
     words = said(document)
     assert words["Expected"] == (
-        "history is linearizable: every operation takes effect at one moment between its call"
+        "history is linearizable: each operation takes effect atomically between its call"
         " and its response first.plan:34"
     )
     assert words["Measured"] == (
@@ -109,7 +111,7 @@ def test_a_stale_read_is_pointed_at_by_what_it_missed(page: Callable[..., Any]) 
         ("serializable", READ_SKEW, ["rw x", "wr x", "wr y"]),
     ],
 )
-def test_a_cycle_is_a_graph_whose_arrows_say_what_they_are_about(
+def test_a_cycle_is_a_graph_whose_arrows_name_their_keys(
     page: Callable[..., Any], name: str, operations: list[Operation], labels: list[str]
 ) -> None:
     document = page(name, operations)

@@ -1,4 +1,4 @@
-"""What a scenario measured in each of its cases stands in one table, wherever a run is told."""
+"""The table of a scenario's measurements per case, in every output format."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the index tells of earlier runs, and what it does without them."""
+"""Trends on the index, and the behaviour without earlier runs."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ Leave = Callable[..., Path]
 
 
 def run(leave: Leave, reports: Path, number: int, text: str = "expect p99 latency < 1s") -> Any:
-    """Leave the n-th run: every third one failed, and each took longer."""
+    """Write the n-th run. Every third run fails, and each takes longer than the last."""
     begin_run(reports, ["consensus/first"])
     bad = number % 3 == 2
     expectation = {
@@ -63,7 +63,7 @@ def test_what_is_no_longer_expected_is_not_shown(leave: Leave, reports: Path) ->
     assert said == ["p99 latency < 2s"]
 
 
-def test_what_a_green_would_have_noticed_is_a_line_of_its_own(leave: Leave, reports: Path) -> None:
+def test_power_has_its_own_trend_line(leave: Leave, reports: Path) -> None:
     for noticed in (50, 40):
         begin_run(reports, ["consensus/first"])
         expectation = {
@@ -94,7 +94,7 @@ def test_a_file_that_is_damaged_or_gone_costs_the_trend_only(
 
 
 def courses(leave: Leave, reports: Path, values: list[float], better: str = "lower") -> Any:
-    """Return what the summary of the last run says of a measure's way here."""
+    """Return the trend of a measure from the last run's summary."""
     for number, value in enumerate(values):
         begin_run(reports, ["consensus/first"])
         data = {"value": value, "unit": "s", "better": better}
@@ -108,7 +108,7 @@ def courses(leave: Leave, reports: Path, values: list[float], better: str = "low
     return found
 
 
-def test_the_last_runs_are_set_against_those_before(leave: Leave, reports: Path) -> None:
+def test_the_last_runs_are_compared_with_the_earlier_ones(leave: Leave, reports: Path) -> None:
     found = courses(leave, reports, [0.1, 0.11, 0.09, 0.1, 0.2, 0.21, 0.2, 0.22, 0.19])
     assert found["runs"] == 9
     assert found["ratio"] == pytest.approx(2, abs=0.1)
@@ -118,13 +118,13 @@ def test_the_last_runs_are_set_against_those_before(leave: Leave, reports: Path)
     assert "p99 latency < 1s" in page.xpath("string(//figcaption)")
 
 
-def test_few_runs_tell_nothing_yet(leave: Leave, reports: Path) -> None:
+def test_too_few_runs_give_no_comparison(leave: Leave, reports: Path) -> None:
     assert courses(leave, reports, [0.1, 0.2, 0.3])["interval"] is None
     page = html.parse(str(reports / "trends.html"))
     assert "a comparison needs 9 runs, and there are 3" in page.xpath("string(//figure)")
 
 
-def test_each_value_that_a_search_tried_has_a_way_of_its_own(leave: Leave, reports: Path) -> None:
+def test_each_value_that_a_search_tried_has_its_own_trend(leave: Leave, reports: Path) -> None:
     """Throughput falls at 200/s from the sixth run on, and at 100/s it does not."""
     for number in range(10):
         begin_run(reports, ["consensus/first"])
@@ -158,6 +158,6 @@ def test_each_value_that_a_search_tried_has_a_way_of_its_own(leave: Leave, repor
     }
 
 
-def test_a_run_that_was_skipped_is_not_called_green() -> None:
+def test_a_skipped_run_does_not_count_as_passed() -> None:
     runs = [Run(0, verdict, 1, 1, 1) for verdict in ("passed", "skipped")]
     assert spark(Trend(runs)).words == "1 of the last 2 runs passed, 1 skipped"

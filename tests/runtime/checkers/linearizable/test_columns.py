@@ -1,6 +1,5 @@
-"""Columns say of a history just what looking at one operation after the other says.
-
-Wherever a block of operations ends, whatever keys and values look like, and whatever is missing.
+"""Equivalence of the numpy fast path and the plain Python one, for any block size and value
+type.
 """
 
 from __future__ import annotations
@@ -37,9 +36,7 @@ FORMS: tuple[Any, ...] = (
 
 @settings(max_examples=200, deadline=None)
 @given(seed=st.integers(0, 2**32), numbered=st.booleans(), block=st.sampled_from([1, 3, 7, 4096]))
-def test_columns_vouch_for_what_single_operations_vouch_for(
-    seed: int, numbered: bool, block: int
-) -> None:
+def test_numpy_proves_the_same_keys_as_plain_python(seed: int, numbered: bool, block: int) -> None:
     rng = random.Random(seed)
     made = _drawn(rng, numbered)
     with pytest.MonkeyPatch.context() as patch:
@@ -70,7 +67,7 @@ def _drawn(rng: random.Random, numbered: bool) -> list[Operation]:
 
 
 def _reform(rng: random.Random, operations: list[Operation]) -> None:
-    """Let values look different where they are written and where they are read."""
+    """Change the representation of values between writes and reads."""
     written, read = (rng.choices(FORMS, k=rng.choice([1, 1, 2])) for _ in range(2))
     for operation in operations:
         name, *values = operation.args

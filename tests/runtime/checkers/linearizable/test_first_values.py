@@ -1,4 +1,6 @@
-"""What objects hold before anybody did anything: told by the user, or not held against a store."""
+"""Initial values: those that the user declares, and unknown ones that must not cause a false
+alarm.
+"""
 
 from __future__ import annotations
 
@@ -35,7 +37,9 @@ def check(made: History, name: str = "linearizable", **options: Any) -> Verdict:
         ([1], op(0, "contains", "s", 1, at=(0, 1), value=True), False),
     ],
 )
-def test_it_must_be_found(name: str, first: Any, found: Operation, wrong: Any) -> None:
+def test_a_declared_initial_value_must_be_read(
+    name: str, first: Any, found: Operation, wrong: Any
+) -> None:
     made = history(found)
     assert check(made, name, initial=first).result is Result.PASSED
     other = history(replace(found, value=wrong))
@@ -44,7 +48,7 @@ def test_it_must_be_found(name: str, first: Any, found: Operation, wrong: Any) -
     assert verdict.data["operations"] == [0]
 
 
-def test_a_first_value_that_was_overwritten_is_a_stale_one() -> None:
+def test_an_overwritten_initial_value_is_stale() -> None:
     verdict = judge(
         op(0, "write", "x", 5, at=(0, 1)), op(1, "read", "x", at=(2, 3), value=0), initial=0
     )
@@ -52,7 +56,7 @@ def test_a_first_value_that_was_overwritten_is_a_stale_one() -> None:
     assert len(verdict.evidence) == 2
 
 
-def test_a_read_of_nothing_contradicts_a_first_value_in_plain_words() -> None:
+def test_an_empty_read_contradicts_the_initial_value() -> None:
     verdict = judge(
         op(0, "read", "x", at=(0, 1), value=0), op(1, "read", "x", at=(2, 3)), initial=0
     )
@@ -72,7 +76,7 @@ def test_a_read_of_nothing_contradicts_a_first_value_in_plain_words() -> None:
         ),
     ],
 )
-def test_one_that_cannot_be_is_refused(operation: Operation, first: Any, why: str) -> None:
+def test_an_invalid_initial_value_is_rejected(operation: Operation, first: Any, why: str) -> None:
     verdict = judge(operation, initial=first)
     assert verdict.result is Result.INCONCLUSIVE
     assert verdict.measured.startswith(why)
@@ -91,8 +95,8 @@ KINDS = {
 @pytest.mark.parametrize("name", KINDS)
 @settings(max_examples=40, deadline=None)
 @given(seed=st.integers(0, 2**32))
-def test_a_lawful_history_goes_on_from_where_another_one_ended(name: str, seed: int) -> None:
-    """What was put in before the part that is judged is what it begins with."""
+def test_a_valid_history_continues_from_the_final_state_of_another(name: str, seed: int) -> None:
+    """The values inserted before the checked part are its initial state."""
     kinds, first = KINDS[name]
     model = MODELS[name]
     begun: Any = {"register": "3", "counter": 4, "set": frozenset({"50", "51"})}
@@ -102,7 +106,7 @@ def test_a_lawful_history_goes_on_from_where_another_one_ended(name: str, seed: 
         assert check(made, model=name, initial=first).result is not Result.FAILED
 
 
-# --- where nobody says it -------------------------------------------------------------------------
+# --- undeclared initial values ---
 
 
 REFUSED = {
@@ -115,18 +119,18 @@ REFUSED = {
 
 @pytest.mark.parametrize("refused", REFUSED.values(), ids=list(REFUSED))
 @pytest.mark.parametrize("found", [0, 17, None, [], [4, 5], "text"])
-def test_a_store_that_acknowledged_no_change_is_not_accused(refused: Operation, found: Any) -> None:
+def test_a_store_that_acknowledged_no_write_does_not_fail(refused: Operation, found: Any) -> None:
     for change in (refused, replace(refused, outcome=Outcome.UNKNOWN)):
         verdict = judge(change, op(1, "read", "x", at=(2, 3), value=found))
         assert verdict.result is Result.INCONCLUSIVE, verdict.measured
 
 
-def test_what_a_refused_write_left_is_no_first_value() -> None:
+def test_the_value_of_a_refused_write_is_not_an_initial_value() -> None:
     verdict = judge(REFUSED["write"], op(1, "read", "x", at=(2, 3), value=1))
     assert verdict.result is Result.FAILED
 
 
-def test_a_store_that_invents_values_while_it_takes_others_is_accused() -> None:
+def test_an_unwritten_value_fails_once_a_write_is_acknowledged() -> None:
     verdict = judge(
         op(0, "write", "x", 1, at=(0, 1)),
         op(1, "read", "x", at=(2, 3), value=1),
@@ -136,7 +140,7 @@ def test_a_store_that_invents_values_while_it_takes_others_is_accused() -> None:
     assert verdict.measured.startswith("y never held 99")
 
 
-def test_an_unknown_write_that_was_seen_and_then_was_not_is_a_violation_all_the_same() -> None:
+def test_an_indeterminate_write_that_appears_and_disappears_is_a_violation() -> None:
     verdict = judge(
         unknown(0, "write", "x", 1, at=0),
         op(1, "read", "x", at=(2, 3), value=1),
@@ -145,6 +149,6 @@ def test_an_unknown_write_that_was_seen_and_then_was_not_is_a_violation_all_the_
     assert verdict.result is Result.FAILED
 
 
-def test_keys_of_which_none_was_both_changed_and_read_prove_nothing() -> None:
+def test_a_history_without_a_key_that_is_both_written_and_read_is_inconclusive() -> None:
     verdict = judge(op(0, "write", "x", 1, at=(0, 1)), op(1, "read", "y", at=(2, 3)))
     assert verdict.result is Result.INCONCLUSIVE

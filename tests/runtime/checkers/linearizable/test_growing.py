@@ -1,4 +1,4 @@
-"""Sets and lists: element by element, and read whole, against an oracle that tries every order."""
+"""The set and list algorithms, compared with a brute-force oracle."""
 
 from __future__ import annotations
 
@@ -21,13 +21,13 @@ from support.oracle import calls_of, can_be_ordered, scribbled_element, scribble
 
 
 def judge(*operations: Operation) -> Verdict:
-    """Judge without any budget for searching."""
+    """Check the calls without any search budget."""
     made = history(*operations)
     return HISTORY_CHECKS["linearizable"](made, options={}, budget=Budget(0))
 
 
 def compared(model: Model, operations: Sequence[Operation]) -> CheckResult | None:
-    """Return the answer, held against the oracle's; and so is the evidence."""
+    """Return the result after comparing it and its counterexample with the oracle."""
     calls: list[Call] = calls_of(model, operations)
     answer = check_without_search(model, calls)
     if answer is not None:
@@ -39,8 +39,8 @@ def compared(model: Model, operations: Sequence[Operation]) -> CheckResult | Non
 
 @settings(max_examples=40, deadline=None)
 @given(seed=st.integers(0, 2**32))
-def test_an_element_is_judged_as_by_trying_every_order(seed: int) -> None:
-    """Twenty histories for each seed, here and below: drawing one takes longer than judging."""
+def test_an_element_agrees_with_brute_force(seed: int) -> None:
+    """Each seed gives twenty histories, because drawing a seed is slower than checking one."""
     rng = random.Random(seed)
     for _ in range(20):
         operations = scribbled_element(rng)
@@ -54,7 +54,7 @@ def test_an_element_is_judged_as_by_trying_every_order(seed: int) -> None:
 
 @settings(max_examples=30, deadline=None)
 @given(seed=st.integers(0, 2**32))
-def test_a_set_read_whole_is_judged_as_by_trying_every_order(seed: int) -> None:
+def test_a_set_read_whole_agrees_with_brute_force(seed: int) -> None:
     rng = random.Random(seed)
     for _ in range(20):
         assert compared(MODELS["set"], scribbled_reads(rng, "add")) is not None
@@ -62,7 +62,7 @@ def test_a_set_read_whole_is_judged_as_by_trying_every_order(seed: int) -> None:
 
 @settings(max_examples=30, deadline=None)
 @given(seed=st.integers(0, 2**32))
-def test_a_list_is_judged_as_by_trying_every_order(seed: int) -> None:
+def test_a_list_agrees_with_brute_force(seed: int) -> None:
     rng = random.Random(seed)
     for _ in range(20):
         operations = scribbled_reads(rng, "append")
@@ -134,7 +134,7 @@ ADDED_A, ADDED_B = (op(1, "add", "s", "a", at=(0, 1)), op(1, "add", "s", "b", at
         ),
     ],
 )
-def test_what_is_wrong_is_said_in_a_sentence(
+def test_each_violation_is_explained(
     operations: Sequence[Operation], reason: str, lines: int
 ) -> None:
     verdict = judge(*operations)
@@ -144,7 +144,7 @@ def test_what_is_wrong_is_said_in_a_sentence(
 
 
 @pytest.mark.parametrize(("seen", "expected"), [(["a"], Result.PASSED), ([], Result.FAILED)])
-def test_of_several_additions_one_explains_a_read_and_all_forbid_to_miss_the_element(
+def test_one_duplicate_add_explains_a_read_and_each_forbids_missing_the_element(
     seen: list[str], expected: Result
 ) -> None:
     verdict = judge(

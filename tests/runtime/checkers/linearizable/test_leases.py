@@ -1,4 +1,4 @@
-"""Leases: locks that end by themselves, judged with the moments at which they may have been got."""
+"""The lease model, whose locks expire after their time to live."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ ANN = acquire("a", 5, 0, 1)
     [
         ([acquire("b", 5, 5, 6)], Result.PASSED),
         ([acquire("b", 5, 3, 4)], Result.FAILED),
-        # It may have been given as soon as it was asked for, and so be over at 5.
+        # The lease may have been granted at its invocation, and so have expired at 5.
         ([acquire("b", 5, 3, 5)], Result.PASSED),
         ([acquire("b", 5, 3, 4.9)], Result.FAILED),
         ([acquire("b", 5, 3, 4, value=False)], Result.PASSED),
@@ -49,7 +49,7 @@ ANN = acquire("a", 5, 0, 1)
         ([renew("a", 5, 4, 4.5), acquire("b", 5, 8, 8.9)], Result.FAILED),
         ([renew("a", 5, 4, 4.5), acquire("b", 5, 8, 9)], Result.PASSED),
         ([renew("b", 5, 2, 3)], Result.FAILED),
-        # Who is first again at the end of the one before waits for the end of that one.
+        # The third owner has to wait for the expiry of the second lease.
         ([acquire("b", 5, 4, 9), acquire("c", 5, 9, 9.9)], Result.FAILED),
         ([acquire("b", 5, 4, 9), acquire("c", 5, 9, 10)], Result.PASSED),
     ],
@@ -63,7 +63,7 @@ def test_a_lease_lasts_until_it_is_released_or_over(
         assert "on 1 lease can be ordered" in verdict.measured
 
 
-def test_who_asks_again_in_the_same_words_gets_another_lease() -> None:
+def test_an_identical_second_acquire_gets_another_lease() -> None:
     again = [acquire("a", 5, n, n + 0.4) for n in range(4)]
     given_back = [release("a", n + 0.5, n + 0.9) for n in range(4)]
     assert judge(*again, *given_back).result is Result.PASSED
@@ -77,7 +77,7 @@ def test_a_lock_without_a_time_to_live_stays_a_lock() -> None:
 
 
 def _leased(rng: random.Random, *, broken: bool) -> list[Operation]:
-    """Return what clients of a lease server saw; a broken one looks at nobody's lease."""
+    """Return a history of a lease server. A broken server ignores existing leases."""
     drafts = []
     for process in range(3):
         clock = rng.random()
@@ -112,7 +112,7 @@ def test_what_a_lease_server_grants_can_be_ordered(seed: int) -> None:
 
 @settings(max_examples=100, deadline=None)
 @given(seed=st.integers(0, 2**32))
-def test_the_verdict_is_that_of_trying_every_order(seed: int) -> None:
+def test_the_verdict_agrees_with_brute_force(seed: int) -> None:
     made = _leased(random.Random(seed), broken=True)
     assume(any(o.outcome is Outcome.OK for o in made))
     assume(any(o.f == "renew" or len(o.args) == 3 for o in made))

@@ -1,4 +1,4 @@
-"""Models of the user's own: key by key, and within the time that is given."""
+"""Custom models: partitioning by key, initial states and time limits."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def judge(model: Any, *operations: Operation, budget: Budget | None = None) -> V
 
 
 def room(guest: Any, operation: Any) -> Any:
-    """A room that is free or has one guest."""
+    """Model a room that is free or has one guest."""
     if operation.f == "enter":
         return operation.args[1] if guest is None else NotImplemented
     return None if guest is not None else NotImplemented
@@ -36,7 +36,7 @@ def test_two_keys_are_two_objects() -> None:
     assert verdict.data["operations"] == [0, 2]
 
 
-def test_the_key_is_where_the_meaning_says() -> None:
+def test_the_declared_meaning_locates_the_key() -> None:
     means = parse_meaning("enter(value, key)")
     entered = [op(n, "enter", "ann", f"room {n}", at=(n, n + 0.5), means=means) for n in (1, 2)]
 
@@ -56,7 +56,7 @@ def test_one_operation_without_a_key_makes_all_of_it_one_object() -> None:
     assert judge(total, *counted, op(3, "sum", at=(3, 4), value=2)).result is Result.PASSED
 
 
-def test_a_first_state_may_be_a_list_or_a_record() -> None:
+def test_an_initial_state_may_be_a_list_or_a_record() -> None:
     def same(state: Any, operation: Any) -> Any:
         return state if state in ((1, 2), (("a", 1),)) else NotImplemented
 
@@ -69,8 +69,8 @@ def test_a_first_state_may_be_a_list_or_a_record() -> None:
         assert verdict.result is Result.PASSED
 
 
-def test_time_bounds_the_search_for_evidence_as_well() -> None:
-    """Every call overlaps every other one, and each step of the model takes its time."""
+def test_the_time_limit_includes_shrinking() -> None:
+    """All calls overlap, and each step of the model is slow."""
     spent: list[float] = []
 
     def slow(state: Any, operation: Any) -> Any:
@@ -85,5 +85,5 @@ def test_time_bounds_the_search_for_evidence_as_well() -> None:
     budget = Budget(states=10**9, seconds=0.2)
     verdict = judge(slow, *takes, op(99, "look", at=(30, 31)), budget=budget)
     assert verdict.result is not Result.PASSED
-    # Steps are counted, not seconds: whatever the machine does, 0.2 s hold 200 of them.
+    # The test counts steps instead of seconds: at most 200 fit in 0.2 s on any host.
     assert len(spent) <= 201

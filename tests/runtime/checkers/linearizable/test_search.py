@@ -1,4 +1,4 @@
-"""The search for registers whose values repeat: what it forgets, and what it shows instead."""
+"""The general search on registers with repeated values, and its optimizations."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def calls_of(operations: Any) -> list[Call]:
 
 @pytest.fixture
 def narrow(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Let the search forget, lose patience and look nearby after a handful of calls."""
+    """Lower the thresholds, so that forgetting and local refutation start after a few calls."""
     monkeypatch.setattr(depth_first, "_STRETCH", 4)
     monkeypatch.setattr(searching, "_PATIENCE", 3)
     monkeypatch.setattr(local_refutation, "_LENGTHS", (1, 2, 4, 8))
@@ -46,7 +46,7 @@ def narrow(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def busy(rng: random.Random, operations: int) -> History:
-    """A register of few values, several clients, lost answers and refusals; lawful or nearly so."""
+    """Return a nearly valid register history with few values, timeouts and failed cas calls."""
     shape = Shape(
         operations=operations,
         processes=rng.choice([2, 3, 4]),
@@ -67,7 +67,7 @@ def busy(rng: random.Random, operations: int) -> History:
 @pytest.mark.usefixtures("narrow")
 @settings(max_examples=300, deadline=None)
 @given(seed=st.integers(0, 2**32))
-def test_what_is_forgotten_and_shown_nearby_never_changes_the_answer(seed: int) -> None:
+def test_forgetting_and_local_refutation_never_change_the_result(seed: int) -> None:
     rng = random.Random(seed)
     calls = calls_of(busy(rng, rng.randrange(10, 50)))
     in_full = DepthFirstSearch(PreparedCalls(REGISTER, calls), Budget(), CacheWidth.ALL).run()
@@ -86,7 +86,7 @@ def test_the_search_agrees_with_trying_every_order(seed: int) -> None:
 @pytest.mark.usefixtures("narrow")
 @settings(max_examples=150, deadline=None)
 @given(seed=st.integers(0, 2**32))
-def test_a_short_proof_holds_whatever_the_register_held_before(seed: int) -> None:
+def test_a_local_refutation_holds_for_any_earlier_state(seed: int) -> None:
     rng = random.Random(seed)
     made = busy(rng, rng.randrange(20, 50))
     verdict = judge(made)
@@ -101,16 +101,16 @@ def test_a_short_proof_holds_whatever_the_register_held_before(seed: int) -> Non
 
 
 def _as_shown(operation: Operation, since: float, last: float) -> Operation:
-    """Of a change that was under way when the proof begins nothing is claimed."""
+    """A write that was pending at the start of the excerpt is indeterminate."""
     begins_before = operation.f != "read" and operation.invoked < since
     return replace(operation, outcome=Outcome.UNKNOWN) if begins_before else operation
 
 
 @pytest.mark.parametrize("ways", [CacheWidth.SOME, CacheWidth.ALL])
-def test_of_two_ways_to_a_configuration_the_one_that_used_less_is_tried_as_well(
+def test_a_configuration_is_revisited_with_fewer_used_calls(
     ways: CacheWidth,
 ) -> None:
-    """Going round over 1 back to 2 uses two unknown calls that are needed later."""
+    """The path through 1 back to 2 uses two indeterminate calls that are needed later."""
     made = history(
         unknown(50, "write", "x", 2, at=0),
         unknown(51, "cas", "x", 2, 1, at=0.1),
@@ -198,7 +198,7 @@ def test_a_refused_cas_that_proves_the_violation_is_shown() -> None:
     assert any("cas" in line for line in verdict.evidence)
 
 
-def test_an_attempt_goes_on_where_its_patience_ended() -> None:
+def test_an_interrupted_search_resumes() -> None:
     writes = [op(n, "write", "x", n % 3, at=(0, 100)) for n in range(6)]
     reads = [op(9, "read", "x", at=(101 + n, 101.5 + n), value=v) for n, v in enumerate((0, 1))]
     prepared = PreparedCalls(REGISTER, calls_of(history(*writes, *reads)))

@@ -1,4 +1,4 @@
-"""Queues and stacks whose values differ, against an oracle that tries every order."""
+"""The algorithms for queues and stacks with unique values, compared with a brute-force oracle."""
 
 from __future__ import annotations
 
@@ -38,10 +38,8 @@ def judged(name: str, operations: Sequence[Operation]) -> CheckResult | None:
 @pytest.mark.parametrize("name", WORDS)
 @settings(max_examples=40, deadline=None)
 @given(seed=st.integers(0, 2**32), most=st.integers(2, 7))
-def test_small_histories_are_judged_as_by_trying_every_order(
-    name: str, seed: int, most: int
-) -> None:
-    """Twenty histories for each seed: drawing a seed takes longer than judging a history."""
+def test_small_histories_agree_with_brute_force(name: str, seed: int, most: int) -> None:
+    """Each seed gives twenty histories, because drawing a seed is slower than checking one."""
     rng = random.Random(seed)
     for _ in range(20):
         operations = scribbled(rng, WORDS[name][:1], WORDS[name][1:], most)
@@ -64,7 +62,7 @@ def _compare(name: str, calls: Sequence[Call]) -> None:
 
 @settings(max_examples=30, deadline=None)
 @given(seed=st.integers(0, 2**32))
-def test_of_a_stack_tangled_values_none_could_be_spared(seed: int) -> None:
+def test_a_stack_counterexample_is_minimal(seed: int) -> None:
     answer = _tangle(random.Random(seed))
     for value in {call.args[0] for call in answer.calls if call.f == "push"}:
         lesser = [call for call in answer.calls if value not in (*call.args, call.value)]
@@ -84,7 +82,7 @@ def _tangle(rng: random.Random) -> Violation:
 @pytest.mark.parametrize("lost", [0.0, 0.05, 0.3])
 @settings(max_examples=10, deadline=None)
 @given(seed=st.integers(0, 2**32))
-def test_long_lawful_histories_need_no_search(name: str, lost: float, seed: int) -> None:
+def test_long_valid_histories_need_no_search(name: str, lost: float, seed: int) -> None:
     shape = Shape(processes=8, operations=300, unknown=lost, kinds=WORDS[name])
     answer = judged(name, list(lawful(random.Random(seed), MODELS[name], shape)))
     assert isinstance(answer, Linearizable) or (answer is None and name == "stack" and lost)
@@ -102,7 +100,7 @@ def test_values_popped_in_the_order_of_their_pushes_are_not_from_a_stack() -> No
     assert len(verdict.evidence) == 4
 
 
-def test_a_stack_that_holds_a_value_on_top_does_not_give_what_lies_below() -> None:
+def test_a_stack_cannot_pop_a_value_below_the_top() -> None:
     verdict = judge(
         op(1, "push", "s", "a", at=(0, 1)),
         op(1, "push", "s", "b", at=(2, 3)),
@@ -113,10 +111,9 @@ def test_a_stack_that_holds_a_value_on_top_does_not_give_what_lies_below() -> No
 
 
 def test_three_values_of_which_each_two_could_be_nested_but_not_all_three() -> None:
-    """a may be gone before c comes, a may lie on b, and b on c; yet something lay below all.
+    """Each pair can be nested, but one value must be at the bottom, and none can.
 
-    It was not b, which is popped before c, nor c, which is pushed after a, nor a, which is gone
-    before c is popped.
+    b is popped before c, c is pushed after a, and a is popped before c.
     """
     operations = [
         op(1, "push", "s", "a", at=(1, 2)),
@@ -137,7 +134,7 @@ def test_three_values_of_which_each_two_could_be_nested_but_not_all_three() -> N
 @pytest.mark.parametrize(
     ("begun", "expected"), [(3, Result.PASSED), (5, Result.PASSED), (5.1, Result.FAILED)]
 )
-def test_a_lost_pop_may_have_taken_what_was_on_top_but_only_if_it_had_begun(
+def test_an_indeterminate_pop_can_take_the_top_only_after_its_invocation(
     begun: float, expected: Result
 ) -> None:
     verdict = judge(
@@ -157,7 +154,7 @@ def test_a_lost_pop_may_have_taken_what_was_on_top_but_only_if_it_had_begun(
 @pytest.mark.parametrize(
     ("begun", "expected"), [(3, Result.PASSED), (5, Result.PASSED), (5.1, Result.FAILED)]
 )
-def test_a_lost_dequeue_may_have_taken_what_was_overtaken_but_only_if_it_had_begun(
+def test_an_indeterminate_dequeue_can_take_a_message_only_after_its_invocation(
     begun: float, expected: Result
 ) -> None:
     verdict = judge(
@@ -175,7 +172,7 @@ def test_a_lost_dequeue_may_have_taken_what_was_overtaken_but_only_if_it_had_beg
 
 
 @pytest.mark.parametrize(("put", "take"), WORDS.values())
-def test_one_lost_take_cannot_have_taken_two_values(put: str, take: str) -> None:
+def test_one_indeterminate_take_cannot_take_two_values(put: str, take: str) -> None:
     verdict = judge(
         op(1, put, "c", "a", at=(0, 1)),
         op(1, put, "c", "b", at=(2, 3)),
@@ -190,8 +187,8 @@ def test_one_lost_take_cannot_have_taken_two_values(put: str, take: str) -> None
     assert verdict.evidence[-1] == f"client 2 {take}(c) = nothing from 4.000 to 5.000 s"
 
 
-def test_a_message_may_be_taken_unseen_while_somebody_finds_nothing() -> None:
-    """Which moment of the dequeue counts depends on when the lost one began."""
+def test_a_message_may_be_taken_unseen_during_an_empty_dequeue() -> None:
+    """The valid time for the empty dequeue depends on when the indeterminate one began."""
     verdict = judge(
         op(1, "enqueue", "q", "a", at=(0, 1)),
         op(2, "dequeue", "q", at=(2, 8), value=None),
@@ -201,8 +198,8 @@ def test_a_message_may_be_taken_unseen_while_somebody_finds_nothing() -> None:
 
 
 @pytest.mark.parametrize("name", WORDS)
-def test_many_lost_takes_and_puts_are_judged_as_fast_as_known_ones(name: str) -> None:
-    """Not timed: a search over so many of them would run out of its budget at once."""
+def test_many_indeterminate_takes_and_puts_need_no_search(name: str) -> None:
+    """No timing is needed: a search over this many calls would exhaust its budget immediately."""
     put, take = WORDS[name]
     count = 3_000
     operations = [
@@ -219,9 +216,7 @@ def test_many_lost_takes_and_puts_are_judged_as_fast_as_known_ones(name: str) ->
 @pytest.mark.parametrize("name", WORDS)
 @settings(max_examples=15, deadline=None)
 @given(seed=st.integers(0, 2**32))
-def test_an_invented_value_a_dropped_acknowledgement_or_an_early_take_turns_to_no(
-    name: str, seed: int
-) -> None:
+def test_an_unwritten_value_a_dropped_write_or_an_early_take_fails(name: str, seed: int) -> None:
     rng = random.Random(seed)
     made = lawful(rng, MODELS[name], Shape(operations=60, unknown=0.1, kinds=WORDS[name]))
     taken = [o for o in made if o.outcome is Outcome.OK and o.value is not None]
@@ -248,18 +243,18 @@ def test_an_invented_value_a_dropped_acknowledgement_or_an_early_take_turns_to_n
 
 
 @pytest.mark.parametrize("kinds", ["push pop", "push push pop", "push pop pop"])
-def test_lost_pops_of_lawful_stacks_are_accounted_for(kinds: str) -> None:
-    """The one place that guesses. The seeds are fixed: another one may be left to the search."""
+def test_indeterminate_pops_of_valid_stacks_are_assigned(kinds: str) -> None:
+    """The assignment is a heuristic. The seeds are fixed, because others may need the search."""
     for seed in range(10):
         shape = Shape(processes=10, operations=500, unknown=0.1, kinds=tuple(kinds.split()))
         made = lawful(random.Random(seed), MODELS["stack"], shape)
         assert isinstance(judged("stack", list(made)), Linearizable)
 
 
-def test_values_long_gone_cost_nothing_when_deadlines_are_looked_for(
+def test_popped_values_do_not_slow_down_the_deadline_search(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    """Each value is shifted past those that are inside with it, not past all there ever were."""
+    """Each value is moved past only the values that are on the stack with it."""
     monkeypatch.setattr(indeterminate_pops, "_MOST_MOVED", 1_000)
     shape = Shape(processes=10, operations=4_000, unknown=0.05, kinds=("push", "pop"))
     made = lawful(random.Random(1), MODELS["stack"], shape)

@@ -1,4 +1,4 @@
-"""The quick passes vouch for just those objects that are in order, and say nothing of others."""
+"""The fast paths, which must prove only linearizable objects and leave all others alone."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def _scribbled(rng: random.Random, kind: str) -> list[Operation]:
 @pytest.mark.parametrize("kind", ["queue", "stack", "set"])
 @settings(max_examples=40, deadline=None)
 @given(seed=st.integers(0, 2**32), numbered=st.booleans())
-def test_what_is_vouched_for_is_what_the_exact_method_finds_in_order(
+def test_the_fast_path_proves_what_the_exact_algorithm_accepts(
     kind: str, seed: int, numbered: bool
 ) -> None:
     rng = random.Random(seed)
@@ -50,7 +50,7 @@ def test_what_is_vouched_for_is_what_the_exact_method_finds_in_order(
         assert len(sound.rest) == (0 if in_order else len(made))
 
 
-def test_objects_that_are_not_in_order_are_left_over_whole() -> None:
+def test_invalid_objects_are_left_to_the_exact_check() -> None:
     good = [op(1, "push", "a", 1, at=(0, 1)), op(1, "pop", "a", at=(2, 3), value=1)]
     bad = [op(1, "push", "b", 1, at=(0, 1)), op(1, "pop", "b", at=(2, 3), value=7)]
     other = [op(1, "push", "c", 1, at=(0, 1)), unknown(2, "pop", "c", at=5)]
@@ -71,20 +71,20 @@ def test_objects_that_are_not_in_order_are_left_over_whole() -> None:
         [op(1, "push", "a", 1, at=(0, 1), began=0, ended=1), op(1, "pop", "a", at=(2, 3), value=1)],
     ],
 )
-def test_histories_of_anything_else_are_left_over(operations: list[Operation]) -> None:
+def test_other_histories_are_left_to_the_exact_check(operations: list[Operation]) -> None:
     made = history(*operations)
     sound = run_fast_path(made, {})
     assert (sound.rest, sound.counts) == (made, {})
 
 
-def test_a_model_of_another_kind_is_not_second_guessed() -> None:
+def test_an_explicit_model_of_another_kind_disables_the_fast_path() -> None:
     made = history(op(1, "push", "a", 1, at=(0, 1)))
     for model in ("queue", lambda state, operation: state, 7):
         assert run_fast_path(made, {"model": model}).rest is made
     assert not len(run_fast_path(made, {"model": "stack"}).rest)
 
 
-def test_the_same_value_as_number_and_as_text_came_out_of_what_it_was_put_in() -> None:
+def test_a_number_and_its_string_are_the_same_message() -> None:
     made = history(op(1, "enqueue", "q", 7, at=(0, 1)), op(1, "dequeue", "q", at=(2, 3), value="7"))
     check = HISTORY_CHECKS["linearizable"]
     verdict = check(made, options={}, budget=Budget(0))
