@@ -28,7 +28,7 @@ from planc_runtime.checkers.linearizable import ILLEGAL, MODELS
 from planc_runtime.checkers.linearizable.call import Call
 from planc_runtime.checkers.measures import measure
 from planc_runtime.history import History, Outcome, Timeline, Verdict
-from support.histories import Shape, lawful
+from support.histories import Shape, valid_history
 
 T = TypeVar("T")
 LARGEST_FOR_PLAIN = 10_000
@@ -69,7 +69,7 @@ def main() -> None:
 
 def made(rng: random.Random, size: int, model: str = "register", **shape: Any) -> History:
     given = {"processes": 10, "keys": 1, "unknown": 0.0, "kinds": ("read", "write")}
-    return lawful(rng, MODELS[model], Shape(operations=size, **{**given, **shape}))
+    return valid_history(rng, MODELS[model], Shape(operations=size, **{**given, **shape}))
 
 
 def linearizability(rng: random.Random, size: int) -> list[Row]:

@@ -35,7 +35,7 @@ from tables import put
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.linearizable import MODELS
 from planc_runtime.history import History, Operation, Outcome
-from support.histories import Shape, lawful, number_events
+from support.histories import Shape, number_events, valid_history
 
 HEAD = (
     "| history | operations | planc | op/s | MiB | Porcupine | times as long | MiB |",
@@ -151,7 +151,7 @@ def _bound_memory() -> None:
 def judge(name: str, size: int, path: Path) -> dict[str, object]:
     shape, broken = SHAPES[name]
     kinds = shape.kinds if "cas" in name else ("read", "write")
-    made = lawful(
+    made = valid_history(
         random.Random(1), MODELS["register"], replace(shape, operations=size, kinds=kinds)
     )
     number_events(made)

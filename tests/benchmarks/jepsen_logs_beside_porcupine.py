@@ -38,7 +38,7 @@ READ, WRITE, CAS, REFUSED = range(4)
 
 @dataclass(frozen=True)
 class Judged:
-    lawful: bool
+    valid_history: bool
     seconds: float
     verdict_alone: float
     porcupine: float
@@ -63,9 +63,9 @@ def main() -> None:
         ("verdict alone", [row.verdict_alone for row in rows]),
     ):
         each = [row.porcupine / seconds for row, seconds in zip(rows, mine, strict=True)]
-        lawful = sum(row.lawful for row in rows)
+        valid_history = sum(row.valid_history for row in rows)
         print(
-            f"| {what} | {lawful} | {len(rows) - lawful} "
+            f"| {what} | {valid_history} | {len(rows) - valid_history} "
             f"| {total / sum(mine):.2f} | {statistics.median(each):.2f} |"
         )
 
@@ -90,12 +90,12 @@ def judge(log: Path, porcupine: Path, path: Path, limit: int) -> Judged:
     said = [line.split() for line in done.stdout.splitlines()]
     check = HISTORY_CHECKS["linearizable"]
     verdict = check(history, options={}, budget=Budget())
-    lawful = said[0][0] == "Ok"
+    valid_history = said[0][0] == "Ok"
     nothing_happened = all(o.outcome is not Outcome.OK for o in history)
-    if not nothing_happened and (verdict.result is Result.PASSED) != lawful:
+    if not nothing_happened and (verdict.result is Result.PASSED) != valid_history:
         sys.exit(f"{log.name}: {said[0][0]} says Porcupine, planc: {verdict.measured}")
     return Judged(
-        lawful,
+        valid_history,
         timed(lambda: check(history, options={}, budget=Budget())),
         timed(lambda: decide(history)),
         statistics.median(float(processor) for _, _, processor, _ in said),

@@ -63,14 +63,16 @@ def main() -> int:
             calls = calls_of(model, operations)
             if not calls:
                 continue
-            wrong, answer, lawful = differs(kind, model, operations, calls)
-            tally[kind, answer, lawful] += 1
+            wrong, answer, valid_history = differs(kind, model, operations, calls)
+            tally[kind, answer, valid_history] += 1
             if wrong:
-                print(f"{kind}, seed {seed}: {wrong}; it was {answer}, the oracle says {lawful}")
+                print(
+                    f"{kind}, seed {seed}: {wrong}; it was {answer}, the oracle says {valid_history}"
+                )
                 print(*operations, sep="\n")
                 return 1
-    for (kind, answer, lawful), count in sorted(tally.items()):
-        print(f"{kind:8} {answer:10} {'lawful' if lawful else 'unlawful':9} {count:12,}")
+    for (kind, answer, valid_history), count in sorted(tally.items()):
+        print(f"{kind:8} {answer:10} {'lawful' if valid_history else 'unlawful':9} {count:12,}")
     return 0
 
 
@@ -79,16 +81,16 @@ def differs(
 ) -> tuple[str, str, bool]:
     """Return what is wrong, if anything, the answer, and whether the history is lawful."""
     answer = check_without_search(model, calls)
-    lawful = can_be_ordered(model, calls)
+    valid_history = can_be_ordered(model, calls)
     wrong = ""
-    if answer is not None and isinstance(answer, Linearizable) != lawful:
+    if answer is not None and isinstance(answer, Linearizable) != valid_history:
         wrong = "the answer is wrong"
     elif isinstance(answer, Violation) and can_be_ordered(model, answer.calls):
         wrong = "the evidence proves nothing"
     elif kind in ("queue", "stack", "element"):
         quick = bool(run_fast_path(history(*operations), {}).counts)
         wrong = "" if quick == isinstance(answer, Linearizable) else "the quick pass says otherwise"
-    return wrong, "open" if answer is None else type(answer).__name__, lawful
+    return wrong, "open" if answer is None else type(answer).__name__, valid_history
 
 
 if __name__ == "__main__":

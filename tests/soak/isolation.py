@@ -17,7 +17,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).parents[1]))
 
 from planc_runtime.checkers.transactions.levels import LEVELS
-from support.isolation import Judge, judged, scribbled_transactions
+from support.isolation import IsolationOracle, judged, scribbled_transactions
 
 
 def main() -> int:
@@ -30,7 +30,7 @@ def main() -> int:
     for seed in range(options.seed, options.seed + options.histories):
         for lists, kind in ((True, "lists"), (False, "registers")):
             made = scribbled_transactions(random.Random(seed), lists=lists, most=options.most)
-            judge = Judge(made, lists=lists)
+            judge = IsolationOracle(made, lists=lists)
             for level in LEVELS:
                 allowed, wrong = judged(judge, made, level)
                 if wrong:

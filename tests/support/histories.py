@@ -84,7 +84,7 @@ class Shape:
     """Share of cas that ask for what is there, besides those that do so by chance."""
 
 
-def lawful(rng: random.Random, model: Model, shape: Shape) -> History:
+def valid_history(rng: random.Random, model: Model, shape: Shape) -> History:
     """Return a history that is linearizable, because it was: one moment per operation.
 
     Operations that the model refuses in the state they meet fail, and change nothing.

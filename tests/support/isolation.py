@@ -38,7 +38,7 @@ class Txn:
         return {key for f, key, _ in self.steps if f != "r"}
 
 
-class Judge:
+class IsolationOracle:
     """Says which levels explain a history of a few transactions, each value written once."""
 
     def __init__(self, operations: History, *, lists: bool, initial: Any = None) -> None:
@@ -284,7 +284,7 @@ def _spoil(rng: random.Random, step: list[Any], written: Sequence[Any], *, lists
         step[2] = rng.choice(written)
 
 
-def judged(judge: Judge, made: History, level: str) -> tuple[bool, str]:
+def judged(judge: IsolationOracle, made: History, level: str) -> tuple[bool, str]:
     """Return whether a level allows a history, and what is wrong with the verdict, if anything."""
     verdict = HISTORY_CHECKS[level](made, options={}, budget=Budget())
     allowed = judge.allows(level)

@@ -19,7 +19,7 @@ from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.linearizable import MODELS
 from planc_runtime.checkers.realtime_order import precedes
 from planc_runtime.history import History, Operation, Outcome, Result
-from support.histories import Shape, history, lawful, op
+from support.histories import Shape, history, op, valid_history
 
 SEEDS = st.integers(0, 2**32)
 
@@ -51,7 +51,7 @@ def shuffled(rng: random.Random, made: History) -> History:
 def test_session_guarantees_match_their_definitions(guarantee: str, seed: int) -> None:
     rng = random.Random(seed)
     shape = Shape(operations=16, keys=2, unknown=0.1, kinds=("read", "read", "write"))
-    made = shuffled(rng, lawful(rng, MODELS["register"], shape))
+    made = shuffled(rng, valid_history(rng, MODELS["register"], shape))
     writes = {(o.key, str(o.args[1])): o for o in made if o.f == "write"}
     reads = [(o, writes.get((o.key, str(o.value)))) for o in made if o.f == "read"]
     # A read that precedes its write is outside the scope of the session guarantees.
@@ -67,11 +67,13 @@ def _behind(made: History, guarantee: str) -> Iterator[bool]:
     def version(o: Operation) -> Operation | None:
         return o if o.f == "write" else writers.get((o.key, str(o.value)))
 
-    def told(o: Operation) -> bool:
+    def has_result(o: Operation) -> bool:
         return o.f == "write" or o.outcome is Outcome.OK
 
     def before(o: Operation) -> list[Operation]:
-        return [p for p in happened if p.process == o.process and p.index < o.index and told(p)]
+        return [
+            p for p in happened if p.process == o.process and p.index < o.index and has_result(p)
+        ]
 
     def demands(read: Operation) -> Iterator[tuple[Operation, Operation]]:
         """Yield (required access, the access that imposes it) for a read."""
@@ -103,7 +105,7 @@ def _behind(made: History, guarantee: str) -> Iterator[bool]:
 
 def queue(rng: random.Random, *, drained: bool) -> History:
     shape = Shape(operations=16, unknown=0.15, kinds=("enqueue", "dequeue"))
-    made = list(lawful(rng, MODELS["queue"], shape))
+    made = list(valid_history(rng, MODELS["queue"], shape))
     if drained:
         end = max(o.completed or 0 for o in made) + 9
         made.append(op(99, "dequeue", "k0", at=(end, end + 1)))
@@ -164,7 +166,7 @@ def test_the_order_per_sender_matches_its_definition(seed: int) -> None:
 def test_a_counter_agrees_with_brute_force(seed: int) -> None:
     rng = random.Random(seed)
     shape = Shape(operations=9, unknown=0.3, kinds=("read", "increment"))
-    made = lawful(rng, MODELS["counter"], shape)
+    made = valid_history(rng, MODELS["counter"], shape)
     for operation in made:
         if operation.f == "read" and operation.outcome is Outcome.OK and rng.random() < 0.3:
             operation.value = rng.randrange(-1, 6)
@@ -189,7 +191,7 @@ def test_a_counter_agrees_with_brute_force(seed: int) -> None:
 def test_each_set_element_agrees_with_brute_force(seed: int) -> None:
     rng = random.Random(seed)
     shape = Shape(operations=7, values=2, unknown=0.2, kinds=("add", "remove"))
-    made = list(lawful(rng, MODELS["set"], shape))
+    made = list(valid_history(rng, MODELS["set"], shape))
     if not any(o.f == "add" and o.outcome is Outcome.OK for o in made):
         return
     end = max(o.completed or 0 for o in made) + 100

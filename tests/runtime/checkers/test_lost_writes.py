@@ -14,10 +14,10 @@ from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.durability_evidence import Evidence, Fault
 from planc_runtime.checkers.linearizable import MODELS
 from planc_runtime.history import Operation, Outcome, Result, Verdict
-from support.histories import Shape, brute_force, failed, history, lawful, op, unknown
+from support.histories import Shape, brute_force, failed, history, op, unknown, valid_history
 
 
-def judge(*operations: Operation) -> Verdict:
+def run_check(*operations: Operation) -> Verdict:
     check = HISTORY_CHECKS["no-acknowledged-write-lost"]
     return check(history(*operations), options={}, budget=Budget())
 
@@ -30,7 +30,7 @@ WRITES = (op(0, "write", "x", 1, at=(0, 1)), op(1, "write", "x", 2, at=(2, 3)))
 
 
 def test_the_last_write_is_there() -> None:
-    verdict = judge(*WRITES, final("x", "2"))
+    verdict = run_check(*WRITES, final("x", "2"))
     assert verdict.result is Result.PASSED
     assert verdict.data["acknowledged"] == 2
 
@@ -38,13 +38,13 @@ def test_the_last_write_is_there() -> None:
 @pytest.mark.parametrize("value", [{"title": "a"}, [1, 2]])
 def test_a_record_or_a_list_is_a_value_like_any(value: Any) -> None:
     written = op(0, "write", "x", value, at=(0, 1))
-    assert judge(written, final("x", value)).result is Result.PASSED
-    assert judge(written, final("x", None)).result is Result.FAILED
+    assert run_check(written, final("x", value)).result is Result.PASSED
+    assert run_check(written, final("x", None)).result is Result.FAILED
 
 
 @pytest.mark.parametrize("left", [None, 1, 77])
 def test_an_older_unknown_or_missing_value_is_a_loss(left: Any) -> None:
-    verdict = judge(*WRITES, final("x", left))
+    verdict = run_check(*WRITES, final("x", left))
     assert verdict.result is Result.FAILED
     assert verdict.measured == "1 of 2 acknowledged writes lost"
     assert verdict.evidence[0] == "acknowledged: client 1 wrote x = 2 from 2.000 to 3.000 s"
@@ -53,50 +53,50 @@ def test_an_older_unknown_or_missing_value_is_a_loss(left: Any) -> None:
 
 def test_either_of_two_concurrent_writes_may_be_last_but_no_older_one() -> None:
     concurrent = (op(0, "write", "x", 3, at=(4, 6)), op(1, "write", "x", 4, at=(5, 7)))
-    assert judge(*WRITES, *concurrent, final("x", 3)).result is Result.PASSED
-    assert judge(*WRITES, *concurrent, final("x", 4)).result is Result.PASSED
-    verdict = judge(*WRITES, *concurrent, final("x", 2))
+    assert run_check(*WRITES, *concurrent, final("x", 3)).result is Result.PASSED
+    assert run_check(*WRITES, *concurrent, final("x", 4)).result is Result.PASSED
+    verdict = run_check(*WRITES, *concurrent, final("x", 2))
     assert verdict.result is Result.FAILED
     assert verdict.data["lost"] == 2
 
 
 def test_a_write_of_unknown_outcome_may_come_late() -> None:
     early = unknown(3, "write", "x", 9, at=0.5)
-    hidden = judge(early, *WRITES, final("x", 9))
+    hidden = run_check(early, *WRITES, final("x", 9))
     assert hidden.result is Result.INCONCLUSIVE
     assert hidden.measured == "2 acknowledged writes had been overwritten before any read"
-    assert judge(early, *WRITES, final("x", 2)).result is Result.PASSED
+    assert run_check(early, *WRITES, final("x", 2)).result is Result.PASSED
 
 
 def test_a_failed_write_excuses_nothing() -> None:
     refused = failed(3, "write", "x", 9, at=(4, 5), error="503")
-    assert judge(*WRITES, refused, final("x", 9)).result is Result.FAILED
+    assert run_check(*WRITES, refused, final("x", 9)).result is Result.FAILED
 
 
 def test_an_unreadable_key_is_not_a_loss() -> None:
     broken = op(9, "final_read", "x", at=(100, 101), outcome=Outcome.UNKNOWN, workload="")
-    verdict = judge(*WRITES, broken)
+    verdict = run_check(*WRITES, broken)
     assert verdict.result is Result.INCONCLUSIVE
     assert "could not be read" in verdict.measured
-    assert judge(*WRITES).result is Result.INCONCLUSIVE
+    assert run_check(*WRITES).result is Result.INCONCLUSIVE
 
 
 def test_a_loss_outweighs_a_key_that_could_not_be_read() -> None:
     other = op(2, "write", "y", 5, at=(0, 1))
-    assert judge(*WRITES, other, final("x", 1)).result is Result.FAILED
-    assert judge(*WRITES, other, final("x", 2)).result is Result.INCONCLUSIVE
+    assert run_check(*WRITES, other, final("x", 1)).result is Result.FAILED
+    assert run_check(*WRITES, other, final("x", 2)).result is Result.INCONCLUSIVE
 
 
 def test_nothing_acknowledged_is_inconclusive() -> None:
     lost = unknown(0, "write", "x", 1, at=0)
-    assert judge(lost, final("x", None)).result is Result.INCONCLUSIVE
+    assert run_check(lost, final("x", None)).result is Result.INCONCLUSIVE
 
 
 def test_all_that_was_lost_is_in_the_evidence() -> None:
     """The terminal shows only the first lines, so the report must have the rest."""
     added = [op(0, "add", number, at=(number, number + 0.5)) for number in range(30)]
     left = op(9, "final_read", at=(100, 101), value=[], workload="")
-    verdict = judge(*added, left)
+    verdict = run_check(*added, left)
     assert len(verdict.evidence) == 31
     assert verdict.evidence[-1].startswith("but the final read found")
 
@@ -104,22 +104,22 @@ def test_all_that_was_lost_is_in_the_evidence() -> None:
 def test_cas_and_delete_are_writes() -> None:
     cas = op(0, "cas", "x", 2, 5, at=(4, 5))
     delete = op(0, "delete", "x", at=(6, 7))
-    assert judge(*WRITES, cas, final("x", 5)).result is Result.PASSED
-    assert judge(*WRITES, cas, final("x", 2)).result is Result.FAILED
-    assert judge(*WRITES, cas, delete, final("x", None)).result is Result.PASSED
-    assert judge(*WRITES, cas, delete, final("x", 5)).result is Result.FAILED
+    assert run_check(*WRITES, cas, final("x", 5)).result is Result.PASSED
+    assert run_check(*WRITES, cas, final("x", 2)).result is Result.FAILED
+    assert run_check(*WRITES, cas, delete, final("x", None)).result is Result.PASSED
+    assert run_check(*WRITES, cas, delete, final("x", 5)).result is Result.FAILED
 
 
 def test_elements_of_a_set() -> None:
     adds = [op(0, "add", "s", n, at=(n, n + 0.5)) for n in range(3)]
-    assert judge(*adds, final("s", [2, 0, 1])).result is Result.PASSED
-    verdict = judge(*adds, final("s", [0, 2]))
+    assert run_check(*adds, final("s", [2, 0, 1])).result is Result.PASSED
+    verdict = run_check(*adds, final("s", [0, 2]))
     assert verdict.result is Result.FAILED
     assert "add(s, 1)" in verdict.evidence[0]
     removed = op(1, "remove", "s", 1, at=(5, 6))
-    assert judge(*adds, removed, final("s", [0, 2])).result is Result.PASSED
+    assert run_check(*adds, removed, final("s", [0, 2])).result is Result.PASSED
     before = op(1, "remove", "s", 1, at=(0.1, 0.2))
-    assert judge(*adds, before, final("s", [0, 2])).result is Result.FAILED
+    assert run_check(*adds, before, final("s", [0, 2])).result is Result.FAILED
 
 
 @settings(max_examples=200, deadline=None)
@@ -129,9 +129,9 @@ def test_a_loss_is_found_exactly_when_no_order_of_the_writes_ends_with_the_value
 ) -> None:
     rng = random.Random(seed)
     shape = Shape(operations=5, kinds=("write",), unknown=0.3)
-    writes = lawful(rng, MODELS["register"], shape)
+    writes = valid_history(rng, MODELS["register"], shape)
     read = final("k0", left or None)
-    verdict = judge(*writes, read)
+    verdict = run_check(*writes, read)
     if not any(o.outcome is Outcome.OK for o in writes):
         assert verdict.result is Result.INCONCLUSIVE
         return
@@ -142,19 +142,19 @@ def test_a_loss_is_found_exactly_when_no_order_of_the_writes_ends_with_the_value
 def test_every_read_is_evidence_for_the_writes_before_it() -> None:
     writes = [op(1, "write", "x", n, at=(10 * n, 10 * n + 1)) for n in range(1, 5)]
     read = op(2, "read", "x", at=(22, 23), value=2)
-    verdict = judge(*writes, read, final("x", 4))
+    verdict = run_check(*writes, read, final("x", 4))
     assert verdict.result is Result.PASSED
     assert verdict.data["judged"] == 2
     assert "2 could be checked, and the others had been overwritten" in verdict.measured
-    whole = judge(*writes[1:2], final("x", 2))
+    whole = run_check(*writes[1:2], final("x", 2))
     assert "could be judged" not in whole.measured
 
 
 def test_without_final_reads_the_last_read_decides() -> None:
     """Imported histories have no final reads."""
     read = op(2, "read", "x", at=(50, 51), value=2)
-    assert judge(*WRITES, read).result is Result.PASSED
-    lost = judge(*WRITES, replace(read, value=1), replace(read, invoked=40, intended=40))
+    assert run_check(*WRITES, read).result is Result.PASSED
+    lost = run_check(*WRITES, replace(read, value=1), replace(read, invoked=40, intended=40))
     assert lost.result is Result.FAILED
 
 
@@ -172,13 +172,13 @@ def test_reads_are_described_by_their_missing_elements() -> None:
     adds = [op(0, "add", "x", number, at=(number, number + 0.5)) for number in range(50)]
     left = enumerate([49, 49, 48], 1)
     reads = [replace(final("x", list(range(count)), 100 + n), node=f"n{n}") for n, count in left]
-    assert judge(*adds, *reads).evidence[2:] == [
+    assert run_check(*adds, *reads).evidence[2:] == [
         "but the final read found x without 49 (it had 49 elements) "
         "from 101.000 to 102.000 s on n1; so did 1 more on n2",
         "but the final read found x without 48, 49 (it had 48 elements) "
         "from 103.000 to 104.000 s on n3",
     ]
-    assert len(judge(*WRITES, final("x", 1), final("x", 1, 102)).evidence) == 2
+    assert len(run_check(*WRITES, final("x", 1), final("x", 1, 102)).evidence) == 2
 
 
 CRASH = Fault("crash n1", 5, 6, ("n1",), restarts=True, alone=True)
@@ -214,18 +214,20 @@ def test_a_stale_read_is_no_loss() -> None:
 
 def test_the_last_final_read_of_each_node_counts() -> None:
     behind, caught_up = replace(final("x", 1), node="n1"), final("x", 2, 102)
-    assert judge(*WRITES, behind, replace(caught_up, node="n1")).result is Result.PASSED
-    assert judge(*WRITES, behind, replace(caught_up, node="n2")).result is Result.FAILED
+    assert run_check(*WRITES, behind, replace(caught_up, node="n1")).result is Result.PASSED
+    assert run_check(*WRITES, behind, replace(caught_up, node="n2")).result is Result.FAILED
 
 
 def test_objects_other_than_plain_registers_and_sets_do_not_fail() -> None:
     pieces = [op(0, "append", "x", piece, at=(at, at + 1)) for at, piece in ((0, "a"), (2, "b"))]
-    assert judge(*pieces, final("x", "ab")).result is Result.PASSED
-    assert judge(*pieces, final("x", "b")).result is Result.FAILED
-    assert judge(op(0, "write", "x", "v", 7, at=(0, 1)), final("x", "v")).result is Result.PASSED
+    assert run_check(*pieces, final("x", "ab")).result is Result.PASSED
+    assert run_check(*pieces, final("x", "b")).result is Result.FAILED
+    assert (
+        run_check(op(0, "write", "x", "v", 7, at=(0, 1)), final("x", "v")).result is Result.PASSED
+    )
     refilled = [op(0, "delete", "x", at=(4, 5)), op(0, "append", "x", "c", at=(6, 7))]
-    assert judge(*pieces, *refilled, final("x", ["c"])).result is Result.PASSED
-    assert judge(*pieces, *refilled, final("x", [])).result is Result.FAILED
+    assert run_check(*pieces, *refilled, final("x", ["c"])).result is Result.PASSED
+    assert run_check(*pieces, *refilled, final("x", [])).result is Result.FAILED
 
 
 @settings(max_examples=150, deadline=None)

@@ -13,15 +13,15 @@ from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.linearizable import ILLEGAL, MODELS
 from planc_runtime.checkers.linearizable.vacuity import vacuity_reason, without_initial_state_reads
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
-from support.histories import Shape, history, lawful, op
+from support.histories import Shape, history, op, valid_history
 
 
-def judge(*operations: Operation, states: int = 100_000) -> Verdict:
+def run_check(*operations: Operation, states: int = 100_000) -> Verdict:
     return HISTORY_CHECKS["sequential"](history(*operations), options={}, budget=Budget(states))
 
 
 def test_a_stale_read_by_another_process_is_allowed() -> None:
-    verdict = judge(
+    verdict = run_check(
         op(1, "write", "x", 1, at=(0, 1)),
         op(2, "read", "x", at=(2, 3), value=None),
         op(2, "read", "x", at=(4, 5), value=1),
@@ -32,7 +32,7 @@ def test_a_stale_read_by_another_process_is_allowed() -> None:
 
 def test_a_process_must_not_read_an_older_value_again() -> None:
     noise = [op(7, "write", "y", n, at=(n, n + 0.5)) for n in range(5)]
-    verdict = judge(
+    verdict = run_check(
         *noise,
         op(1, "write", "x", 1, at=(0, 1)),
         op(2, "read", "x", at=(2, 3), value=1),
@@ -50,9 +50,9 @@ def test_sequential_consistency_is_not_local() -> None:
         op(2, "write", "y", 1, at=(0, 1)),
         op(2, "read", "x", at=(2, 3), value=None),
     )
-    assert judge(*operations).result is Result.FAILED
+    assert run_check(*operations).result is Result.FAILED
     for key in "xy":
-        assert judge(*(o for o in operations if o.key == key)).result is Result.PASSED
+        assert run_check(*(o for o in operations if o.key == key)).result is Result.PASSED
 
 
 def test_a_violation_on_one_key_is_found_in_a_history_too_long_to_search() -> None:
@@ -75,7 +75,7 @@ def test_a_violation_on_one_key_is_found_in_a_history_too_long_to_search() -> No
 def test_out_of_budget_is_inconclusive() -> None:
     writes = [op(p, "write", "x", f"{p}{n}", at=(n, n + 0.5)) for p in range(5) for n in range(5)]
     reads = [op(9, "read", "x", at=(20, 21), value="00"), op(9, "read", "x", at=(22, 23))]
-    assert judge(*writes, *reads, states=50).result is Result.INCONCLUSIVE
+    assert run_check(*writes, *reads, states=50).result is Result.INCONCLUSIVE
 
 
 @settings(max_examples=150, deadline=None)
@@ -83,14 +83,14 @@ def test_out_of_budget_is_inconclusive() -> None:
 def test_the_verdict_agrees_with_brute_force(seed: int) -> None:
     rng = random.Random(seed)
     shape = Shape(operations=6, keys=2, values=2, unknown=0.1)
-    made = list(lawful(rng, MODELS["register"], shape))
+    made = list(valid_history(rng, MODELS["register"], shape))
     victim = rng.randrange(len(made))
     made[victim] = replace(made[victim], value=rng.choice([None, 0, 1]))
     assume(any(o.outcome is Outcome.OK for o in made))
-    lawful_still = Result.INCONCLUSIVE if vacuity_reason(history(*made), {}) else Result.PASSED
-    expected = lawful_still if _orderable(history(*made)) else Result.FAILED
+    if_valid = Result.INCONCLUSIVE if vacuity_reason(history(*made), {}) else Result.PASSED
+    expected = if_valid if _orderable(history(*made)) else Result.FAILED
     assume(len(list(without_initial_state_reads(made, made, {}))) == len(made))
-    assert judge(*made).result is expected
+    assert run_check(*made).result is expected
 
 
 def _orderable(made: History) -> bool:

@@ -17,7 +17,7 @@ from support.histories import failed, history, op
 Made = list[Operation]
 
 
-def judged(name: str, made: History, seed: int = 1, **options: Any) -> Verdict:
+def checked(name: str, made: History, seed: int = 1, **options: Any) -> Verdict:
     verdict = HISTORY_CHECKS[name](made, options=options, budget=Budget())
     assert verdict.result is Result.PASSED, verdict
     return with_power(name, verdict, made, options=options, rng=random.Random(seed))
@@ -135,7 +135,7 @@ HONEST: dict[str, History] = {
 
 @pytest.mark.parametrize("name", HISTORY_CHECKS)
 def test_every_property_reports_its_power(name: str) -> None:
-    verdict = judged(name, HONEST[name])
+    verdict = checked(name, HONEST[name])
     power = power_of(verdict.data)
     assert verdict.result is Result.PASSED, verdict
     assert power is not None
@@ -180,7 +180,7 @@ def test_repeated_values_and_unknown_outcomes_still_give_power() -> None:
         else op(1, "read", at=(n + 1, n + 1.5), value=value)
         for n, (wrote, value) in enumerate(own)
     ]  # fmt: skip
-    assert judged("linearizable", history(*lost, *done)).result is Result.PASSED
+    assert checked("linearizable", history(*lost, *done)).result is Result.PASSED
 
 
 def test_a_verdict_that_is_not_passed_stays_as_it_is() -> None:
@@ -191,7 +191,7 @@ def test_a_verdict_that_is_not_passed_stays_as_it_is() -> None:
 
 def test_the_same_seed_injects_the_same_anomalies() -> None:
     made = each(40, rewritten)
-    assert judged("linearizable", made, 3) == judged("linearizable", made, 3)
+    assert checked("linearizable", made, 3) == checked("linearizable", made, 3)
 
 
 def seats(state: Any, operation: Operation) -> Any:
@@ -204,14 +204,14 @@ def seats(state: Any, operation: Operation) -> Any:
 
 def test_a_custom_model_is_run_on_swapped_responses() -> None:
     booked = [op(n, "book", n // 2, at=(n, n + 0.5), value=("yes", "no")[n % 2]) for n in range(8)]
-    power = power_of(judged("linearizable", history(*booked), model=seats).data)
+    power = power_of(checked("linearizable", history(*booked), model=seats).data)
     assert power is not None
     assert power.noticed
 
 
 def test_a_model_that_allows_everything_is_inconclusive() -> None:
     booked = [op(n, "book", n, at=(n, n + 0.5), value=str(n)) for n in range(8)]
-    verdict = judged("linearizable", history(*booked), model=lambda state, operation: state)
+    verdict = checked("linearizable", history(*booked), model=lambda state, operation: state)
     assert verdict.result is Result.INCONCLUSIVE
     assert "its model accepts every response" in verdict.measured
 

@@ -42,12 +42,14 @@ def test_every_output_gives_every_scenario_its_verdict(
         folder.mkdir(parents=True)
         summary(test=f"test_{number}", title=f"scenario {number}", verdict=verdict).write(folder)
     assembled = assemble(reports)
-    told = {f"scenario {number}": verdict for number, verdict in enumerate(verdicts)}
+    result = {f"scenario {number}": verdict for number, verdict in enumerate(verdicts)}
     plan = reports / "consensus/first"
-    assert of_json(plan / "summary.json") == told
-    assert of_junit(plan / "junit.xml") == {name: JUNIT[verdict] for name, verdict in told.items()}
-    assert of_page(plan / "index.html") == told
-    assert of_markdown(reports / "summary.md") == told
+    assert of_json(plan / "summary.json") == result
+    assert of_junit(plan / "junit.xml") == {
+        name: JUNIT[verdict] for name, verdict in result.items()
+    }
+    assert of_page(plan / "index.html") == result
+    assert of_markdown(reports / "summary.md") == result
     counts = Counter(verdicts)
     assert json.loads((reports / "summary.json").read_text())["counts"] == counts
     for verdict, count in counts.items():

@@ -74,13 +74,13 @@ def page(browser: Any) -> Iterator[Any]:
     context = browser.new_context(viewport={"width": 1280, "height": 900})
     context.grant_permissions(["clipboard-read", "clipboard-write"])
     page = context.new_page()
-    said: list[str] = []
-    page.on("console", lambda message: said.append(f"{message.type}: {message.text}"))
-    page.on("pageerror", lambda error: said.append(str(error)))
-    page.on("request", lambda ask: ask.url.startswith(("file:", "blob:")) or said.append(ask.url))
+    text: list[str] = []
+    page.on("console", lambda message: text.append(f"{message.type}: {message.text}"))
+    page.on("pageerror", lambda error: text.append(str(error)))
+    page.on("request", lambda ask: ask.url.startswith(("file:", "blob:")) or text.append(ask.url))
     yield page
     context.close()
-    assert said == []
+    assert text == []
 
 
 def open_page(page: Any, path: Path) -> Any:
@@ -133,8 +133,8 @@ def test_wheel_buttons_and_keys_zoom_and_move(page: Any, found: Path) -> None:
 
 def test_every_state_of_a_node_is_named_on_its_lane(page: Any, found: Path) -> None:
     plot = open_page(page, found)
-    said = set(plot.locator("svg text.role").all_text_contents())
-    assert {"leader", "follower", "paused", "clock off"} <= said
+    text = set(plot.locator("svg text.role").all_text_contents())
+    assert {"leader", "follower", "paused", "clock off"} <= text
     assert plot.locator("svg rect.role.down").count() >= 1
     legend = page.locator("details[open] .legend").first.inner_text()
     assert "links troubled" in legend

@@ -67,10 +67,10 @@ def test_what_ran_several_times_has_several_names() -> None:
 
 def test_the_power_of_each_line_is_a_property_and_in_the_scenarios_output() -> None:
     data = {"power": {"kinds": {"stale reads": [24, 25], "lost writes": [25, 25]}}}
-    judged = {"text": "expect history is linearizable", "result": "passed", "data": data}
+    checked = {"text": "expect history is linearizable", "result": "passed", "data": data}
     others = {"line": "x.plan:8", "text": "expect p99 latency < 1s", "result": "passed"}
     root = parse(junit.render(plan_of(one(
-        ScenarioVerdict.PASSED, expectations=[{"line": "x.plan:7", **judged}, others]
+        ScenarioVerdict.PASSED, expectations=[{"line": "x.plan:7", **checked}, others]
     ))))  # fmt: skip
     properties = {each.get("name"): each.get("value") for each in root.iter("property")}
     assert properties["test_t.power"] == "x.plan:7 49 of 50"

@@ -206,6 +206,6 @@ def test_one_bug_is_reported_once(leave: Leave, reports: Path) -> None:
     assert len(rows[0].xpath("p/a")) == 5
     hrefs = index.xpath("//div[@class='plan-head']//h2/a/@href")
     assert hrefs == ["b/red/index.html", "c/grey/index.html", "a/green/index.html"]
-    told = (reports / "summary.md").read_text()
-    assert told.count("<details>") == 3
-    assert "and 19 more for the same reason</summary>" in told
+    result = (reports / "summary.md").read_text()
+    assert result.count("<details>") == 3
+    assert "and 19 more for the same reason</summary>" in result

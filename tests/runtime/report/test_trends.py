@@ -59,8 +59,8 @@ def test_what_is_no_longer_expected_is_not_shown(leave: Leave, reports: Path) ->
         run(leave, reports, number)
     for number in range(3, 5):
         document = run(leave, reports, number, text="expect p99 latency < 2s")
-    said = document.xpath("//div[@class='series']//span[@class='text']/text()")
-    assert said == ["p99 latency < 2s"]
+    text = document.xpath("//div[@class='series']//span[@class='text']/text()")
+    assert text == ["p99 latency < 2s"]
 
 
 def test_power_has_its_own_trend_line(leave: Leave, reports: Path) -> None:

@@ -22,12 +22,12 @@ from planc_runtime.checkers.linearizable.search.local_refutation import Register
 from planc_runtime.checkers.linearizable.search.prepared_calls import PreparedCalls
 from planc_runtime.checkers.linearizable.search.search import search
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
-from support.histories import Shape, brute_force, history, lawful, op, unknown
+from support.histories import Shape, brute_force, history, op, unknown, valid_history
 
 REGISTER = MODELS["register"]
 
 
-def judge(made: History, budget: Budget | None = None) -> Verdict:
+def run_check(made: History, budget: Budget | None = None) -> Verdict:
     return HISTORY_CHECKS["linearizable"](made, options={}, budget=budget or Budget())
 
 
@@ -55,7 +55,7 @@ def busy(rng: random.Random, operations: int) -> History:
         kinds=("read", "read", "write", "cas"),
         hits=0.5,
     )
-    made = list(lawful(rng, REGISTER, shape))
+    made = list(valid_history(rng, REGISTER, shape))
     for place, operation in enumerate(made):
         if operation.outcome is Outcome.FAIL:
             operation.outcome, operation.value = Outcome.OK, False
@@ -89,7 +89,7 @@ def test_the_search_agrees_with_trying_every_order(seed: int) -> None:
 def test_a_local_refutation_holds_for_any_earlier_state(seed: int) -> None:
     rng = random.Random(seed)
     made = busy(rng, rng.randrange(20, 50))
-    verdict = judge(made)
+    verdict = run_check(made)
     if verdict.result is not Result.FAILED or "whatever the state was" not in verdict.measured:
         return
     shown = {int(index) for index in verdict.data["operations"]}
@@ -126,7 +126,7 @@ def long_register(rng: random.Random, operations: int) -> History:
     shape = Shape(
         operations=operations, processes=6, values=4, unknown=0.2, kinds=("read", "write")
     )
-    return lawful(rng, REGISTER, shape)
+    return valid_history(rng, REGISTER, shape)
 
 
 def test_a_long_register_of_few_values_needs_no_more_budget_than_a_short_one(
@@ -135,7 +135,7 @@ def test_a_long_register_of_few_values_needs_no_more_budget_than_a_short_one(
     monkeypatch.setattr(depth_first, "_STRETCH", 50)
     made = long_register(random.Random(3), 6_000)
     budget = Budget(1_000)
-    verdict = judge(made, budget)
+    verdict = run_check(made, budget)
     assert verdict.result is Result.PASSED
     with pytest.raises(OutOfBudget):
         DepthFirstSearch(
@@ -151,7 +151,7 @@ def test_a_late_violation_of_a_long_register_is_shown_by_its_last_operations() -
         op(902, "write", "k0", 8, at=(end + 3, end + 4)),
         op(903, "read", "k0", at=(end + 5, end + 6), value=7),
     ]
-    verdict = judge(history(*(replace(o, index=-1) for o in made), *late))
+    verdict = run_check(history(*(replace(o, index=-1) for o in made), *late))
     assert verdict.result is Result.FAILED
     assert "client 903 read k0 = 7 although client 902 had written k0 = 8" in verdict.measured
     assert verdict.data["operations"] == [3000, 3001, 3002]
@@ -159,7 +159,7 @@ def test_a_late_violation_of_a_long_register_is_shown_by_its_last_operations() -
 
 def test_refused_cas_calls_that_prove_nothing_are_left_out_of_the_evidence() -> None:
     refusals = [op(5, "cas", "x", 9, 8, at=(n / 10, n / 10 + 0.05), value=False) for n in range(20)]
-    verdict = judge(
+    verdict = run_check(
         history(
             *refusals,
             op(1, "write", "x", 7, at=(10, 11)),
@@ -173,7 +173,7 @@ def test_refused_cas_calls_that_prove_nothing_are_left_out_of_the_evidence() -> 
 
 
 def test_no_write_is_left_out_of_the_evidence_that_a_refused_cas_may_have_seen() -> None:
-    verdict = judge(
+    verdict = run_check(
         history(
             op(1, "write", "x", 7, at=(0, 1)),
             op(1, "write", "x", 7, at=(2, 3)),
@@ -187,7 +187,7 @@ def test_no_write_is_left_out_of_the_evidence_that_a_refused_cas_may_have_seen()
 
 
 def test_a_refused_cas_that_proves_the_violation_is_shown() -> None:
-    verdict = judge(
+    verdict = run_check(
         history(
             op(1, "write", "x", 7, at=(0, 1)),
             op(2, "cas", "x", 7, 8, at=(2, 3), value=False),

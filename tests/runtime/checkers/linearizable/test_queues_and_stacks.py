@@ -18,7 +18,7 @@ from planc_runtime.checkers.linearizable.unique_values import indeterminate_pops
 from planc_runtime.checkers.linearizable.unique_values.queue import check_unique_messages
 from planc_runtime.checkers.linearizable.unique_values.stack import check_unique_pushes
 from planc_runtime.history import Operation, Outcome, Result, Verdict
-from support.histories import Shape, history, lawful, op, unknown
+from support.histories import Shape, history, op, unknown, valid_history
 from support.oracle import calls_of, can_be_ordered, scribbled
 
 WORDS = {"queue": ("enqueue", "dequeue"), "stack": ("push", "pop")}
@@ -26,12 +26,12 @@ Method = Callable[[str, Sequence[Call]], CheckResult | None]
 METHODS: dict[str, Method] = {"queue": check_unique_messages, "stack": check_unique_pushes}
 
 
-def judge(*operations: Operation) -> Verdict:
+def run_check(*operations: Operation) -> Verdict:
     made = history(*operations)
     return HISTORY_CHECKS["linearizable"](made, options={}, budget=Budget())
 
 
-def judged(name: str, operations: Sequence[Operation]) -> CheckResult | None:
+def checked(name: str, operations: Sequence[Operation]) -> CheckResult | None:
     return METHODS[name]("it", calls_of(MODELS[name], operations))
 
 
@@ -50,12 +50,12 @@ def test_small_histories_agree_with_brute_force(name: str, seed: int, most: int)
 
 def _compare(name: str, calls: Sequence[Call]) -> None:
     answer = METHODS[name]("it", calls)
-    lawfully = can_be_ordered(MODELS[name], calls)
+    is_valid = can_be_ordered(MODELS[name], calls)
     if answer is None:
         assert name == "stack"
         assert any(call.f == "pop" and not call.certain for call in calls)
     else:
-        assert isinstance(answer, Linearizable) == lawfully
+        assert isinstance(answer, Linearizable) == is_valid
     if isinstance(answer, Violation):
         assert not can_be_ordered(MODELS[name], answer.calls), "the evidence proves it"
 
@@ -72,7 +72,7 @@ def test_a_stack_counterexample_is_minimal(seed: int) -> None:
 def _tangle(rng: random.Random) -> Violation:
     for _ in range(200):
         operations = scribbled(rng, ["push"], ["pop"], 10)
-        answer = judged("stack", [o for o in operations if o.outcome is Outcome.OK])
+        answer = checked("stack", [o for o in operations if o.outcome is Outcome.OK])
         if isinstance(answer, Violation) and "pushed" in answer.reason:
             return answer
     pytest.fail("no values were tangled")
@@ -84,12 +84,12 @@ def _tangle(rng: random.Random) -> Violation:
 @given(seed=st.integers(0, 2**32))
 def test_long_valid_histories_need_no_search(name: str, lost: float, seed: int) -> None:
     shape = Shape(processes=8, operations=300, unknown=lost, kinds=WORDS[name])
-    answer = judged(name, list(lawful(random.Random(seed), MODELS[name], shape)))
+    answer = checked(name, list(valid_history(random.Random(seed), MODELS[name], shape)))
     assert isinstance(answer, Linearizable) or (answer is None and name == "stack" and lost)
 
 
 def test_values_popped_in_the_order_of_their_pushes_are_not_from_a_stack() -> None:
-    verdict = judge(
+    verdict = run_check(
         op(1, "push", "s", "a", at=(0, 1)),
         op(1, "push", "s", "b", at=(2, 3)),
         op(2, "pop", "s", at=(4, 5), value="a"),
@@ -101,7 +101,7 @@ def test_values_popped_in_the_order_of_their_pushes_are_not_from_a_stack() -> No
 
 
 def test_a_stack_cannot_pop_a_value_below_the_top() -> None:
-    verdict = judge(
+    verdict = run_check(
         op(1, "push", "s", "a", at=(0, 1)),
         op(1, "push", "s", "b", at=(2, 3)),
         op(2, "pop", "s", at=(4, 5), value="a"),
@@ -123,12 +123,12 @@ def test_three_values_of_which_each_two_could_be_nested_but_not_all_three() -> N
         op(2, "pop", "s", at=(9, 12), value="b"),
         op(3, "pop", "s", at=(13, 14), value="c"),
     ]
-    verdict = judge(*operations)
+    verdict = run_check(*operations)
     assert verdict.result is Result.FAILED
     assert verdict.measured.startswith("s always held at least one of a, b and c")
     for absent in "abc":
         rest = [o for o in operations if absent not in (o.value, *o.args)]
-        assert judge(*rest).result is Result.PASSED
+        assert run_check(*rest).result is Result.PASSED
 
 
 @pytest.mark.parametrize(
@@ -137,7 +137,7 @@ def test_three_values_of_which_each_two_could_be_nested_but_not_all_three() -> N
 def test_an_indeterminate_pop_can_take_the_top_only_after_its_invocation(
     begun: float, expected: Result
 ) -> None:
-    verdict = judge(
+    verdict = run_check(
         op(1, "push", "s", "a", at=(0, 1)),
         op(1, "push", "s", "b", at=(2, 3)),
         unknown(3, "pop", "s", at=begun),
@@ -157,7 +157,7 @@ def test_an_indeterminate_pop_can_take_the_top_only_after_its_invocation(
 def test_an_indeterminate_dequeue_can_take_a_message_only_after_its_invocation(
     begun: float, expected: Result
 ) -> None:
-    verdict = judge(
+    verdict = run_check(
         op(1, "enqueue", "q", "a", at=(0, 1)),
         op(1, "enqueue", "q", "b", at=(2, 3)),
         unknown(3, "dequeue", "q", at=begun),
@@ -173,7 +173,7 @@ def test_an_indeterminate_dequeue_can_take_a_message_only_after_its_invocation(
 
 @pytest.mark.parametrize(("put", "take"), WORDS.values())
 def test_one_indeterminate_take_cannot_take_two_values(put: str, take: str) -> None:
-    verdict = judge(
+    verdict = run_check(
         op(1, put, "c", "a", at=(0, 1)),
         op(1, put, "c", "b", at=(2, 3)),
         unknown(3, take, "c", at=1),
@@ -189,7 +189,7 @@ def test_one_indeterminate_take_cannot_take_two_values(put: str, take: str) -> N
 
 def test_a_message_may_be_taken_unseen_during_an_empty_dequeue() -> None:
     """The valid time for the empty dequeue depends on when the indeterminate one began."""
-    verdict = judge(
+    verdict = run_check(
         op(1, "enqueue", "q", "a", at=(0, 1)),
         op(2, "dequeue", "q", at=(2, 8), value=None),
         unknown(3, "dequeue", "q", at=5),
@@ -218,7 +218,7 @@ def test_many_indeterminate_takes_and_puts_need_no_search(name: str) -> None:
 @given(seed=st.integers(0, 2**32))
 def test_an_unwritten_value_a_dropped_write_or_an_early_take_fails(name: str, seed: int) -> None:
     rng = random.Random(seed)
-    made = lawful(rng, MODELS[name], Shape(operations=60, unknown=0.1, kinds=WORDS[name]))
+    made = valid_history(rng, MODELS[name], Shape(operations=60, unknown=0.1, kinds=WORDS[name]))
     taken = [o for o in made if o.outcome is Outcome.OK and o.value is not None]
     assume(taken)
     victim = rng.choice(taken)
@@ -238,7 +238,7 @@ def test_an_unwritten_value_a_dropped_write_or_an_early_take_fails(name: str, se
         ],
     }
     for what, operations in damaged.items():
-        verdict = judge(*(replace(o, index=-1) for o in operations))
+        verdict = run_check(*(replace(o, index=-1) for o in operations))
         assert verdict.result is Result.FAILED, what
 
 
@@ -247,8 +247,8 @@ def test_indeterminate_pops_of_valid_stacks_are_assigned(kinds: str) -> None:
     """The assignment is a heuristic. The seeds are fixed, because others may need the search."""
     for seed in range(10):
         shape = Shape(processes=10, operations=500, unknown=0.1, kinds=tuple(kinds.split()))
-        made = lawful(random.Random(seed), MODELS["stack"], shape)
-        assert isinstance(judged("stack", list(made)), Linearizable)
+        made = valid_history(random.Random(seed), MODELS["stack"], shape)
+        assert isinstance(checked("stack", list(made)), Linearizable)
 
 
 def test_popped_values_do_not_slow_down_the_deadline_search(
@@ -257,5 +257,5 @@ def test_popped_values_do_not_slow_down_the_deadline_search(
     """Each value is moved past only the values that are on the stack with it."""
     monkeypatch.setattr(indeterminate_pops, "_MOST_MOVED", 1_000)
     shape = Shape(processes=10, operations=4_000, unknown=0.05, kinds=("push", "pop"))
-    made = lawful(random.Random(1), MODELS["stack"], shape)
-    assert isinstance(judged("stack", list(made)), Linearizable)
+    made = valid_history(random.Random(1), MODELS["stack"], shape)
+    assert isinstance(checked("stack", list(made)), Linearizable)

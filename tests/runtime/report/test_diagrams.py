@@ -61,7 +61,7 @@ def page(leave: Leave, reports: Path) -> Callable[..., Any]:
     return make
 
 
-def said(document: Any) -> dict[str, str]:
+def explanation(document: Any) -> dict[str, str]:
     """Return the sentences of the verdict's explanation by their headings."""
     [box] = document.xpath("//dl[contains(@class, 'sentences')]")
     names = [each.text_content() for each in box.xpath("dt")]
@@ -92,7 +92,7 @@ def test_a_stale_read_is_pointed_at_by_what_it_missed(page: Callable[..., Any]) 
         "//g[contains(@aria-label, 'this contradicts the culprit')]/@aria-label"
     )
     assert "wrote x = 9" in accuser
-    words = said(document)
+    words = explanation(document)
     assert words["Expected"] == (
         "history is linearizable: each operation takes effect atomically between its call"
         " and its response first.plan:34"
@@ -121,5 +121,5 @@ def test_a_cycle_is_a_graph_whose_arrows_name_their_keys(
     tips = document.xpath("//marker/@id")
     assert len(tips) == len(set(tips)) == 1
     assert f"url(#{tips[0]})" in document.xpath("//g[contains(@class, 'edge')]/path/@marker-end")
-    assert "T1 before T2: it " in said(document)["Because"]
+    assert "T1 before T2: it " in explanation(document)["Because"]
     assert "the next one" not in document.xpath("string(//ol[@class='why-order'])")

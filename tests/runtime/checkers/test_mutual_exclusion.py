@@ -15,10 +15,10 @@ from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.linearizable import MODELS
 from planc_runtime.checkers.realtime_order import precedes
 from planc_runtime.history import Operation, Outcome, Result, Verdict
-from support.histories import Shape, failed, history, lawful, op, unknown
+from support.histories import Shape, failed, history, op, unknown, valid_history
 
 
-def judge(name: str, *operations: Operation, **options: Any) -> Verdict:
+def run_check(name: str, *operations: Operation, **options: Any) -> Verdict:
     return HISTORY_CHECKS[name](history(*operations), options=options, budget=Budget())
 
 
@@ -31,7 +31,7 @@ def release(process: int, at: float) -> Operation:
 
 
 def test_one_after_the_other_is_exclusive() -> None:
-    verdict = judge(
+    verdict = run_check(
         "mutually-exclusive", acquire(1, 0), release(1, 2), acquire(2, 2.2), release(2, 5)
     )
     assert verdict.result is Result.PASSED
@@ -39,7 +39,7 @@ def test_one_after_the_other_is_exclusive() -> None:
 
 
 def test_two_holders_at_once_are_named() -> None:
-    verdict = judge("mutually-exclusive", acquire(1, 0), acquire(2, 1), release(1, 3))
+    verdict = run_check("mutually-exclusive", acquire(1, 0), acquire(2, 1), release(1, 3))
     assert verdict.result is Result.FAILED
     measured = "client 2 got l at 1.500 s, which client 1 held from 0.500 s until 3.000 s"
     assert verdict.measured == measured
@@ -48,57 +48,59 @@ def test_two_holders_at_once_are_named() -> None:
 
 def test_refused_failed_and_unknown_acquires_hold_nothing() -> None:
     others = [acquire(2, 1, value=False), unknown(3, "acquire", "l", at=1.2)]
-    assert judge("mutually-exclusive", acquire(1, 0), *others).result is Result.INCONCLUSIVE
+    assert run_check("mutually-exclusive", acquire(1, 0), *others).result is Result.INCONCLUSIVE
 
 
 def test_a_release_of_unknown_outcome_may_have_released() -> None:
     lost = unknown(1, "release", "l", at=2)
-    assert judge("mutually-exclusive", acquire(1, 0), lost, acquire(2, 3)).result is Result.PASSED
+    assert (
+        run_check("mutually-exclusive", acquire(1, 0), lost, acquire(2, 3)).result is Result.PASSED
+    )
 
 
 @pytest.mark.parametrize(("at", "expected"), [(4.0, Result.FAILED), (5.1, Result.PASSED)])
 def test_a_lease_ends_by_itself(at: float, expected: Result) -> None:
     leases = [acquire(1, 0, "a", 5), acquire(2, at, "b", 5)]
-    assert judge("mutually-exclusive", *leases).result is expected
+    assert run_check("mutually-exclusive", *leases).result is expected
     plain = [acquire(1, 0), acquire(2, at)]
-    assert judge("mutually-exclusive", *plain, ttl=5).result is expected
+    assert run_check("mutually-exclusive", *plain, ttl=5).result is expected
 
 
 def test_a_lease_that_was_renewed_lasts_longer() -> None:
     renewed = op(1, "renew", "l", "a", 5, at=(4, 4.5))
     leases = [acquire(1, 0, "a", 5), acquire(2, 7, "b", 5)]
-    assert judge("mutually-exclusive", *leases).result is Result.PASSED
-    assert judge("mutually-exclusive", *leases, renewed).result is Result.FAILED
+    assert run_check("mutually-exclusive", *leases).result is Result.PASSED
+    assert run_check("mutually-exclusive", *leases, renewed).result is Result.FAILED
     late = replace(renewed, invoked=5.5, completed=6.0)
-    assert judge("mutually-exclusive", *leases, late).result is Result.PASSED
+    assert run_check("mutually-exclusive", *leases, late).result is Result.PASSED
 
 
 def test_owners_are_identified_by_name() -> None:
-    verdict = judge("mutually-exclusive", acquire(1, 0, "ann"), acquire(2, 1, "ben"))
+    verdict = run_check("mutually-exclusive", acquire(1, 0, "ann"), acquire(2, 1, "ben"))
     assert verdict.measured == "ben got l at 1.500 s, which ann held from 0.500 s for good"
 
 
 def test_different_locks_do_not_exclude_each_other() -> None:
     other = op(2, "acquire", "m", at=(1, 2))
-    assert judge("mutually-exclusive", acquire(1, 0), other).result is Result.INCONCLUSIVE
+    assert run_check("mutually-exclusive", acquire(1, 0), other).result is Result.INCONCLUSIVE
     handed_over = (acquire(1, 0), other, release(1, 3), acquire(3, 4))
-    assert judge("mutually-exclusive", *handed_over).result is Result.PASSED
+    assert run_check("mutually-exclusive", *handed_over).result is Result.PASSED
 
 
 def test_one_owner_alone_tests_nothing() -> None:
-    verdict = judge("mutually-exclusive", acquire(1, 0), release(1, 2), acquire(1, 4))
+    verdict = run_check("mutually-exclusive", acquire(1, 0), release(1, 2), acquire(1, 4))
     assert verdict.result is Result.INCONCLUSIVE
     assert verdict.measured == "no two owners ever acquired the same lock, so nothing was tested"
 
 
 def test_a_refused_release_still_ends_the_holding() -> None:
     refused = failed(1, "release", "l", at=(3, 3.5), error="409")
-    after = judge("mutually-exclusive", acquire(1, 0), refused, acquire(2, 4))
+    after = run_check("mutually-exclusive", acquire(1, 0), refused, acquire(2, 4))
     assert after.result is Result.PASSED
-    both = judge("mutually-exclusive", acquire(1, 0), acquire(2, 2), refused)
+    both = run_check("mutually-exclusive", acquire(1, 0), acquire(2, 2), refused)
     assert both.result is Result.FAILED
     # It ends the holding before it, but none that begins later.
-    later = judge("mutually-exclusive", acquire(2, 0), release(2, 1), refused, acquire(1, 4),
+    later = run_check("mutually-exclusive", acquire(2, 0), release(2, 1), refused, acquire(1, 4),
                   acquire(2, 5))  # fmt: skip
     assert later.result is Result.FAILED
 
@@ -120,7 +122,7 @@ def test_overlaps_are_found_as_by_comparing_all_pairs(seed: int) -> None:
         one[0] != two[0] and max(one[1], two[1]) < min(one[2], two[2])
         for one, two in combinations(spans, 2)
     )
-    verdict = judge("mutually-exclusive", *operations)
+    verdict = run_check("mutually-exclusive", *operations)
     assert (verdict.result is Result.FAILED) == clash
 
 
@@ -129,8 +131,8 @@ def test_overlaps_are_found_as_by_comparing_all_pairs(seed: int) -> None:
 def test_a_valid_lock_is_exclusive_until_a_release_is_dropped(seed: int) -> None:
     rng = random.Random(seed)
     shape = Shape(operations=30, kinds=("acquire", "release"), unknown=0)
-    made = list(lawful(rng, MODELS["lock"], shape))
-    assert judge("mutually-exclusive", *made).result is not Result.FAILED
+    made = list(valid_history(rng, MODELS["lock"], shape))
+    assert run_check("mutually-exclusive", *made).result is not Result.FAILED
     # A failed release also ends the holding.
     made = [o for o in made if o.f != "release" or o.outcome is Outcome.OK]
     released = [o for o in made if o.f == "release" and o.outcome is Outcome.OK]
@@ -140,7 +142,7 @@ def test_a_valid_lock_is_exclusive_until_a_release_is_dropped(seed: int) -> None
         taker = op(77, "acquire", "k0", at=(after, after + 1))
         free = [o for o in kept if o.invoked > released[-1].invoked and o.outcome is Outcome.OK]
         if not free:
-            assert judge("mutually-exclusive", *kept, taker).result is Result.FAILED
+            assert run_check("mutually-exclusive", *kept, taker).result is Result.FAILED
 
 
 def test_tokens_grow_and_older_ones_are_refused() -> None:
@@ -149,15 +151,15 @@ def test_tokens_grow_and_older_ones_are_refused() -> None:
         op(2, "write", "x", "b", 2, at=(6, 7)),
         op(1, "write", "x", "a", 1, at=(8, 9)),
     ]
-    assert judge("fenced", *grants, writes[0]).result is Result.INCONCLUSIVE
-    verdict = judge("fenced", *grants, *writes)
+    assert run_check("fenced", *grants, writes[0]).result is Result.INCONCLUSIVE
+    verdict = run_check("fenced", *grants, *writes)
     assert verdict.result is Result.FAILED
     assert (
         verdict.measured
         == "writes to x: token 1 of client 1 was accepted after token 2 of client 2"
     )
     refused = replace(writes[1], outcome=Outcome.FAIL)
-    assert judge("fenced", *grants, writes[0], refused).result is Result.PASSED
+    assert run_check("fenced", *grants, writes[0], refused).result is Result.PASSED
 
 
 @pytest.mark.parametrize(
@@ -176,7 +178,7 @@ def test_a_stale_token_that_the_resource_never_processed_is_inconclusive(
     grants = [acquire(1, 0, value=1), acquire(2, 5, value=2)]
     newer = op(2, "write", "x", "b", 2, at=(6, 7))
     stale = replace(op(1, "write", "x", "a", 1, at=(8, 9)), outcome=outcome, error=error)
-    verdict = judge("fenced", *grants, newer, stale)
+    verdict = run_check("fenced", *grants, newer, stale)
     assert verdict.result is Result.INCONCLUSIVE
     assert "`fail on`" in verdict.measured
 
@@ -184,7 +186,7 @@ def test_a_stale_token_that_the_resource_never_processed_is_inconclusive(
 @pytest.mark.parametrize("token", [1, 0])
 def test_a_repeated_or_smaller_token_is_found(token: int) -> None:
     grants = [acquire(1, 0, value=1), acquire(2, 5, value=token)]
-    verdict = judge("fenced", *grants)
+    verdict = run_check("fenced", *grants)
     assert verdict.result is Result.FAILED
     before = "the same one" if token == 1 else "token 1"
     assert verdict.measured == (
@@ -197,7 +199,7 @@ def test_concurrent_operations_may_carry_any_tokens() -> None:
         op(1, "write", "x", "a", 1, at=(0, 9)),
         op(2, "write", "x", "b", 2, at=(0, 9)),
     ]
-    assert judge("fenced", *writes).result is Result.INCONCLUSIVE
+    assert run_check("fenced", *writes).result is Result.INCONCLUSIVE
 
 
 @settings(max_examples=200, deadline=None)
@@ -210,4 +212,4 @@ def test_tokens_agree_with_a_comparison_of_all_pairs(seed: int) -> None:
         at = (begin, begin + rng.random() * 3)
         writes.append(op(process, "write", "x", process, rng.randrange(4), at=at))
     back = any(precedes(one, two) and one.args[2] > two.args[2] for one in writes for two in writes)
-    assert (judge("fenced", *writes).result is Result.FAILED) == back
+    assert (run_check("fenced", *writes).result is Result.FAILED) == back

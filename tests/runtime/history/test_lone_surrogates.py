@@ -35,7 +35,7 @@ def test_events_keep_them(tmp_path: Path) -> None:
 
 
 def test_a_summary_escapes_them_in_every_field(tmp_path: Path) -> None:
-    judged = ExpectationSummary(
+    checked = ExpectationSummary(
         line="x.plan:1",
         text="expect reply == 1",
         result=Result.FAILED,
@@ -44,7 +44,7 @@ def test_a_summary_escapes_them_in_every_field(tmp_path: Path) -> None:
         data={HALF: [(HALF,)]},
     )
     summary = ScenarioSummary(
-        plan="x", source="x.plan", title="t", test="test_t", expectations=[judged]
+        plan="x", source="x.plan", title="t", test="test_t", expectations=[checked]
     )
     summary.because = f"reply was {HALF}"
     summary.verdict = ScenarioVerdict.FAILED

@@ -26,8 +26,8 @@ from planc_runtime.history import History, Operation, Outcome, Result
 from planc_runtime.power.anomaly import InjectedAnomaly, RecordedRun
 from planc_runtime.power.measure import detects, generate_anomalies
 from planc_runtime.power.registry import method_of
-from support.histories import Shape, lawful, number_events
-from support.isolation import Judge, scribbled_transactions
+from support.histories import Shape, number_events, valid_history
+from support.isolation import IsolationOracle, scribbled_transactions
 from support.oracle import can_be_ordered
 
 SEEDS = st.integers(0, 2**32)
@@ -77,7 +77,7 @@ def test_counted_anomalies_are_not_linearizable(
     shape = Shape(
         operations=10, keys=keys or 1, values=values, unknown=0.1, kinds=KINDS[model], hits=0.5
     )
-    made = lawful(random.Random(seed), MODELS[model], shape)
+    made = valid_history(random.Random(seed), MODELS[model], shape)
     number_events(made)
     if not keys:
         made = History([replace(operation, args=operation.args[1:]) for operation in made])
@@ -89,7 +89,7 @@ def test_counted_anomalies_are_not_linearizable(
 @given(seed=SEEDS, values=st.sampled_from([None, 2, 3]))
 def test_a_wrong_read_is_wrong_in_the_whole_history_too(seed: int, values: int | None) -> None:
     shape = Shape(operations=12, keys=2, values=values, unknown=0.1, hits=0.5)
-    made = lawful(random.Random(seed), MODELS["register"], shape)
+    made = valid_history(random.Random(seed), MODELS["register"], shape)
     for _, copy in invented("linearizable", made, seed):
         wrong = {o.index: o.value for o in copy if o.f == "read"}
         whole = [replace(o, value=wrong.get(o.index, o.value)) for o in made]
@@ -100,7 +100,7 @@ def test_a_wrong_read_is_wrong_in_the_whole_history_too(seed: int, values: int |
 @given(seed=SEEDS, values=st.sampled_from([None, 2]))
 def test_counted_anomalies_are_not_sequentially_consistent(seed: int, values: int | None) -> None:
     shape = Shape(operations=8, values=values, unknown=0.1, kinds=("read", "read", "write"))
-    made = lawful(random.Random(seed), MODELS["register"], shape)
+    made = valid_history(random.Random(seed), MODELS["register"], shape)
     for _, copy in invented("sequential", made, seed):
         assert not any(
             _keeps_sessions(order) and _explained(order) for order in permutations(copy.operations)
@@ -135,7 +135,7 @@ def test_an_injected_session_read_is_older_than_required(
     guarantee: str, seed: int, values: int | None
 ) -> None:
     shape = Shape(operations=25, keys=2, values=values, unknown=0.05, kinds=("read", "write"))
-    made = lawful(random.Random(seed), MODELS["register"], shape)
+    made = valid_history(random.Random(seed), MODELS["register"], shape)
     for _, copy in invented(guarantee, made, seed):
         wrong = next(o for o in reversed(copy.operations) if made[o.index].value != o.value)
         writes = [o for o in made if o.f == "write" and o.key == wrong.key]
@@ -185,7 +185,9 @@ def test_counted_anomalies_violate_their_isolation_level(
     made = scribbled_transactions(random.Random(seed), lists=lists)
     if HISTORY_CHECKS[level](made, options={}, budget=Budget()).result is Result.PASSED:
         for _, copy in invented(level, made, seed):
-            assert not Judge(History([*map(_comparable, copy)]), lists=lists).allows(level)
+            assert not IsolationOracle(History([*map(_comparable, copy)]), lists=lists).allows(
+                level
+            )
 
 
 def _comparable(operation: Operation) -> Operation:

@@ -14,7 +14,7 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals
 
 
-def judged(folder: Path, text: str, name: str = "two leaders", **options: Any) -> Verdict:
+def checked(folder: Path, text: str, name: str = "two leaders", **options: Any) -> Verdict:
     path = folder / "n1.log"
     path.write_text(text + "\n")
     noted = LogSizes([len(text) + 1], [2.0])
@@ -31,7 +31,7 @@ def judged(folder: Path, text: str, name: str = "two leaders", **options: Any) -
     ],
 )
 def test_a_line_of_any_format_reports_a_state(tmp_path: Path, line: str) -> None:
-    verdict = judged(tmp_path, line)
+    verdict = checked(tmp_path, line)
     assert verdict.result is Result.PASSED
     assert verdict.measured == "reached 1 time, first by n1 at 2.000 s"
 
@@ -41,20 +41,20 @@ def test_a_line_of_any_format_reports_a_state(tmp_path: Path, line: str) -> None
     ['reached "two leaders and more"', "two leaders", 'unreached "two leaders"', "reached two"],
 )
 def test_other_lines_do_not_report_a_state(tmp_path: Path, line: str) -> None:
-    assert judged(tmp_path, line).result is Result.INCONCLUSIVE
+    assert checked(tmp_path, line).result is Result.INCONCLUSIVE
 
 
 def test_an_unreached_state_comes_with_a_remedy(tmp_path: Path) -> None:
-    calm = judged(tmp_path, "started").measured
+    calm = checked(tmp_path, "started").measured
     assert calm.startswith('no line `reached "two leaders"` in 1 log: the run had no fault')
-    assert "the run had no fault" not in judged(tmp_path, "started", faults=1).measured
-    misspelt = judged(tmp_path, 'reached "two leader"')
+    assert "the run had no fault" not in checked(tmp_path, "started", faults=1).measured
+    misspelt = checked(tmp_path, 'reached "two leader"')
     assert 'did you mean "two leader"' in misspelt.measured
 
 
 def test_a_state_reached_at_another_time_is_named_with_its_time(tmp_path: Path) -> None:
     line = 'reached "two leaders"'
-    assert judged(tmp_path, line, window=Intervals(((1.0, 3.0),))).result is Result.PASSED
-    late = judged(tmp_path, line, window=Intervals(((0.0, 1.0),)))
+    assert checked(tmp_path, line, window=Intervals(((1.0, 3.0),))).result is Result.PASSED
+    late = checked(tmp_path, line, window=Intervals(((0.0, 1.0),)))
     assert late.result is Result.INCONCLUSIVE
     assert "only outside the window: n1, line 1 at 2.000 s" in late.measured

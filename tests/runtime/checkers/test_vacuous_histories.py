@@ -100,7 +100,7 @@ def test_a_service_that_refuses_every_write_is_reported_as_such(f: str) -> None:
     refused = [replace(each, outcome=Outcome.FAIL, error="409") for each in changes(f)]
     value = {"increment": 0, "add": []}.get(f)
     seen = [done("read", ("x",), at, value) for at in range(10, 13)]
-    judged = history(*refused, *seen)
-    verdict = HISTORY_CHECKS["linearizable"](judged, options={}, budget=Budget(10_000))
+    checked = history(*refused, *seen)
+    verdict = HISTORY_CHECKS["linearizable"](checked, options={}, budget=Budget(10_000))
     assert verdict.result is Result.INCONCLUSIVE
     assert verdict.measured.startswith("no write was acknowledged")

@@ -16,7 +16,7 @@ from planc_runtime.history import Operation, Outcome, Result, Verdict
 from support.histories import brute_force, history, op
 
 
-def judge(*operations: Operation, name: str = "linearizable") -> Verdict:
+def run_check(*operations: Operation, name: str = "linearizable") -> Verdict:
     return HISTORY_CHECKS[name](history(*operations), options={}, budget=Budget())
 
 
@@ -57,7 +57,7 @@ ANN = acquire("a", 5, 0, 1)
 def test_a_lease_lasts_until_it_is_released_or_over(
     rest: list[Operation], expected: Result
 ) -> None:
-    verdict = judge(ANN, *rest)
+    verdict = run_check(ANN, *rest)
     assert verdict.result is expected
     if expected is Result.PASSED:
         assert "on 1 lease can be ordered" in verdict.measured
@@ -66,14 +66,14 @@ def test_a_lease_lasts_until_it_is_released_or_over(
 def test_an_identical_second_acquire_gets_another_lease() -> None:
     again = [acquire("a", 5, n, n + 0.4) for n in range(4)]
     given_back = [release("a", n + 0.5, n + 0.9) for n in range(4)]
-    assert judge(*again, *given_back).result is Result.PASSED
-    assert judge(*again, *given_back[:2], acquire("b", 5, 9, 9.5)).result is Result.FAILED
+    assert run_check(*again, *given_back).result is Result.PASSED
+    assert run_check(*again, *given_back[:2], acquire("b", 5, 9, 9.5)).result is Result.FAILED
 
 
 def test_a_lock_without_a_time_to_live_stays_a_lock() -> None:
     locked = [op(n, "acquire", "l", at=(n, n + 0.5)) for n in (1, 2)]
-    assert judge(locked[0]).measured.endswith("1 operation on 1 lock can be ordered trivially")
-    assert judge(*locked).result is Result.FAILED
+    assert run_check(locked[0]).measured.endswith("1 operation on 1 lock can be ordered trivially")
+    assert run_check(*locked).result is Result.FAILED
 
 
 def _leased(rng: random.Random, *, broken: bool) -> list[Operation]:
@@ -107,7 +107,7 @@ def _leased(rng: random.Random, *, broken: bool) -> list[Operation]:
 def test_what_a_lease_server_grants_can_be_ordered(seed: int) -> None:
     made = _leased(random.Random(seed), broken=False)
     assume(any(o.outcome is Outcome.OK and o.f == "acquire" for o in made))
-    assert judge(*made).result is not Result.FAILED
+    assert run_check(*made).result is not Result.FAILED
 
 
 @settings(max_examples=100, deadline=None)
@@ -116,8 +116,8 @@ def test_the_verdict_agrees_with_brute_force(seed: int) -> None:
     made = _leased(random.Random(seed), broken=True)
     assume(any(o.outcome is Outcome.OK for o in made))
     assume(any(o.f == "renew" or len(o.args) == 3 for o in made))
-    lawful_still = Result.INCONCLUSIVE if vacuity_reason(history(*made), {}) else Result.PASSED
-    expected = lawful_still if brute_force(MODELS["lease"], made) else Result.FAILED
-    assert judge(*made).result is expected
-    if judge(*made, name="mutually-exclusive").result is Result.FAILED:
+    if_valid = Result.INCONCLUSIVE if vacuity_reason(history(*made), {}) else Result.PASSED
+    expected = if_valid if brute_force(MODELS["lease"], made) else Result.FAILED
+    assert run_check(*made).result is expected
+    if run_check(*made, name="mutually-exclusive").result is Result.FAILED:
         assert expected is Result.FAILED

@@ -38,7 +38,7 @@ def page_rows(reports: Path) -> list[list[str]]:
     return [[" ".join(cell.text_content().split()) for cell in row] for row in rows]
 
 
-def told(reports: Path) -> list[dict[str, Any]]:
+def stored_tables(reports: Path) -> list[dict[str, Any]]:
     found: list[dict[str, Any]] = json.loads(
         (reports / "consensus/first/summary.json").read_text()
     )["tables"]
@@ -76,7 +76,7 @@ def test_cases_are_rows_and_measures_are_columns(leave: Leave, reports: Path) ->
     assert "| 3 | ✅ passed | 400\\.0/s | 12\\.3 ms |" in markdown
     assert "| 20 | ❌ failed | 1,200\\.0/s | ❌ 41 ms |" in markdown
 
-    [table] = told(reports)
+    [table] = stored_tables(reports)
     assert [each["unit"] for each in table["measures"]] == ["/s", "s"]
     assert [row["params"]["size"] for row in table["rows"]] == [3, 5, 20]
     assert table["rows"][2]["measured"][1]["value"] == 0.041
@@ -112,7 +112,9 @@ def test_repetitions_of_a_case_share_its_row(leave: Leave, reports: Path) -> Non
     _, three, five = page_rows(reports)
     assert three == ["3", "passed 3 runs", "12 ms (10 ms to 30 ms)"]
     assert five == ["5", "failed 3 runs", "12 ms (10 ms to 30 ms)"]
-    assert told(reports)[0]["rows"][1]["folder"] == "test_size_nodes_serve[5-planc_repeat0]"
+    assert (
+        stored_tables(reports)[0]["rows"][1]["folder"] == "test_size_nodes_serve[5-planc_repeat0]"
+    )
 
 
 def test_what_was_not_reached_leaves_a_gap(leave: Leave, reports: Path) -> None:
@@ -128,7 +130,7 @@ def test_one_case_or_no_measure_makes_no_table(leave: Leave, reports: Path) -> N
         seen = {"line": "first.plan:9", "text": "expect reply.status == 200", "result": "passed"}
         leave(test=f"test_role[{role}]", params={"role": role}, expectations=[seen])
     assemble(reports)
-    assert told(reports) == []
+    assert stored_tables(reports) == []
     assert page_rows(reports) == []
     assert "Measured" not in (reports / "summary.md").read_text()
 

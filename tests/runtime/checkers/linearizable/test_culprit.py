@@ -14,10 +14,10 @@ from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.describe import duration
 from planc_runtime.checkers.linearizable.models import Register
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
-from support.histories import Shape, brute_force, history, lawful, op, unknown
+from support.histories import Shape, brute_force, history, op, unknown, valid_history
 
 
-def judge(of: History) -> Verdict:
+def run_check(of: History) -> Verdict:
     return HISTORY_CHECKS["linearizable"](of, options={}, budget=Budget())
 
 
@@ -99,7 +99,7 @@ CASES = {
 @pytest.mark.parametrize("case", CASES)
 def test_the_culprit_and_its_explanation(case: str) -> None:
     operations, culprit, sentence = CASES[case]
-    verdict = judge(operations)
+    verdict = run_check(operations)
     assert verdict.result is Result.FAILED
     assert blamed(verdict) == culprit
     if sentence is not None:
@@ -113,7 +113,7 @@ def test_two_cas_of_unknown_outcome_that_must_both_have_happened() -> None:
         unknown(1, "cas", "x", 2, 2, at=3.0),
         op(2, "read", "x", at=(5.0, 6.0), value=1),
     )
-    verdict = judge(operations)
+    verdict = run_check(operations)
     assert verdict.result is Result.FAILED
     assert not brute_force(Register(), operations)
     assert verdict.data["operations"] == [0, 1, 2]
@@ -129,8 +129,8 @@ def test_the_rest_is_linearizable_and_the_explanation_is_true(
     rng = random.Random(seed)
     kinds = ("read", "read", "write") if values is None else ("read", "read", "write", "cas")
     shape = Shape(operations=7, values=values, unknown=0.1, kinds=kinds)
-    operations = _one_swapped(rng, lawful(rng, Register(), shape))
-    verdict = judge(operations)
+    operations = _one_swapped(rng, valid_history(rng, Register(), shape))
+    verdict = run_check(operations)
     if verdict.result is not Result.FAILED:
         return
     proof = [operations[index] for index in verdict.data["operations"]]
@@ -145,14 +145,14 @@ def test_the_rest_is_linearizable_and_the_explanation_is_true(
     _check_accusation(verdict.measured, culprit, proof)
 
 
-def _one_swapped(rng: random.Random, lawful_one: History) -> History:
-    reads = [o for o in lawful_one if o.f == "read" and o.outcome is Outcome.OK]
-    written = [o.args[-1] for o in lawful_one if o.f in ("write", "cas")]
+def _one_swapped(rng: random.Random, valid: History) -> History:
+    reads = [o for o in valid if o.f == "read" and o.outcome is Outcome.OK]
+    written = [o.args[-1] for o in valid if o.f in ("write", "cas")]
     if not reads:
-        return lawful_one
+        return valid
     wrong = rng.choice(reads)
     answer = rng.choice([*written, None])
-    return History([replace(o, value=answer) if o is wrong else o for o in lawful_one])
+    return History([replace(o, value=answer) if o is wrong else o for o in valid])
 
 
 def _in_order(proof: list[Operation], without: Operation) -> bool:
@@ -172,10 +172,10 @@ def _as_seen_by(culprit: Operation, other: Operation) -> Operation:
     return other
 
 
-def _check_accusation(said: str, culprit: Operation, proof: list[Operation]) -> None:
+def _check_accusation(text: str, culprit: Operation, proof: list[Operation]) -> None:
     found = re.fullmatch(
         r"client (\d+) read .* although client (\d+) had (.*), (?:answered|acknowledged) (.+)"
-        r" before (?:this|the) read began", said,
+        r" before (?:this|the) read began", text,
     )  # fmt: skip
     if found is None:
         return
@@ -193,7 +193,7 @@ def _check_accusation(said: str, culprit: Operation, proof: list[Operation]) -> 
 def test_a_long_chain_is_not_tried_one_by_one() -> None:
     """Each cas expects the previous one's value, but real time puts the first after the last."""
     chain = [op(1, "cas", "x", n, n + 1, at=(100, 101), value=True) for n in range(1, 100)]
-    verdict = judge(
+    verdict = run_check(
         history(op(0, "write", "x", 1, at=(200, 201)), *chain, unknown(2, "write", "x", 1000, at=1))
     )
     assert verdict.result is Result.FAILED

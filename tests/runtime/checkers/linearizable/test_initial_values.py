@@ -15,10 +15,10 @@ from hypothesis import strategies as st
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.linearizable import MODELS
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
-from support.histories import Shape, failed, history, lawful, op, unknown
+from support.histories import Shape, failed, history, op, unknown, valid_history
 
 
-def judge(*operations: Operation, **options: Any) -> Verdict:
+def run_check(*operations: Operation, **options: Any) -> Verdict:
     return check(history(*operations), **options)
 
 
@@ -49,7 +49,7 @@ def test_a_declared_initial_value_must_be_read(
 
 
 def test_an_overwritten_initial_value_is_stale() -> None:
-    verdict = judge(
+    verdict = run_check(
         op(0, "write", "x", 5, at=(0, 1)), op(1, "read", "x", at=(2, 3), value=0), initial=0
     )
     assert verdict.result is Result.FAILED
@@ -57,7 +57,7 @@ def test_an_overwritten_initial_value_is_stale() -> None:
 
 
 def test_an_empty_read_contradicts_the_initial_value() -> None:
-    verdict = judge(
+    verdict = run_check(
         op(0, "read", "x", at=(0, 1), value=0), op(1, "read", "x", at=(2, 3)), initial=0
     )
     assert verdict.result is Result.FAILED
@@ -77,7 +77,7 @@ def test_an_empty_read_contradicts_the_initial_value() -> None:
     ],
 )
 def test_an_invalid_initial_value_is_rejected(operation: Operation, first: Any, why: str) -> None:
-    verdict = judge(operation, initial=first)
+    verdict = run_check(operation, initial=first)
     assert verdict.result is Result.INCONCLUSIVE
     assert verdict.measured.startswith(why)
 
@@ -101,7 +101,7 @@ def test_a_valid_history_continues_from_the_final_state_of_another(name: str, se
     model = MODELS[name]
     begun: Any = {"register": "3", "counter": 4, "set": frozenset({"50", "51"})}
     started = type("Started", (type(model),), {"initial": begun.get(name, ("50", "51"))})()
-    made = lawful(random.Random(seed), started, Shape(operations=12, kinds=kinds))
+    made = valid_history(random.Random(seed), started, Shape(operations=12, kinds=kinds))
     if any(o.outcome is Outcome.OK for o in made):
         assert check(made, model=name, initial=first).result is not Result.FAILED
 
@@ -121,17 +121,17 @@ REFUSED = {
 @pytest.mark.parametrize("found", [0, 17, None, [], [4, 5], "text"])
 def test_a_store_that_acknowledged_no_write_does_not_fail(refused: Operation, found: Any) -> None:
     for change in (refused, replace(refused, outcome=Outcome.UNKNOWN)):
-        verdict = judge(change, op(1, "read", "x", at=(2, 3), value=found))
+        verdict = run_check(change, op(1, "read", "x", at=(2, 3), value=found))
         assert verdict.result is Result.INCONCLUSIVE, verdict.measured
 
 
 def test_the_value_of_a_refused_write_is_not_an_initial_value() -> None:
-    verdict = judge(REFUSED["write"], op(1, "read", "x", at=(2, 3), value=1))
+    verdict = run_check(REFUSED["write"], op(1, "read", "x", at=(2, 3), value=1))
     assert verdict.result is Result.FAILED
 
 
 def test_an_unwritten_value_fails_once_a_write_is_acknowledged() -> None:
-    verdict = judge(
+    verdict = run_check(
         op(0, "write", "x", 1, at=(0, 1)),
         op(1, "read", "x", at=(2, 3), value=1),
         op(1, "read", "y", at=(4, 5), value=99),
@@ -141,7 +141,7 @@ def test_an_unwritten_value_fails_once_a_write_is_acknowledged() -> None:
 
 
 def test_an_indeterminate_write_that_appears_and_disappears_is_a_violation() -> None:
-    verdict = judge(
+    verdict = run_check(
         unknown(0, "write", "x", 1, at=0),
         op(1, "read", "x", at=(2, 3), value=1),
         op(1, "read", "x", at=(4, 5)),
@@ -150,5 +150,5 @@ def test_an_indeterminate_write_that_appears_and_disappears_is_a_violation() -> 
 
 
 def test_a_history_without_a_key_that_is_both_written_and_read_is_inconclusive() -> None:
-    verdict = judge(op(0, "write", "x", 1, at=(0, 1)), op(1, "read", "y", at=(2, 3)))
+    verdict = run_check(op(0, "write", "x", 1, at=(0, 1)), op(1, "read", "y", at=(2, 3)))
     assert verdict.result is Result.INCONCLUSIVE

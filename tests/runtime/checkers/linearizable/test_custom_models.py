@@ -11,7 +11,7 @@ from planc_vocabulary import parse_meaning
 from support.histories import history, op
 
 
-def judge(model: Any, *operations: Operation, budget: Budget | None = None) -> Verdict:
+def run_check(model: Any, *operations: Operation, budget: Budget | None = None) -> Verdict:
     return HISTORY_CHECKS["linearizable"](
         history(*operations), options={"model": model}, budget=budget or Budget()
     )
@@ -30,8 +30,8 @@ def enter(number: int, room_: str, guest: str) -> Operation:
 
 
 def test_two_keys_are_two_objects() -> None:
-    assert judge(room, enter(0, "a", "ann"), enter(1, "b", "bob")).result is Result.PASSED
-    verdict = judge(room, enter(0, "a", "ann"), enter(1, "b", "bob"), enter(2, "a", "cid"))
+    assert run_check(room, enter(0, "a", "ann"), enter(1, "b", "bob")).result is Result.PASSED
+    verdict = run_check(room, enter(0, "a", "ann"), enter(1, "b", "bob"), enter(2, "a", "cid"))
     assert verdict.result is Result.FAILED
     assert verdict.data["operations"] == [0, 2]
 
@@ -43,7 +43,7 @@ def test_the_declared_meaning_locates_the_key() -> None:
     def swapped(guest: Any, operation: Any) -> Any:
         return operation.args[0] if guest is None else NotImplemented
 
-    assert judge(swapped, *entered).result is Result.PASSED
+    assert run_check(swapped, *entered).result is Result.PASSED
 
 
 def test_one_operation_without_a_key_makes_all_of_it_one_object() -> None:
@@ -53,7 +53,7 @@ def test_one_operation_without_a_key_makes_all_of_it_one_object() -> None:
         return (count or 0) + 1
 
     counted = [op(n, "write", f"k{n}", 1, at=(n, n + 0.5)) for n in (1, 2)]
-    assert judge(total, *counted, op(3, "sum", at=(3, 4), value=2)).result is Result.PASSED
+    assert run_check(total, *counted, op(3, "sum", at=(3, 4), value=2)).result is Result.PASSED
 
 
 def test_an_initial_state_may_be_a_list_or_a_record() -> None:
@@ -83,7 +83,7 @@ def test_the_time_limit_includes_shrinking() -> None:
 
     takes = [op(n, "take", n, at=(0, 10 + n)) for n in range(14)]
     budget = Budget(states=10**9, seconds=0.2)
-    verdict = judge(slow, *takes, op(99, "look", at=(30, 31)), budget=budget)
+    verdict = run_check(slow, *takes, op(99, "look", at=(30, 31)), budget=budget)
     assert verdict.result is not Result.PASSED
     # The test counts steps instead of seconds: at most 200 fit in 0.2 s on any host.
     assert len(spent) <= 201

@@ -26,12 +26,12 @@ def log(folder: Path, node: str = "n1", lines: list[tuple[float, str]] = LINES) 
     return Log(node, path, noted)
 
 
-def judged(folder: Path, pattern: str, **options: Any) -> Verdict:
+def checked(folder: Path, pattern: str, **options: Any) -> Verdict:
     return no_line_matches(pattern, [log(folder), log(folder, "n2", [(1, "fine")])], **options)
 
 
 def test_a_line_that_matches_is_shown_with_its_node_and_time(tmp_path: Path) -> None:
-    verdict = judged(tmp_path, "panic|race", wanted="no log line matches")
+    verdict = checked(tmp_path, "panic|race", wanted="no log line matches")
     assert verdict.result is Result.FAILED
     assert verdict.evidence == ["n1, line 3 at 5.000 s: panic again"]
     assert verdict.measured.startswith(
@@ -41,7 +41,7 @@ def test_a_line_that_matches_is_shown_with_its_node_and_time(tmp_path: Path) -> 
 
 
 def test_a_pass_reports_the_number_of_lines_searched(tmp_path: Path) -> None:
-    verdict = judged(tmp_path, "deadlock")
+    verdict = checked(tmp_path, "deadlock")
     assert (verdict.result, verdict.measured) == (
         Result.PASSED,
         "none of 5 lines of 2 logs matches",
@@ -49,7 +49,7 @@ def test_a_pass_reports_the_number_of_lines_searched(tmp_path: Path) -> None:
 
 
 def test_case_is_ignored_on_demand(tmp_path: Path) -> None:
-    verdict = judged(tmp_path, "panic", ignoring_case=True)
+    verdict = checked(tmp_path, "panic", ignoring_case=True)
     assert [line["line"] for line in verdict.data["lines"]] == [2, 3]
 
 
@@ -69,7 +69,7 @@ def test_windows_and_exceptions(
     excepted: list[tuple[float, float]],
     found: list[int],
 ) -> None:
-    verdict = judged(
+    verdict = checked(
         tmp_path,
         "panic",
         ignoring_case=True,

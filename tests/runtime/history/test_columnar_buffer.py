@@ -20,10 +20,10 @@ def recorded(steps: list[str], *, looks: bool) -> list[Operation]:
     for moment, step in enumerate(steps):
         match step:
             case "begin":
-                said = Invocation("write", "w")
+                text = Invocation("write", "w")
                 args = (f"w-{moment}", moment)
                 still_open.append(
-                    history.columns.begin(said, moment, args, moment - 0.5, float(moment))
+                    history.columns.begin(text, moment, args, moment - 0.5, float(moment))
                 )
             case "end" if still_open:
                 ending = Completion(Outcome.FAIL, "409", "n1")

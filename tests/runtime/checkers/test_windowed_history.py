@@ -16,7 +16,7 @@ from planc_vocabulary.windowed_properties import SESSION_PROPERTIES, WINDOWED_PR
 Step = tuple[str, tuple[Any, ...], Any]
 
 
-def judged(prop: str, steps: list[Step], first: int, last: int) -> Result:
+def checked(prop: str, steps: list[Step], first: int, last: int) -> Result:
     history = History()
     for at, (f, args, value) in enumerate(steps):
         history.end(history.begin(Operation(-1, 0, f, args, at, at, at + 0.5, Outcome.OK, value)))
@@ -49,12 +49,12 @@ def test_a_property_of_a_run_holds_for_its_windows(prop: str) -> None:
     kind = "register" if prop in {"linearizable", "sequential", *SESSION_PROPERTIES} else "lists"
     for _ in range(30):
         first, last = sorted(rng.sample(range(17), 2))
-        assert judged(prop, serial(rng, kind), first, last) is not Result.FAILED
+        assert checked(prop, serial(rng, kind), first, last) is not Result.FAILED
 
 
 @pytest.mark.parametrize("prop", ["linearizable", "read-your-writes"])
 def test_an_earlier_write_may_be_seen_until_one_within_replaces_it(prop: str) -> None:
     steps: list[Step] = [("write", ("k", 1), None), ("write", ("k", 2), None)]
     old, write = ("read", ("k",), 1), ("write", ("k", 3), None)
-    assert judged(prop, [*steps, old, write, ("read", ("k",), 3), old], 2, 5) is Result.PASSED
-    assert judged(prop, [*steps, write, old], 2, 5) is Result.FAILED
+    assert checked(prop, [*steps, old, write, ("read", ("k",), 3), old], 2, 5) is Result.PASSED
+    assert checked(prop, [*steps, write, old], 2, 5) is Result.FAILED

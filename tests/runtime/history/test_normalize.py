@@ -44,9 +44,9 @@ def test_a_normalized_history_is_returned_unchanged() -> None:
 
 def test_normalization_puts_the_key_first_and_uses_the_standard_verb() -> None:
     operation = recorded("book", ("ann", "seat-1"), means="write(value, key)")
-    judged = normalize_operation(operation)
-    assert (judged.f, judged.args, judged.key) == ("write", ("seat-1", "ann"), "seat-1")
-    assert (judged.called, judged.own) == ("book", operation)
+    checked = normalize_operation(operation)
+    assert (checked.f, checked.args, checked.key) == ("write", ("seat-1", "ann"), "seat-1")
+    assert (checked.called, checked.own) == ("book", operation)
     assert operation.key == "seat-1"
 
 

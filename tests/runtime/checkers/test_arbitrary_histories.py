@@ -65,8 +65,8 @@ def test_every_checker_returns_a_verdict_and_evidence_for_a_failure(
 @given(seed=st.integers(0, 2**32))
 def test_every_checker_tolerates_malformed_operations(seed: int) -> None:
     made = scribbles.scribbled_history(seed)
-    for judge in HISTORY_CHECKS.values():
-        _check_answer(made, judge(made, options={}, budget=Budget(10_000)))
+    for run_check in HISTORY_CHECKS.values():
+        _check_answer(made, run_check(made, options={}, budget=Budget(10_000)))
 
 
 def _check_answer(made: History, verdict: Verdict) -> None:
@@ -83,7 +83,7 @@ def _check_answer(made: History, verdict: Verdict) -> None:
 
 def test_verdicts_are_the_same_in_every_process() -> None:
     """The iteration order of a set of strings differs between processes."""
-    said = [
+    text = [
         subprocess.run(
             [sys.executable, scribbles.__file__, "0", "40"],
             env={
@@ -96,8 +96,8 @@ def test_verdicts_are_the_same_in_every_process() -> None:
         ).stdout
         for hash_seed in ("1", "2")
     ]
-    assert said[0] == said[1]
-    assert b"failed" in said[0]
+    assert text[0] == text[1]
+    assert b"failed" in text[0]
 
 
 @pytest.mark.parametrize("name", ["linearizable", "sequential"])

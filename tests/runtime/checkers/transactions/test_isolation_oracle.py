@@ -9,7 +9,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from planc_runtime.checkers.transactions.levels import LEVELS
-from support.isolation import Judge, judged, scribbled_transactions
+from support.isolation import IsolationOracle, judged, scribbled_transactions
 
 
 @pytest.mark.parametrize("lists", [True, False], ids=["lists", "registers"])
@@ -17,6 +17,6 @@ from support.isolation import Judge, judged, scribbled_transactions
 @given(seed=st.integers(0, 2**48))
 def test_every_level_is_decided_exactly(seed: int, lists: bool) -> None:
     made = scribbled_transactions(random.Random(seed), lists=lists)
-    judge = Judge(made, lists=lists)
+    run_check = IsolationOracle(made, lists=lists)
     for level in LEVELS:
-        assert judged(judge, made, level)[1] == ""
+        assert judged(run_check, made, level)[1] == ""

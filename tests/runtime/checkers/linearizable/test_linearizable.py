@@ -30,10 +30,10 @@ from support.histories import (
     brute_force,
     failed,
     history,
-    lawful,
     number_events,
     op,
     unknown,
+    valid_history,
 )
 
 KINDS = {
@@ -47,12 +47,12 @@ KINDS = {
 }
 
 
-def judge(given_history: History, **options: Any) -> Verdict:
+def run_check(given_history: History, **options: Any) -> Verdict:
     return HISTORY_CHECKS["linearizable"](given_history, options=options, budget=Budget())
 
 
 def test_a_sequential_history_passes() -> None:
-    verdict = judge(
+    verdict = run_check(
         history(
             op(0, "write", "x", 1, at=(0, 1)),
             op(1, "read", "x", at=(2, 3), value="1"),
@@ -66,7 +66,7 @@ def test_a_sequential_history_passes() -> None:
 
 def test_a_stale_read_fails_with_the_three_operations_that_matter() -> None:
     noise = [op(5, "write", "y", n, at=(n, n + 0.5)) for n in range(20)]
-    verdict = judge(
+    verdict = run_check(
         history(
             *noise,
             op(1, "write", "x", 7, at=(1.0, 2.0)),
@@ -91,7 +91,7 @@ def test_a_stale_read_fails_with_the_three_operations_that_matter() -> None:
 def test_a_write_of_unknown_outcome_may_take_effect_at_any_later_time_or_never(
     happened: bool,
 ) -> None:
-    verdict = judge(
+    verdict = run_check(
         history(
             unknown(1, "write", "x", 1, at=0, until=5),
             op(2, "write", "x", 2, at=(10, 11)),
@@ -103,7 +103,7 @@ def test_a_write_of_unknown_outcome_may_take_effect_at_any_later_time_or_never(
 
 
 def test_an_unknown_write_that_was_seen_cannot_be_unseen() -> None:
-    verdict = judge(
+    verdict = run_check(
         history(
             op(2, "write", "x", 2, at=(0, 1)),
             unknown(1, "write", "x", 1, at=2),
@@ -118,7 +118,7 @@ def test_a_value_may_come_from_one_unknown_write_so_that_another_is_left_for_lat
     """The search uses the first two for the read of 1, and then lacks the first for the read of
     2.
     """
-    verdict = judge(
+    verdict = run_check(
         history(
             unknown(1, "write", "x", 2, at=0),
             unknown(2, "cas", "x", 2, 1, at=0.1),
@@ -135,7 +135,7 @@ def test_a_value_may_come_from_one_unknown_write_so_that_another_is_left_for_lat
 def test_only_an_already_invoked_dequeue_may_have_taken_a_message_unseen(
     begun: float, expected: Result
 ) -> None:
-    verdict = judge(
+    verdict = run_check(
         history(
             op(1, "enqueue", "q", 1, at=(0, 1)),
             op(1, "enqueue", "q", 2, at=(2, 3)),
@@ -163,7 +163,7 @@ def test_a_counterexample_does_not_use_a_response_that_arrived_later() -> None:
 
 
 def test_a_failed_write_did_not_happen() -> None:
-    verdict = judge(
+    verdict = run_check(
         history(
             failed(1, "write", "x", 1, at=(0, 1), error="connection refused"),
             op(3, "read", "x", at=(20, 21), value=1),
@@ -181,18 +181,18 @@ def test_events_of_one_instant_keep_the_order_in_which_they_were_recorded() -> N
     read = recorded.begin(op(0, "read", "x", at=(5.0, None), outcome=Outcome.UNKNOWN))
     read.completed, read.outcome = 5.0, Outcome.OK
     recorded.end(read)
-    assert judge(recorded).result is Result.FAILED
+    assert run_check(recorded).result is Result.FAILED
 
 
 def test_without_that_order_they_count_as_concurrent() -> None:
-    verdict = judge(
+    verdict = run_check(
         history(op(0, "write", "x", 1, at=(0, 5)), op(1, "read", "x", at=(5, 6), value=None))
     )
     assert verdict.result is not Result.FAILED
 
 
 def test_two_cas_that_found_the_same_value_fail() -> None:
-    verdict = judge(
+    verdict = run_check(
         history(
             op(0, "write", "x", 1, at=(0, 1)),
             op(1, "cas", "x", 1, 2, at=(2, 5)),
@@ -204,8 +204,8 @@ def test_two_cas_that_found_the_same_value_fail() -> None:
 
 
 def test_nothing_that_succeeded_is_inconclusive() -> None:
-    assert judge(history(unknown(0, "write", "x", 1, at=0))).result is Result.INCONCLUSIVE
-    assert judge(history()).result is Result.INCONCLUSIVE
+    assert run_check(history(unknown(0, "write", "x", 1, at=0))).result is Result.INCONCLUSIVE
+    assert run_check(history()).result is Result.INCONCLUSIVE
 
 
 def test_a_search_without_budget_is_inconclusive_and_says_so() -> None:
@@ -219,20 +219,20 @@ def test_a_search_without_budget_is_inconclusive_and_says_so() -> None:
 
 
 def test_operations_no_model_knows_are_inconclusive() -> None:
-    verdict = judge(history(op(0, "ponder", "x", at=(0, 1))))
+    verdict = run_check(history(op(0, "ponder", "x", at=(0, 1))))
     assert verdict.result is Result.INCONCLUSIVE
     assert "ponder" in verdict.measured
 
 
 def test_an_unwritten_value_is_named_when_the_search_finds_it() -> None:
     writes = [op(1, "write", "x", 1, at=(0, 1)), op(1, "delete", "x", at=(2, 3))]
-    verdict = judge(history(*writes, op(3, "read", "x", at=(4, 5), value=7)))
+    verdict = run_check(history(*writes, op(3, "read", "x", at=(4, 5), value=7)))
     assert verdict.measured.startswith("x never held 7: no client wrote it")
     assert len(verdict.evidence) == 1
 
 
 def test_an_indeterminate_cas_of_an_unwritten_value_is_shown_with_its_witness() -> None:
-    verdict = judge(
+    verdict = run_check(
         history(
             unknown(1, "cas", "x", 7, 8, at=0),
             op(3, "read", "x", at=(4, 5), value=8),
@@ -252,8 +252,11 @@ def test_a_custom_model() -> None:
         return items[:-1]
 
     pushes = [op(0, "push", n, at=(n, n + 0.5)) for n in (1, 2)]
-    assert judge(history(*pushes, op(0, "pop", at=(3, 4), value=2)), model=stack).result == "passed"
-    verdict = judge(history(*pushes, op(0, "pop", at=(3, 4), value=1)), model=stack)
+    assert (
+        run_check(history(*pushes, op(0, "pop", at=(3, 4), value=2)), model=stack).result
+        == "passed"
+    )
+    verdict = run_check(history(*pushes, op(0, "pop", at=(3, 4), value=1)), model=stack)
     assert verdict.result is Result.FAILED
     assert any("pop" in line for line in verdict.evidence)
 
@@ -264,10 +267,10 @@ def test_a_custom_model() -> None:
 def test_a_valid_history_passes(name: str, seed: int, values: int | None) -> None:
     rng = random.Random(seed)
     shape = Shape(operations=rng.randrange(1, 30), keys=2, values=values, kinds=KINDS[name])
-    made = lawful(rng, MODELS[name], shape)
+    made = valid_history(rng, MODELS[name], shape)
     assume(any(o.outcome is Outcome.OK for o in made))
     expected = Result.INCONCLUSIVE if vacuity_reason(made, {}) else Result.PASSED
-    assert judge(made, model=name).result is expected
+    assert run_check(made, model=name).result is expected
 
 
 @pytest.mark.parametrize("name", KINDS)
@@ -279,17 +282,17 @@ def test_a_corrupted_history_agrees_with_brute_force(
     rng = random.Random(seed)
     model = MODELS[name]
     shape = Shape(operations=rng.randrange(2, 7), values=values, kinds=KINDS[name])
-    damaged = _damage(rng, lawful(rng, model, shape))
+    damaged = _damage(rng, valid_history(rng, model, shape))
     assume(any(o.outcome is Outcome.OK for o in damaged))
     assume(len(list(without_initial_state_reads(damaged, damaged, {}))) == len(damaged))
-    lawful_still = Result.INCONCLUSIVE if vacuity_reason(damaged, {}) else Result.PASSED
-    expected = lawful_still if brute_force(model, damaged) else Result.FAILED
-    assert judge(damaged, model=name).result is expected
+    if_valid = Result.INCONCLUSIVE if vacuity_reason(damaged, {}) else Result.PASSED
+    expected = if_valid if brute_force(model, damaged) else Result.FAILED
+    assert run_check(damaged, model=name).result is expected
 
 
 def test_a_vacuous_history_is_inconclusive() -> None:
     written = (op(1, "write", "x", 1, at=(0, 1)), op(2, "write", "x", 2, at=(2, 3)))
-    verdict = judge(history(*written))
+    verdict = run_check(history(*written))
     assert verdict.result is Result.INCONCLUSIVE
     assert verdict.measured == (
         "no operation returned a result that depends on another operation:"
@@ -297,13 +300,13 @@ def test_a_vacuous_history_is_inconclusive() -> None:
     )
     read = op(1, "read", "x", at=(4, 5))
     refused = failed(1, "write", "x", 1, at=(0, 1), error="503")
-    assert judge(history(refused, read)).result is Result.INCONCLUSIVE
+    assert run_check(history(refused, read)).result is Result.INCONCLUSIVE
     lost = unknown(1, "write", "x", 1, at=0)
-    assert judge(history(lost, read)).result is Result.INCONCLUSIVE
+    assert run_check(history(lost, read)).result is Result.INCONCLUSIVE
     seen = op(1, "read", "x", at=(4, 5), value=1)
-    assert judge(history(lost, seen)).result is Result.PASSED
+    assert run_check(history(lost, seen)).result is Result.PASSED
     locked = op(1, "acquire", "l", at=(0, 1)), op(1, "release", "l", at=(2, 3))
-    assert judge(history(*locked)).result is Result.PASSED
+    assert run_check(history(*locked)).result is Result.PASSED
 
 
 def _found_by_search(damaged: History) -> set[int]:
@@ -350,7 +353,7 @@ def _damage(rng: random.Random, made: History) -> History:
 def test_the_near_linear_method_and_the_search_agree(seed: int) -> None:
     rng = random.Random(seed)
     model = MODELS["register"]
-    damaged = _damage(rng, lawful(rng, model, Shape(operations=rng.randrange(2, 25))))
+    damaged = _damage(rng, valid_history(rng, model, Shape(operations=rng.randrange(2, 25))))
     calls = [
         known[1]
         for o in damaged
@@ -363,9 +366,9 @@ def test_the_near_linear_method_and_the_search_agree(seed: int) -> None:
     assert (type(quick).__name__ == "Linearizable") == (slow is None)
 
 
-def _counts_and_good(tell: Any, operations: list[Operation]) -> tuple[Any, Any]:
-    told = tell(operations)
-    return told.counts, told.good
+def _counts_and_good(fast_path: Any, operations: list[Operation]) -> tuple[Any, Any]:
+    result = fast_path(operations)
+    return result.counts, result.good
 
 
 @settings(max_examples=300, deadline=None)
@@ -373,7 +376,7 @@ def _counts_and_good(tell: Any, operations: list[Operation]) -> tuple[Any, Any]:
 def test_the_fast_path_proves_exactly_the_linearizable_registers(seed: int, numbered: bool) -> None:
     rng = random.Random(seed)
     shape = Shape(operations=rng.randrange(2, 25), keys=2, kinds=("read", "read", "write"))
-    damaged = _damage(rng, lawful(rng, MODELS["register"], shape))
+    damaged = _damage(rng, valid_history(rng, MODELS["register"], shape))
     if numbered:
         number_events(damaged)
     counts, good = _counts_and_good(in_python, damaged.operations)
@@ -404,7 +407,7 @@ def test_the_quiescence_walk_proves_only_linearizable_registers(seed: int, numbe
         kinds=kinds,
         hits=0.5,
     )
-    made = lawful(rng, MODELS["register"], shape)
+    made = valid_history(rng, MODELS["register"], shape)
     for operation in made:
         if operation.outcome is Outcome.FAIL:
             operation.outcome, operation.value = Outcome.OK, False
@@ -422,32 +425,34 @@ def test_the_quiescence_walk_proves_only_linearizable_registers(seed: int, numbe
 
 
 @pytest.mark.parametrize("tell", [in_python, with_numpy])
-def test_the_quiescence_walk_tries_overlapping_operations_in_every_order(tell: Any) -> None:
+def test_the_quiescence_walk_tries_overlapping_operations_in_every_order(fast_path: Any) -> None:
     meeting = [
         op(1, "write", "x", 2, at=(0, 3)),
         op(2, "write", "x", 1, at=(1, 2)),
         op(3, "read", "x", at=(4, 5), value=2),
         op(3, "write", "x", 1, at=(6, 7)),
     ]
-    assert _counts_and_good(tell, meeting) == ({"x": 4}, {"x"})
+    assert _counts_and_good(fast_path, meeting) == ({"x": 4}, {"x"})
     late = op(3, "read", "x", at=(8, 9), value=2)
-    assert _counts_and_good(tell, [*meeting, late]) == ({"x": 5}, set())
+    assert _counts_and_good(fast_path, [*meeting, late]) == ({"x": 5}, set())
 
 
 @pytest.mark.parametrize("tell", [in_python, with_numpy])
 @pytest.mark.parametrize(("seen", "fine"), [("7", True), (7, True), ("07", False), ("7.0", False)])
-def test_a_number_equals_only_its_canonical_string(tell: Any, seen: object, fine: bool) -> None:
+def test_a_number_equals_only_its_canonical_string(
+    fast_path: Any, seen: object, fine: bool
+) -> None:
     made = [op(1, "write", "x", 7, at=(0, 1)), op(1, "read", "x", at=(2, 3), value=seen)]
-    assert _counts_and_good(tell, made) == ({"x": 2}, {"x"} if fine else set())
+    assert _counts_and_good(fast_path, made) == ({"x": 2}, {"x"} if fine else set())
 
 
 def test_events_of_which_only_some_are_numbered_are_left_to_the_exact_methods() -> None:
     numbered = op(1, "write", "x", 1, at=(0, 1), began=0, ended=1)
-    for tell in (in_python, with_numpy):
+    for fast_path in (in_python, with_numpy):
         with pytest.raises(NotApplicable):
-            tell([numbered, op(1, "read", "x", at=(2, 3), value=1)])
+            fast_path([numbered, op(1, "read", "x", at=(2, 3), value=1)])
         with pytest.raises(NotApplicable):
-            tell([replace(numbered, ended=-1)])
+            fast_path([replace(numbered, ended=-1)])
 
 
 @settings(max_examples=500, deadline=None)
@@ -456,7 +461,7 @@ def test_the_near_linear_method_for_queues_and_the_search_agree(seed: int, lost:
     rng = random.Random(seed)
     model = MODELS["queue"]
     shape = Shape(operations=rng.randrange(2, 14), unknown=lost, kinds=KINDS["queue"])
-    damaged = _damage(rng, lawful(rng, model, shape))
+    damaged = _damage(rng, valid_history(rng, model, shape))
     calls = [
         known[1]
         for o in damaged
@@ -481,8 +486,8 @@ def test_the_evidence_alone_is_a_violation(seed: int, name: str) -> None:
     shape = Shape(operations=14, values=3, kinds=KINDS[name])
     # In highly concurrent sets, only one corruption in fifteen causes a violation.
     for _ in range(2000):
-        damaged = _damage(rng, lawful(rng, model, shape))
-        verdict = judge(damaged, model=name)
+        damaged = _damage(rng, valid_history(rng, model, shape))
+        verdict = run_check(damaged, model=name)
         if verdict.result is Result.FAILED:
             break
     else:
@@ -498,7 +503,7 @@ def test_the_evidence_alone_is_a_violation(seed: int, name: str) -> None:
     # Without an acknowledged write, an unwritten value could be the initial state.
     change = {"register": "write", "queue": "enqueue", "set": "add"}[name]
     elsewhere = op(99, change, "elsewhere", 1, at=(0, 1))
-    assert judge(history(*kept, elsewhere), model=name).result is Result.FAILED
+    assert run_check(history(*kept, elsewhere), model=name).result is Result.FAILED
 
 
 @settings(max_examples=100, deadline=None)
@@ -507,13 +512,13 @@ def test_an_unwritten_value_a_dropped_write_or_a_swapped_read_fails(
     seed: int,
 ) -> None:
     rng = random.Random(seed)
-    made = lawful(rng, MODELS["register"], Shape(operations=30, unknown=0.1))
+    made = valid_history(rng, MODELS["register"], Shape(operations=30, unknown=0.1))
     reads = [o for o in made if o.f == "read" and o.outcome is Outcome.OK and o.value is not None]
     assume(reads)
     victim = rng.choice(reads)
 
     invented = [replace(o, value=10_000) if o is victim else o for o in made]
-    assert judge(history(*invented)).result is Result.FAILED
+    assert run_check(history(*invented)).result is Result.FAILED
 
     dropped = [
         replace(o, outcome=Outcome.FAIL)
@@ -521,11 +526,11 @@ def test_an_unwritten_value_a_dropped_write_or_a_swapped_read_fails(
         else o
         for o in made
     ]
-    assert judge(history(*dropped)).result is Result.FAILED
+    assert run_check(history(*dropped)).result is Result.FAILED
 
     early = min(o.invoked for o in made) - 1
     swapped = [replace(o, invoked=early - 1, completed=early) if o is victim else o for o in made]
-    assert judge(history(*(replace(o, index=-1) for o in swapped))).result is Result.FAILED
+    assert run_check(history(*(replace(o, index=-1) for o in swapped))).result is Result.FAILED
 
 
 def doubtful(*last: Operation) -> History:
@@ -558,7 +563,7 @@ def test_the_forgetting_attempts_agree_with_the_exhaustive_search(seed: int) -> 
     shape = Shape(
         operations=rng.randrange(4, 16), values=2, unknown=0.5, kinds=("read", "write", "cas")
     )
-    damaged = _damage(rng, lawful(rng, model, shape))
+    damaged = _damage(rng, valid_history(rng, model, shape))
     calls = [
         known[1]
         for o in damaged
@@ -573,7 +578,7 @@ def test_time_and_memory_can_be_bounded(budget: Budget) -> None:
     rng = random.Random(1)
     shape = Shape(operations=6_000, values=2, processes=6, unknown=0)
     verdict = HISTORY_CHECKS["linearizable"](
-        lawful(rng, MODELS["register"], shape), options={}, budget=budget
+        valid_history(rng, MODELS["register"], shape), options={}, budget=budget
     )
     assert verdict.result is Result.INCONCLUSIVE
     assert "gave up" in verdict.measured

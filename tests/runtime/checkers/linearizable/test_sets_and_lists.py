@@ -20,7 +20,7 @@ from support.histories import history, op, unknown
 from support.oracle import calls_of, can_be_ordered, scribbled_element, scribbled_reads
 
 
-def judge(*operations: Operation) -> Verdict:
+def run_check(*operations: Operation) -> Verdict:
     """Check the calls without any search budget."""
     made = history(*operations)
     return HISTORY_CHECKS["linearizable"](made, options={}, budget=Budget(0))
@@ -137,7 +137,7 @@ ADDED_A, ADDED_B = (op(1, "add", "s", "a", at=(0, 1)), op(1, "add", "s", "b", at
 def test_each_violation_is_explained(
     operations: Sequence[Operation], reason: str, lines: int
 ) -> None:
-    verdict = judge(*operations)
+    verdict = run_check(*operations)
     assert verdict.result is Result.FAILED
     assert verdict.measured.startswith(reason)
     assert len(verdict.evidence) == lines
@@ -147,7 +147,7 @@ def test_each_violation_is_explained(
 def test_one_duplicate_add_explains_a_read_and_each_forbids_missing_the_element(
     seen: list[str], expected: Result
 ) -> None:
-    verdict = judge(
+    verdict = run_check(
         op(1, "add", "s", "a", at=(0, 9)),
         op(2, "add", "s", "a", at=(1, 2)),
         op(2, "add", "s", "a", at=(5, 6)),
@@ -162,7 +162,7 @@ def test_an_addition_that_began_late_does_not_forbid_what_an_earlier_one_explain
         op(1, "add", "s", "a", at=(0, 9)),
         op(3, "read", "s", at=(1, 2), value=["a"]),
     ]
-    assert judge(*operations).result is Result.PASSED
+    assert run_check(*operations).result is Result.PASSED
 
 
 def test_many_additions_of_unknown_outcome_to_a_set_read_whole_need_no_search() -> None:
@@ -172,7 +172,7 @@ def test_many_additions_of_unknown_outcome_to_a_set_read_whole_need_no_search() 
         op(1, "read", "s", at=(n + 0.5, n + 0.6), value=list(range(0, n, 2)))
         for n in range(0, count, 50)
     ]
-    assert judge(*lost, *reads).result is Result.PASSED
+    assert run_check(*lost, *reads).result is Result.PASSED
 
 
 def test_a_set_holds_nothing_twice() -> None:
@@ -184,4 +184,4 @@ def test_a_set_holds_nothing_twice() -> None:
             history(*operations), options={"model": "set"}, budget=Budget()
         )
         assert verdict.result is Result.FAILED
-    assert "more than once" in judge(added, read).measured
+    assert "more than once" in run_check(added, read).measured

@@ -16,7 +16,7 @@ from planc_runtime.checkers.linearizable.fastpath import register_columns
 from planc_runtime.checkers.linearizable.fastpath.opcodes import NotApplicable
 from planc_runtime.checkers.linearizable.fastpath.registers import in_python, with_numpy
 from planc_runtime.history import Operation, Outcome
-from support.histories import Shape, lawful, number_events
+from support.histories import Shape, number_events, valid_history
 
 KINDS = (("read", "write"), ("read", "write", "cas", "delete"), ("read", "cas", "cas", "write"))
 FORMS: tuple[Any, ...] = (
@@ -41,7 +41,7 @@ def test_numpy_proves_the_same_keys_as_plain_python(seed: int, numbered: bool, b
     made = _drawn(rng, numbered)
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(register_columns, "BLOCK", block)
-        assert _told(with_numpy, made) == _told(in_python, made)
+        assert _result_of(with_numpy, made) == _result_of(in_python, made)
 
 
 def _drawn(rng: random.Random, numbered: bool) -> list[Operation]:
@@ -54,7 +54,7 @@ def _drawn(rng: random.Random, numbered: bool) -> list[Operation]:
         kinds=rng.choice(KINDS),
         hits=0.7,
     )
-    made = lawful(rng, MODELS["register"], shape)
+    made = valid_history(rng, MODELS["register"], shape)
     for operation in made:
         if operation.outcome is Outcome.FAIL and rng.random() < 0.5:
             operation.outcome, operation.value = Outcome.OK, False
@@ -91,9 +91,9 @@ def _spoil(rng: random.Random, operation: Operation) -> None:
             operation.began = -1
 
 
-def _told(tell: Any, operations: list[Operation]) -> object:
+def _result_of(fast_path: Any, operations: list[Operation]) -> object:
     try:
-        told = tell(operations)
+        result = fast_path(operations)
     except NotApplicable:
         return "unfit"
-    return told.counts, told.good, {operation.index for operation in told.rest}
+    return result.counts, result.good, {operation.index for operation in result.rest}

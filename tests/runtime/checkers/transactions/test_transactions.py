@@ -23,12 +23,12 @@ from planc_runtime.checkers.transactions.levels import LEVELS
 from planc_runtime.checkers.transactions.transaction import transactions
 from planc_runtime.checkers.transactions.versions import collect
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
-from support.histories import Shape, failed, history, lawful, op, unknown
+from support.histories import Shape, failed, history, op, unknown, valid_history
 
 Steps = list[list[Any]]
 
 
-def judge(*operations: Operation, **options: Any) -> Verdict:
+def run_check(*operations: Operation, **options: Any) -> Verdict:
     check = HISTORY_CHECKS["serializable"]
     return check(history(*operations), options=options, budget=Budget())
 
@@ -40,14 +40,14 @@ def txn(process: int, steps: Steps, at: tuple[float, float] = (0, 10)) -> Operat
 
 
 def anomaly(*operations: Operation, **options: Any) -> str:
-    verdict = judge(*operations, **options)
+    verdict = run_check(*operations, **options)
     assert verdict.result is Result.FAILED
     assert verdict.evidence
     return str(verdict.data["anomaly"])
 
 
 def test_transactions_one_after_the_other_pass() -> None:
-    verdict = judge(
+    verdict = run_check(
         txn(1, [["append", "x", 1], ["r", "y", []]]),
         txn(2, [["append", "x", 2], ["append", "y", 1]]),
         txn(3, [["r", "x", [1, 2]], ["r", "y", [1]]]),
@@ -76,7 +76,7 @@ def test_a_read_of_what_was_aborted_is_g1a() -> None:
 def test_a_read_of_an_intermediate_value_is_g1b() -> None:
     writer = txn(1, [["append", "x", 1], ["append", "x", 2]])
     assert anomaly(writer, txn(2, [["r", "x", [1]]])) == "G1b"
-    assert judge(writer, txn(2, [["r", "x", [1, 2]]])).result is Result.PASSED
+    assert run_check(writer, txn(2, [["r", "x", [1, 2]]])).result is Result.PASSED
 
 
 def test_circular_information_flow_is_g1c() -> None:
@@ -90,7 +90,7 @@ def test_circular_information_flow_is_g1c() -> None:
 
 
 def test_read_skew_is_g_single() -> None:
-    verdict = judge(
+    verdict = run_check(
         txn(1, [["append", "x", 1], ["append", "y", 1]]),
         txn(2, [["r", "x", []], ["r", "y", [1]]]),
         txn(3, [["r", "x", [1]]]),
@@ -143,7 +143,7 @@ def test_reads_that_disagree_on_an_order() -> None:
     appends = [txn(n, [["append", "x", n]]) for n in (1, 2)]
     reads = [txn(3, [["r", "x", [1, 2]]]), txn(4, [["r", "x", [2, 1]]])]
     assert anomaly(*appends, *reads) == "incompatible-order"
-    assert judge(*appends, *reads).measured.endswith(
+    assert run_check(*appends, *reads).measured.endswith(
         "two reads of x disagree: element 1 is 2 in one and 1 in the other"
     )
 
@@ -155,7 +155,7 @@ def test_a_write_between_a_write_and_its_read_has_no_version_order() -> None:
         txn(1, [["r", "y", 1], ["w", "x", 2], ["w", "z", 1]]),
         txn(2, [["r", "z", 1], ["r", "x", 1]]),
     ]
-    verdict = judge(*made)
+    verdict = run_check(*made)
     assert verdict.data["anomaly"] == "no-version-order"
     assert verdict.measured.endswith("no order of the writes to x explains what was read")
     assert verdict.evidence[3:] == [
@@ -171,7 +171,7 @@ def test_a_write_between_a_write_and_its_read_has_no_version_order() -> None:
     assert at_level("read-atomic", *made).result is Result.FAILED
     assert at_level("read-committed", *made).result is Result.PASSED
     apart = [made[0], txn(1, [["w", "x", 2], ["w", "z", 1]]), made[2]]
-    assert judge(*apart).result is Result.PASSED
+    assert run_check(*apart).result is Result.PASSED
 
 
 def test_serializability_ignores_real_time() -> None:
@@ -180,14 +180,14 @@ def test_serializability_ignores_real_time() -> None:
         txn(1, [["w", "x", 2], ["r", "y", 1]], at=(2, 3)),
         txn(2, [["r", "x", 1]], at=(4, 5)),
     ]
-    assert judge(*made).result is Result.PASSED
+    assert run_check(*made).result is Result.PASSED
     assert at_level("strict-serializable", *made).result is Result.FAILED
 
 
 def test_real_time_counts_only_when_asked_for() -> None:
     stale = (txn(1, [["append", "x", 1]], at=(0, 1)), txn(2, [["r", "x", []]], at=(2, 3)))
     seen = txn(3, [["r", "x", [1]]], at=(4, 5))
-    assert judge(*stale, seen).result is Result.PASSED
+    assert run_check(*stale, seen).result is Result.PASSED
     assert anomaly(*stale, seen, strict=True) == "G-single-realtime"
 
 
@@ -203,11 +203,11 @@ def test_a_read_after_an_own_append_orders_that_append() -> None:
     """As in the example in the Elle paper, no other transaction read the list that closes the
     cycle.
     """
-    verdict = judge(*PAPER)
+    verdict = run_check(*PAPER)
     assert verdict.data["anomaly"] == "G-single"
     assert [edge["kind"] for edge in verdict.data["evidence"]["edges"]] == ["rw", "wr", "ww"]
     short = [txn(1, [["append", "x", 1]]), txn(2, [["append", "x", 2], ["r", "x", [2]]])]
-    assert judge(*short).result is Result.PASSED
+    assert run_check(*short).result is Result.PASSED
     assert anomaly(*short, txn(3, [["r", "x", [1, 2]]])) == "G-single"
 
 
@@ -230,14 +230,14 @@ def test_a_version_order_counterexample_has_only_the_necessary_transactions() ->
         txn(4, [["r", "x", 1], ["r", "b", 1]]),
         txn(5, [["w", "x", 3]]),
     ]
-    verdict = judge(*made)
+    verdict = run_check(*made)
     assert verdict.data["anomaly"] == "no-version-order"
     assert verdict.data["operations"] == [0, 1, 2, 3]
 
 
 def test_a_transaction_of_unknown_outcome_counts_once_it_was_seen() -> None:
     lost = unknown(1, "txn", [["append", "x", 1], ["append", "y", 1]], at=0)
-    assert judge(lost, txn(2, [["r", "x", []], ["r", "y", []]])).result is Result.PASSED
+    assert run_check(lost, txn(2, [["r", "x", []], ["r", "y", []]])).result is Result.PASSED
     torn = txn(2, [["r", "x", [1]], ["r", "y", []]])
     # A transaction that was observed in one key took effect in all of them.
     assert anomaly(lost, torn) == "G-single"
@@ -249,7 +249,7 @@ def test_plain_operations_are_transactions_of_one_step() -> None:
         op(1, "cas", "x", 1, 2, at=(2, 3)),
         op(2, "read", "x", at=(4, 5), value=2),
     )
-    assert judge(*operations, strict=True).result is Result.PASSED
+    assert run_check(*operations, strict=True).result is Result.PASSED
     stale = op(3, "read", "x", at=(6, 7), value=1)
     assert anomaly(*operations, stale, strict=True) == "G-single-realtime"
 
@@ -261,7 +261,7 @@ def test_a_rewritten_value_is_not_mistaken_for_its_first_write() -> None:
         op(1, "write", "x", 1, at=(4, 5)),
         op(2, "read", "x", at=(6, 7), value=1),
     )
-    assert judge(*operations, strict=True).result is Result.PASSED
+    assert run_check(*operations, strict=True).result is Result.PASSED
 
 
 def test_a_deleted_key_is_not_taken_for_one_that_was_never_written() -> None:
@@ -270,30 +270,30 @@ def test_a_deleted_key_is_not_taken_for_one_that_was_never_written() -> None:
         op(1, "delete", "x", at=(2, 3)),
         op(2, "read", "x", at=(4, 5), value=None),
     )
-    assert judge(*operations, strict=True).result is Result.PASSED
+    assert run_check(*operations, strict=True).result is Result.PASSED
 
 
 def test_registers_may_begin_with_a_value() -> None:
     first = txn(1, [["r", "x", 0], ["w", "x", 1]])
     second = txn(2, [["r", "x", 1], ["r", "y", 0]])
-    assert judge(first, second, initial=0).result is Result.PASSED
+    assert run_check(first, second, initial=0).result is Result.PASSED
     assert anomaly(first, second) == "garbage-read"
-    verdict = judge(first, txn(3, [["r", "x", 0], ["w", "x", 2]]), initial=0)
+    verdict = run_check(first, txn(3, [["r", "x", 0], ["w", "x", 2]]), initial=0)
     assert verdict.measured.endswith("two transactions read x = 0 and both overwrote it")
 
 
 @pytest.mark.parametrize("step", ["increment", "inc"])
 def test_a_key_changed_by_another_operation_is_not_checked(step: str) -> None:
     counted = [txn(1, [[step, "x", 1], ["r", "x", 1]]), txn(2, [["r", "x", 1], ["w", "y", 1]])]
-    verdict = judge(*counted)
+    verdict = run_check(*counted)
     assert verdict.result is Result.INCONCLUSIVE
     assert verdict.measured == f"{step!r} changes x: only reads, writes and appends can be checked"
     assert anomaly(*counted, txn(3, [["r", "y", 7]])) == "garbage-read"
 
 
 def test_nothing_committed_or_nothing_read_is_inconclusive() -> None:
-    assert judge(unknown(1, "txn", [["append", "x", 1]], at=0)).result is Result.INCONCLUSIVE
-    assert judge(txn(1, [["append", "x", 1]])).result is Result.INCONCLUSIVE
+    assert run_check(unknown(1, "txn", [["append", "x", 1]], at=0)).result is Result.INCONCLUSIVE
+    assert run_check(txn(1, [["append", "x", 1]])).result is Result.INCONCLUSIVE
 
 
 def serial(rng: random.Random, *, lists: bool) -> History:
@@ -326,7 +326,7 @@ def serial(rng: random.Random, *, lists: bool) -> History:
 @given(seed=st.integers(0, 2**32), lists=st.booleans())
 def test_a_serial_history_passes(seed: int, lists: bool) -> None:
     made = serial(random.Random(seed), lists=lists)
-    assert judge(*made, strict=True).result is not Result.FAILED
+    assert run_check(*made, strict=True).result is not Result.FAILED
 
 
 @settings(max_examples=200, deadline=None)
@@ -334,8 +334,8 @@ def test_a_serial_history_passes(seed: int, lists: bool) -> None:
 def test_a_linearizable_history_is_strictly_serializable(seed: int, values: int | None) -> None:
     kinds = ("read", "read", "write", "cas", "delete")
     shape = Shape(operations=40, keys=2, values=values, kinds=kinds)
-    made = lawful(random.Random(seed), MODELS["register"], shape)
-    assert judge(*made, strict=True).result is not Result.FAILED
+    made = valid_history(random.Random(seed), MODELS["register"], shape)
+    assert run_check(*made, strict=True).result is not Result.FAILED
 
 
 @settings(max_examples=300, deadline=None)
@@ -347,7 +347,7 @@ def test_an_alarm_is_never_false(seed: int, lists: bool) -> None:
     reads = [step for step in victim.value if step[0] == "r"]
     assume(reads)
     rng.choice(reads)[2] = rng.choice([[], [1], [1, 2]] if lists else [None, 1, 2, 3])
-    if judge(*made).result is Result.FAILED:
+    if run_check(*made).result is Result.FAILED:
         assert not runs_in_some_order(made, lists=lists)
 
 
@@ -356,7 +356,7 @@ def test_a_reported_missing_version_order_does_not_exist() -> None:
     for seed in range(150):
         made = of_registers(random.Random(seed))
         if made:
-            found = judge(*made).result
+            found = run_check(*made).result
             assert found in (Result.INCONCLUSIVE, Result.FAILED) or runs_in_some_order(
                 made, lists=False
             )
