@@ -70,6 +70,6 @@ def injected_faults(run: Run) -> list[ActiveFault]:
     """Return the faults that have been applied so far, in order."""
     return [
         fault
-        for fault in run.ledger.troubles
+        for fault in run.ledger.all
         if fault.kind not in _NOT_FAULTS and fault.record.hold is not InjectionStatus.SKIPPED
     ]

@@ -5,10 +5,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from random import Random
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from planc_runtime.engine.conditions import becomes_true
+from planc_runtime.engine.calls.executor import CallExecutor
+from planc_runtime.engine.conditions import Conditions
+from planc_runtime.engine.monitor.observer import Observer
 from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -16,10 +20,6 @@ from planc_runtime.plan.entities import StateMachine, Transition
 from planc_runtime.plan.expr import Expr, NamedValue
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.calls.executor import CallExecutor
-    from planc_runtime.engine.stage import Stage
 
 SETTLE = 5.0
 """Seconds that a legal transition may take to reach its target state."""
@@ -77,39 +77,58 @@ def states(machine: StateMachine) -> list[str]:
     return [state for state in found if state]
 
 
-async def explore(
-    machine: StateMachine, steps: int, stage: Stage, take: CallExecutor
-) -> Exploration:
-    """Take a number of steps, each with a node and an event drawn from the seed."""
-    found = Exploration(machine)
-    stage.explorations.append(found)
-    walk = _Walk(machine, found, stage, take)
-    rng = stage.rng("explore", machine.name, len(stage.explorations))
-    nodes = _nodes(machine, stage)
-    for _ in range(steps):
-        found.steps += 1
-        await walk.step(rng.choice(nodes), rng)
-    return found
+@dataclass(frozen=True, slots=True)
+class StateMachineExplorer:
+    topology: Topology
+    context: EvalContext
+    observer: Observer
+    executor: CallExecutor
+    conditions: Conditions
+    explorations: list[Exploration] = field(default_factory=list)
 
+    async def explore(self, machine: StateMachine, steps: int) -> Exploration:
+        """Take a number of steps, each with a node and an event drawn from the seed."""
+        found = Exploration(machine)
+        self.explorations.append(found)
+        walk = _Walk(machine, found, self.context, self.observer, self.executor, self.conditions)
+        rng = self.context.rng("explore", machine.name, len(self.explorations))
+        nodes = self._nodes(machine)
+        for _ in range(steps):
+            found.steps += 1
+            await walk.step(rng.choice(nodes), rng)
+        return found
 
-def _nodes(machine: StateMachine, stage: Stage) -> Sequence[ClusterNode]:
-    if machine.on is not None:
-        nodes: Sequence[ClusterNode] = stage.nodes_of(machine.on.name)
-    else:
-        nodes = [n for n in stage.patients() if machine.of is None or n.service is machine.of]
-    if not nodes:
-        raise CannotRun(f"no node of this scenario belongs to the state machine {machine.name!r}")
-    return nodes
+    def _nodes(self, machine: StateMachine) -> Sequence[ClusterNode]:
+        if machine.on is not None:
+            nodes: Sequence[ClusterNode] = self.topology.nodes_of(machine.on.name)
+        else:
+            nodes = [
+                n for n in self.topology.nodes() if machine.of is None or n.service is machine.of
+            ]
+        if not nodes:
+            raise CannotRun(
+                f"no node of this scenario belongs to the state machine {machine.name!r}"
+            )
+        return nodes
 
 
 class _Walk:
     def __init__(
-        self, machine: StateMachine, found: Exploration, stage: Stage, take: CallExecutor
+        self,
+        machine: StateMachine,
+        found: Exploration,
+        context: EvalContext,
+        observer: Observer,
+        executor: CallExecutor,
+        conditions: Conditions,
     ) -> None:
         self._machine = machine
         self._found = found
-        self._stage = stage
-        self._take = take
+        self._context = context
+        self._observer = observer
+        self._executor = executor
+        self._conditions = conditions
+
         self._events = list(dict.fromkeys(t.by for t in machine.transitions))
 
     async def step(self, node: ClusterNode, rng: Random) -> None:
@@ -134,9 +153,9 @@ class _Walk:
             return
         if state == transition.target:
             # The last observation predates the event, and would confirm any self-transition.
-            await self._stage.observer.look(node)
+            await self._observer.look(node)
         arrived = self._expression(node) == transition.target
-        after, _ = await becomes_true(arrived, SETTLE, self._stage, self._stage.world.now())
+        after, _ = await self._conditions.becomes_true(arrived, SETTLE, self._context.now())
         if after is None:
             now = await self._state(node)
             self._found.wrong.append(f"{what} left it in {now}")
@@ -158,13 +177,13 @@ class _Walk:
         parameters = self._machine.client.operations[event].parameters
         args = [node.name][: len(parameters)]
         on = NamedValue(NodeSet((node,), single=True), node.name)
-        reply = await self._take.reply(self._machine.client, event, args, on)
+        reply = await self._executor.reply(self._machine.client, event, args, on)
         return reply.outcome, reply.error
 
     async def _state(self, node: ClusterNode) -> str | None:
-        await self._stage.observer.look(node)
+        await self._observer.look(node)
         try:
-            return str(self._expression(node).value(self._stage.scope()))
+            return str(self._expression(node).value(self._context.scope()))
         except Missing:
             return None
 

@@ -10,16 +10,25 @@ from typing import Any, TypeVar
 from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
 from planc_runtime.faults.late_hosts import ExtendableHandle
+from planc_runtime.history.verdict import FaultWindow
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import InjectionStatus, sum_effects
 from planc_runtime.interfaces.timed_fault_handle import TimedFaultHandle
 from planc_runtime.plan.actions import Fault
+from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.results.summary import FaultSummary
+from planc_vocabulary.faults import FAULTS
 
 T = TypeVar("T")
 
 HEALED_BY_START = frozenset({"crash", "stop", "restart", "lose_unsynced"})
 """The faults that end when the node runs again."""
+
+INSTANT_FAULTS = frozenset(
+    kind for kind, word in FAULTS.items() if not word.lasts and word.category != "link"
+)
+"""Actions that are over at once and leave no window of time behind."""
 
 
 @dataclass(eq=False, slots=True)
@@ -39,10 +48,11 @@ class ActiveFault:
 
 @dataclass(slots=True)
 class ActiveFaults:
-    site: FaultTopology
-    troubles: list[ActiveFault] = field(default_factory=list)
-    injected: Callable[[ActiveFault], Coroutine[Any, Any, None]] | None = None
-    """Awaited after each fault has been applied."""
+    _topology: FaultTopology
+    _line: Callable[[SourceLocation | None], PlanLine]
+    _emit: Callable[..., None]
+    all: list[ActiveFault] = field(default_factory=list)
+    """Every fault of the scenario so far, including those that have been healed."""
 
     def enter(
         self,
@@ -63,23 +73,23 @@ class ActiveFaults:
         record = FaultSummary(
             name=fault.describe(),
             kind=fault.kind,
-            line=str(self.site.line(fault.location)),
+            line=str(self._line(fault.location)),
             targets=[patient.name for patient in patients],
             start=min(held, default=since),
             hold=InjectionStatus.SKIPPED,
         )
         trouble = ActiveFault(self._next(), fault.kind, record, patients, leases, fault)
-        trouble.since = min(held, default=self.site.world.now())
+        trouble.since = min(held, default=self._topology.world.now())
         _update_evidence(trouble)
         return self._entered(trouble)
 
     def miss(self, fault: Fault, why: str) -> ActiveFault:
         """Record a fault that found no target."""
-        now = self.site.world.now()
+        now = self._topology.world.now()
         record = FaultSummary(
             name=fault.describe(),
             kind=fault.kind,
-            line=str(self.site.line(fault.location)),
+            line=str(self._line(fault.location)),
             start=now,
             end=now,
             hold=InjectionStatus.SKIPPED,
@@ -93,7 +103,7 @@ class ActiveFaults:
         Healing completes even if the caller is cancelled.
         """
         if trouble.record.end is None:
-            trouble.record.end = self.site.world.now()
+            trouble.record.end = self._topology.world.now()
             await uninterruptible(self._mend(trouble))
 
     async def _mend(self, trouble: ActiveFault) -> None:
@@ -111,7 +121,7 @@ class ActiveFaults:
             ends.append(self._end_of(lease))
         for patient in trouble.patients:
             patient.forget()
-        trouble.record.end = max(ends, default=self.site.world.now())
+        trouble.record.end = max(ends, default=self._topology.world.now())
         trouble.record.healed = "; ".join(dict.fromkeys(proofs))
         _update_evidence(trouble)
         if (effect := sum_effects(effects)) is not None:
@@ -129,7 +139,7 @@ class ActiveFaults:
     async def heal_where(self, wanted: Callable[[ActiveFault], bool]) -> None:
         """Heal the active faults that match a predicate, newest first."""
         failures = []
-        for trouble in reversed([t for t in self.troubles if t.record.end is None]):
+        for trouble in reversed([t for t in self.all if t.record.end is None]):
             if wanted(trouble):
                 try:
                     await self.heal(trouble)
@@ -142,8 +152,8 @@ class ActiveFaults:
         """Extend the active link faults to client hosts that have appeared since their
         injection.
         """
-        hosts = self.site.load_hosts()
-        for trouble in [t for t in self.troubles if t.record.end is None]:
+        hosts = self._topology.client_hosts()
+        for trouble in [t for t in self.all if t.record.end is None]:
             for lease in trouble.leases:
                 if isinstance(lease, ExtendableHandle) and lease.misses(hosts):
                     await uninterruptible(self._reach(trouble, lease, hosts))
@@ -168,12 +178,12 @@ class ActiveFaults:
         )
 
     def _entered(self, trouble: ActiveFault) -> ActiveFault:
-        self.troubles.append(trouble)
+        self.all.append(trouble)
         self._tell(trouble, "start", trouble.record.proof)
         return trouble
 
     def _tell(self, trouble: ActiveFault, phase: str, proof: str) -> None:
-        self.site.tell(
+        self._emit(
             "fault",
             id=f"f{trouble.number}",
             name=trouble.record.name,
@@ -186,7 +196,7 @@ class ActiveFaults:
         )
 
     def _next(self) -> int:
-        return len(self.troubles) + 1
+        return len(self.all) + 1
 
     def _end_of(self, lease: FaultHandle) -> float:
         """Return the time at which a handle was healed, preferring the time that it reports
@@ -194,11 +204,26 @@ class ActiveFaults:
         """
         if isinstance(lease, TimedFaultHandle) and lease.until is not None:
             return self._moment(lease.until)
-        return self.site.world.now()
+        return self._topology.world.now()
 
     def _moment(self, at: float) -> float:
         """Convert a time from the event loop's clock to the world's."""
-        return self.site.world.now() - (asyncio.get_running_loop().time() - at)
+        return self._topology.world.now() - (asyncio.get_running_loop().time() - at)
+
+    def windows(self) -> list[FaultWindow]:
+        """Return the troubles that took hold, as spans of time."""
+        return [
+            FaultWindow(
+                trouble.record.name,
+                trouble.record.start,
+                trouble.record.end,
+                tuple(trouble.record.targets),
+                trouble.record.line,
+            )
+            for trouble in self.all
+            if trouble.record.hold is not InjectionStatus.SKIPPED
+            and trouble.kind not in INSTANT_FAULTS
+        ]
 
 
 def _update_evidence(trouble: ActiveFault) -> None:

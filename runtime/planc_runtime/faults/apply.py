@@ -27,10 +27,10 @@ ON_LINKS_WITHOUT_HOOK = {"silence": "partition", "corrupt_messages": "corrupt"}
 
 
 async def apply_fault(
-    fault: Fault, victims: Targets, site: FaultTopology, rng: Random
+    fault: Fault, victims: Targets, topology: FaultTopology, rng: Random
 ) -> list[FaultHandle]:
     """Apply a fault to its targets. Each returned handle carries its evidence."""
-    require(fault.kind, site.world)
+    require(fault.kind, topology.world)
     patients = victims.sides[0]
     match fault.kind:
         case "crash":
@@ -38,41 +38,43 @@ async def apply_fault(
         case "stop" | "restart":
             return await process_faults.on_each(patients, process_faults.stop)
         case "pause":
-            return await process_faults.on_each(patients, partial(process_faults.pause, site=site))
+            return await process_faults.on_each(
+                patients, partial(process_faults.pause, topology=topology)
+            )
         case "signal":
             name = str(victims.amounts["signal"])
             return await process_faults.on_each(
-                patients, partial(process_faults.signal, site=site, name=name)
+                patients, partial(process_faults.signal, topology=topology, name=name)
             )
         case "lose_unsynced":
             return await process_faults.on_each(
-                patients, partial(process_faults.lose_unsynced, site=site)
+                patients, partial(process_faults.lose_unsynced, topology=topology)
             )
         case kind if kind in LINK_FAULTS:
-            return await link_faults.impair(fault, victims, site, rng)
+            return await link_faults.impair(fault, victims, topology, rng)
         case kind if kind in HOOKS:
-            return await _misbehave(fault, victims, site, rng)
+            return await _misbehave(fault, victims, topology, rng)
     return [
-        await host_faults.apply_host_fault(fault.kind, patient, victims.amounts, site, rng)
+        await host_faults.apply_host_fault(fault.kind, patient, victims.amounts, topology, rng)
         for patient in patients
     ]
 
 
 async def _misbehave(
-    fault: Fault, victims: Targets, site: FaultTopology, rng: Random
+    fault: Fault, victims: Targets, topology: FaultTopology, rng: Random
 ) -> list[FaultHandle]:
     kind = fault.kind
     if all(kind in patient.hooks for patient in victims.all):
         return [await _hooked(patient, kind) for patient in victims.all]
     capability = ON_LINKS_WITHOUT_HOOK.get(kind)
-    if capability is None or capability not in site.world.capabilities:
+    if capability is None or capability not in topology.world.capabilities:
         lacking = next(p for p in victims.all if kind not in p.hooks)
         raise NotSupported(
-            site.world.name,
+            topology.world.name,
             f"make {lacking.name} {kind.replace('_', ' ')}",
             help=f"declare `hook {kind.replace('_', '-')} REQUEST` in its service",
         )
-    return await link_faults.impair(fault, victims, site, rng)
+    return await link_faults.impair(fault, victims, topology, rng)
 
 
 async def _hooked(patient: FaultTarget, kind: str) -> FaultHandle:

@@ -7,18 +7,18 @@ from __future__ import annotations
 import asyncio
 import math
 from collections import Counter
-from collections.abc import Callable, Coroutine, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from contextvars import ContextVar
 from functools import partial
 from random import Random
-from typing import Any
+from typing import Any, Protocol
 
 from planc_runtime.errors import PlancError, StepFailed
 from planc_runtime.faults.active import HEALED_BY_START, ActiveFault, ActiveFaults, uninterruptible
 from planc_runtime.faults.apply import apply_fault
 from planc_runtime.faults.handle import CallbackHandle
-from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
-from planc_runtime.faults.pending_statements import Entry, lasted_enough
+from planc_runtime.faults.interfaces import Evaluator, FaultTarget, FaultTopology
+from planc_runtime.faults.pending_statements import Entry, PendingStatements, lasted_enough
 from planc_runtime.faults.process_faults import UP, on_each, start
 from planc_runtime.faults.targets import (
     Targets,
@@ -69,13 +69,21 @@ class FaultInjector:
 
     def __init__(
         self,
-        site: FaultTopology,
+        topology: FaultTopology,
+        context: Evaluator,
+        pending: PendingStatements,
         ledger: ActiveFaults,
         occurrences: Counter[str],
-        spawn: Spawn | None,
+        run_step: Callable[[Step], Awaitable[None]],
+        on_injected: Callable[[ActiveFault], Awaitable[None]],
+        spawn: Spawn | None = None,
         until: float = math.inf,
     ):
-        self._site = site
+        self._topology = topology
+        self._context = context
+        self._pending = pending
+        self._run_step = run_step
+        self._on_injected = on_injected
         self._ledger = ledger
         self._occurrences = occurrences
         self._spawn = spawn
@@ -88,7 +96,7 @@ class FaultInjector:
 
     def plan(self, action: Action) -> Entry:
         """Register an action as pending."""
-        entry = self._site.agenda.add(action.location, action.describe(), once=_LATER_ROUND.get())
+        entry = self._pending.add(action.location, action.describe(), once=_LATER_ROUND.get())
         entry.harmless = partial(self._is_redundant, action)
         if self._spawn is not None:
             self.entries.append(entry)
@@ -99,7 +107,7 @@ class FaultInjector:
         await _with_location(action, self._perform(action, entry or self.plan(action)))
 
     async def _perform(self, action: Action, entry: Entry) -> None:
-        complete = partial(self._site.agenda.complete, entry)
+        complete = partial(self._pending.complete, entry)
         match action:
             case Fault():
                 await self._fault(action, entry)
@@ -119,12 +127,14 @@ class FaultInjector:
                 complete()
                 await self._one_by_one(self._pick(action))
             case Repeat():
-                times = check_limit(limits.REPEATS, int(value_of(action.times, self._site.scope())))
+                times = check_limit(
+                    limits.REPEATS, int(value_of(action.times, self._context.scope()))
+                )
                 await self._loop(entry, range(times), lambda _: action.actions)
             case RepeatEvery():
                 self._in_background(_with_location(action, self._repeat(action, entry)))
             case When():
-                holds = await evaluate(action.condition, self._site.scope())
+                holds = await evaluate(action.condition, self._context.scope())
                 complete()
                 await self._one_by_one(action.then if holds else action.otherwise)
             case ForEach():
@@ -135,12 +145,12 @@ class FaultInjector:
     async def _step(self, step: Step, entry: Entry) -> None:
         entry.progress = "it had begun, but not finished"
         if step.kind == "stays":
-            wanted = seconds_of(step.options["seconds"], self._site, Random(0)) or 0.0
-            entry.harmless = self._timer(self._site.world.now(), wanted)
-        await self._site.step(step)
+            wanted = seconds_of(step.options["seconds"], self._context, Random(0)) or 0.0
+            entry.harmless = self._timer(self._context.now(), wanted)
+        await self._run_step(step)
 
     def _timer(self, since: float, wanted: float) -> Callable[[], bool]:
-        return lambda: lasted_enough(self._site.world.now() - since, wanted)
+        return lambda: lasted_enough(self._context.now() - since, wanted)
 
     def _is_redundant(self, action: Action) -> bool:
         """Return whether the end of the block makes an action unnecessary."""
@@ -153,10 +163,14 @@ class FaultInjector:
         else:
             return False
         try:
-            nodes = [n for target in targets for n in resolve_nodes(target, self._site, Random(0))]
+            nodes = [
+                n
+                for target in targets
+                for n in resolve_nodes(target, self._context, self._topology, Random(0))
+            ]
         except Missing:
             nodes = []
-        active = [each for each in self._ledger.troubles if each.record.end is None]
+        active = [each for each in self._ledger.all if each.record.end is None]
         healed = [node for each in active if each in self.opened for node in each.patients]
         if isinstance(action, Fault) and action.kind == "start":
             return all(node.state in UP or node in healed for node in nodes)
@@ -186,7 +200,7 @@ class FaultInjector:
         self, entry: Entry, values: Sequence[Any], body: Callable[[Any], Sequence[Action]]
     ) -> None:
         """Run a finite loop. Its entry stays open until the last iteration has begun."""
-        agenda = self._site.agenda
+        agenda = self._pending
         if not values:
             agenda.discard(entry)
             agenda.loop(entry.location, entry.text, 0)
@@ -204,11 +218,11 @@ class FaultInjector:
 
     async def _repeat(self, action: RepeatEvery, entry: Entry) -> None:
         rng = self._stream(action)
-        clock = self._site.world.now
+        clock = self._context.now
         # A round that starts as the block ends would have no effect.
         while (began := clock()) < self._until:
-            period = drawn(value_of(action.period, self._site.scope(rng)), rng)
-            self._site.agenda.complete(entry)
+            period = drawn(value_of(action.period, self._context.scope(rng)), rng)
+            self._pending.complete(entry)
             await self._one_by_one(action.actions)
             _LATER_ROUND.set(True)
             # A period of zero must not starve the event loop.
@@ -216,11 +230,11 @@ class FaultInjector:
 
     def _pick(self, action: Pick) -> list[Action]:
         rng = self._stream(action)
-        count = int(value_of(action.count, self._site.scope(rng)))
+        count = int(value_of(action.count, self._context.scope(rng)))
         left = list(action.choices)
         picked: list[Action] = []
         for _ in range(min(count, len(left))):
-            chosen = _by_weight(left, self._site, rng)
+            chosen = _by_weight(left, self._context, rng)
             left.remove(chosen)
             picked += chosen.actions
         return picked
@@ -230,7 +244,7 @@ class FaultInjector:
             made = action.body(let(action.name, value))
             return made if isinstance(made, list | tuple) else [made]
 
-        found = await evaluate(action.values, self._site.scope())
+        found = await evaluate(action.values, self._context.scope())
         values = found.one_by_one() if isinstance(found, NodeSet) else list(found)
         await self._loop(entry, values, body)
 
@@ -238,21 +252,23 @@ class FaultInjector:
         if action.target is None:
             await self._ledger.heal_all()
         else:
-            patients = resolve_nodes(action.target, self._site, self._stream(action))
+            patients = resolve_nodes(
+                action.target, self._context, self._topology, self._stream(action)
+            )
             await self._ledger.heal_of(patients)
 
     async def _fault(self, fault: Fault, entry: Entry) -> None:
-        rng, agenda = self._stream(fault), self._site.agenda
+        rng, agenda = self._stream(fault), self._pending
         entry.progress = "it was waiting for its target"
         try:
-            victims = await resolve_targets(fault, self._site, rng)
+            victims = await resolve_targets(fault, self._context, self._topology, rng)
         except Missing as nobody:
             self._ledger.miss(fault, nobody.message)
             agenda.complete(entry)  # A fault without a target is reported through its record.
             return
         entry.progress = ""
-        check_counts(fault.location, entry.text, targets_of(fault), self._site)
-        lasts = None if _is_permanent(fault) else seconds_of(fault.seconds, self._site, rng)
+        check_counts(fault.location, entry.text, targets_of(fault), self._context, self._pending)
+        lasts = None if _is_permanent(fault) else seconds_of(fault.seconds, self._context, rng)
         if _is_rolling(fault):
             rolling = self._rolling(fault, victims, lasts, rng, entry)
             await self._take_time(_with_location(fault, rolling))
@@ -280,39 +296,38 @@ class FaultInjector:
         With `every`, the injections start at that interval. Otherwise each starts when the last
         ends.
         """
-        every = seconds_of(fault.every, self._site, rng)
+        every = seconds_of(fault.every, self._context, rng)
         patients = victims.sides[0]
         for number, patient in enumerate(patients, start=1):
-            began = self._site.world.now()
+            began = self._context.now()
             trouble = await self._lay(fault, Targets(((patient,),), victims.amounts), rng)
             entry.progress = f"it had reached {number} of {len(patients)} nodes"
             if number == len(patients):
-                self._site.agenda.complete(entry)
+                self._pending.complete(entry)
             duration = _duration(fault, lasts)
             if duration is not None and (every is None or duration <= every):
                 await self._heal_after(fault, trouble, duration)
             elif duration is not None and self._spawn is not None:
                 self._spawn(_with_location(fault, self._heal_after(fault, trouble, duration)))
             if every is not None:
-                await asyncio.sleep(max(0.0, began + every - self._site.world.now()))
+                await asyncio.sleep(max(0.0, began + every - self._context.now()))
 
     async def _lay(self, fault: Fault, victims: Targets, rng: Random) -> ActiveFault:
         """Apply a fault and record it, without interruption between the two."""
         return await uninterruptible(self._laid(fault, victims, rng))
 
     async def _laid(self, fault: Fault, victims: Targets, rng: Random) -> ActiveFault:
-        since = self._site.world.now()
+        since = self._context.now()
         if fault.kind == "start":
             leases = await self._start(victims)
         else:
-            leases = await apply_fault(fault, victims, self._site, rng)
+            leases = await apply_fault(fault, victims, self._topology, rng)
         trouble = self._ledger.enter(fault, _recorded_targets(fault, victims), leases, since)
         if not _is_permanent(fault):
             self.opened.append(trouble)
         # A client may have appeared while the fault was being applied.
         await self._ledger.reach()
-        if self._ledger.injected is not None:
-            await self._ledger.injected(trouble)
+        await self._on_injected(trouble)
         if not FAULTS[fault.kind].lasts:
             await self._ledger.heal(trouble)
         return trouble
@@ -330,13 +345,13 @@ class FaultInjector:
 
     async def _heal_after(self, fault: Fault, trouble: ActiveFault, seconds: float) -> None:
         """Heal a fault when its duration has elapsed, counted from the time that it was applied."""
-        agenda = self._site.agenda
+        agenda = self._pending
         entry = agenda.add(fault.location, fault.describe(), once=_LATER_ROUND.get())
         entry.progress = f"it was healed before its {seconds:.3g} s were over"
         lasted = self._timer(trouble.since, seconds)
         entry.harmless = lambda: trouble.record.end is not None or lasted()
         self.durations.append(entry)
-        await asyncio.sleep(max(0.0, trouble.since + seconds - self._site.world.now()))
+        await asyncio.sleep(max(0.0, trouble.since + seconds - self._context.now()))
         agenda.complete(entry)
         await self._ledger.heal(trouble)
 
@@ -344,7 +359,13 @@ class FaultInjector:
         """Return the statement's own random stream, which other statements cannot disturb."""
         words = action.describe()
         self._occurrences[words] += 1
-        return self._site.rng("faults", words, self._occurrences[words])
+        return self._context.rng("faults", words, self._occurrences[words])
+
+
+class InjectorFactory(Protocol):
+    """A function that returns the injector for a scenario body or, with `spawn`, for a block."""
+
+    def __call__(self, spawn: Spawn | None = None, until: float = math.inf) -> FaultInjector: ...
 
 
 async def _with_location(action: Action, work: Coroutine[Any, Any, None]) -> None:
@@ -376,6 +397,6 @@ def _recorded_targets(fault: Fault, victims: Targets) -> Sequence[FaultTarget]:
     return victims.sides[0] if fault.links is None and len(victims.sides) > 1 else victims.all
 
 
-def _by_weight(choices: Sequence[Weighted], site: FaultTopology, rng: Random) -> Weighted:
-    weights = [float(value_of(choice.share, site.scope(rng))) for choice in choices]
+def _by_weight(choices: Sequence[Weighted], context: Evaluator, rng: Random) -> Weighted:
+    weights = [float(value_of(choice.share, context.scope(rng))) for choice in choices]
     return rng.choices(choices, weights)[0]

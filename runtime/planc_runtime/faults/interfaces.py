@@ -2,19 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from random import Random
 from typing import Any, Protocol
 
-from planc_runtime.faults.pending_statements import PendingStatements
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.interfaces.node import NodeState
-from planc_runtime.plan.actions import Step
-from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.nodeset import NodeView
 from planc_runtime.plan.scope import Scope
-from planc_runtime.plan.sourcemap import PlanLine
 
 
 class FaultTarget(NodeView, Protocol):
@@ -46,29 +42,30 @@ class FaultTarget(NodeView, Protocol):
 
 
 class FaultTopology(Protocol):
+    """The hosts that faults can affect."""
+
     @property
     def world(self) -> World: ...
-    @property
-    def agenda(self) -> PendingStatements: ...
 
-    def scope(self, rng: Random | None = None, taken: Sequence[NodeView] = ()) -> Scope: ...
-
-    def patients(self) -> Sequence[FaultTarget]:
+    def nodes(self) -> Sequence[FaultTarget]:
         """Return all nodes of the scenario, in the order of their clusters."""
 
-    def load_hosts(self) -> Sequence[str]:
+    def client_hosts(self) -> Sequence[str]:
         """Return the hosts of clients, callers and mocks."""
 
-    def rng(self, *name: Any) -> Random:
-        """Return a random stream that depends only on the seed and its name."""
 
-    def line(self, location: SourceLocation | None) -> PlanLine: ...
+class Evaluator(Protocol):
+    """The context in which the targets and parameters of faults are evaluated."""
 
-    def tell(self, kind: str, **fields: Any) -> None:
-        """Add an event to the log."""
+    @property
+    def now(self) -> Callable[[], float]: ...
 
-    async def observed(self) -> None:
-        """Wait for the next observation of the nodes."""
+    @property
+    def rng(self) -> Callable[..., Random]:
+        """The factory of random streams, each of which depends only on the seed and its name."""
 
-    async def step(self, action: Step) -> None:
-        """Carry out a step that is not a trouble."""
+    @property
+    def observed(self) -> Callable[[], Awaitable[None]]:
+        """The function that waits for the next observation of a node."""
+
+    def scope(self, rng: Random | None = None, taken: Sequence[NodeView] = ()) -> Scope: ...

@@ -43,15 +43,15 @@ def machines(patients: Iterable[FaultTarget]) -> list[str]:
     return [patient.machine for patient in patients]
 
 
-def pairs_for(fault: Fault, victims: Targets, site: FaultTopology, rng: Random) -> Pairs:
+def pairs_for(fault: Fault, victims: Targets, topology: FaultTopology, rng: Random) -> Pairs:
     """Return the links that a fault affects.
 
     `links of T` includes the links to every other node and every client, like a faulty cable. A
     partition separates only the nodes that it names, and clients reach both sides.
     """
     if fault.kind == "bridge":
-        return frozenset(both_ways(*_halves(victims.sides[0], site, rng)))
-    return _links(fault, victims, [*machines(site.patients()), *site.load_hosts()])
+        return frozenset(both_ways(*_halves(victims.sides[0], topology, rng)))
+    return _links(fault, victims, [*machines(topology.nodes()), *topology.client_hosts()])
 
 
 def pairs_to(fault: Fault, victims: Targets, hosts: Collection[str]) -> Pairs:
@@ -88,11 +88,11 @@ def _links(fault: Fault, victims: Targets, outside: Collection[str]) -> Pairs:
 
 
 def _halves(
-    through: Sequence[FaultTarget], site: FaultTopology, rng: Random
+    through: Sequence[FaultTarget], topology: FaultTopology, rng: Random
 ) -> tuple[list[str], list[str]]:
     """Split the other nodes of the bridge's clusters into two random halves."""
     clusters = {patient.cluster for patient in through}
-    rest = [p for p in site.patients() if p.cluster in clusters and p not in through]
+    rest = [p for p in topology.nodes() if p.cluster in clusters and p not in through]
     chosen = machines(rest)
     rng.shuffle(chosen)
     return chosen[: len(chosen) // 2], chosen[len(chosen) // 2 :]
@@ -124,14 +124,14 @@ def rule_for(kind: str, amounts: dict[str, float]) -> LinkRule:
 
 
 async def impair(
-    fault: Fault, victims: Targets, site: FaultTopology, rng: Random
+    fault: Fault, victims: Targets, topology: FaultTopology, rng: Random
 ) -> list[FaultHandle]:
     """Apply a link fault."""
-    world = site.world
+    world = topology.world
     if not isinstance(world, HasLinks):
         raise NotSupported(world.name, "impair links")
-    known = site.load_hosts()
-    pairs = pairs_for(fault, victims, site, rng)
+    known = topology.client_hosts()
+    pairs = pairs_for(fault, victims, topology, rng)
 
     async def lay(pairs: Pairs) -> FaultHandle:
         if fault.kind == "flap":

@@ -39,12 +39,12 @@ async def start(victim: FaultTarget) -> FaultHandle:
     return CallbackHandle(await victim.start())
 
 
-async def lose_unsynced(victim: FaultTarget, site: FaultTopology) -> FaultHandle:
+async def lose_unsynced(victim: FaultTarget, topology: FaultTopology) -> FaultHandle:
     """Cut a node's power, which discards its unsynced writes.
 
     If the node is already down, only its disk is affected, and the earlier fault restarts it.
     """
-    world = site.world
+    world = topology.world
     if not isinstance(world, HasDisks):
         raise NotSupported(world.name, "lose unsynced writes")
     if victim.state not in UP:
@@ -55,9 +55,9 @@ async def lose_unsynced(victim: FaultTarget, site: FaultTopology) -> FaultHandle
     return _down(victim, await world.lose_unsynced(victim.machine))
 
 
-async def pause(victim: FaultTarget, site: FaultTopology) -> FaultHandle:
+async def pause(victim: FaultTarget, topology: FaultTopology) -> FaultHandle:
     """Pause a node. Healing resumes it."""
-    world = site.world
+    world = topology.world
     if not isinstance(world, CanPause):
         raise NotSupported(world.name, "pause nodes")
     if victim.state is not NodeState.RUNNING:
@@ -67,9 +67,9 @@ async def pause(victim: FaultTarget, site: FaultTopology) -> FaultHandle:
     return lease
 
 
-async def signal(victim: FaultTarget, site: FaultTopology, name: str) -> FaultHandle:
+async def signal(victim: FaultTarget, topology: FaultTopology, name: str) -> FaultHandle:
     """Send a signal to a node. There is nothing to heal."""
-    world = site.world
+    world = topology.world
     if not isinstance(world, SendsSignals):
         raise NotSupported(world.name, "send signals")
     if victim.state not in UP:

@@ -8,7 +8,8 @@ from random import Random
 from typing import Any
 
 from planc_runtime.errors import PlancError
-from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
+from planc_runtime.faults.interfaces import Evaluator, FaultTarget, FaultTopology
+from planc_runtime.faults.pending_statements import PendingStatements
 from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.compound_expr import Range
 from planc_runtime.plan.entities import Mock
@@ -40,18 +41,20 @@ class Targets:
         return [node.name for node in self.all]
 
 
-async def resolve_targets(fault: Fault, site: FaultTopology, rng: Random) -> Targets:
+async def resolve_targets(
+    fault: Fault, context: Evaluator, topology: FaultTopology, rng: Random
+) -> Targets:
     """Return the targets of a fault, waiting briefly for them to exist. Raises Missing."""
-    began = site.world.now()
+    began = context.now()
     state = rng.getstate()
     while True:
         try:
-            return _resolve(fault, site, rng, began)
+            return _resolve(fault, context, topology, rng, began)
         except Missing:
-            if site.world.now() >= began + TARGET_TIMEOUT:
+            if context.now() >= began + TARGET_TIMEOUT:
                 raise
         rng.setstate(state)
-        await site.observed()
+        await context.observed()
 
 
 def targets_of(fault: Fault) -> list[Expr]:
@@ -61,38 +64,44 @@ def targets_of(fault: Fault) -> list[Expr]:
 
 
 def check_counts(
-    location: SourceLocation | None, text: str, targets: Iterable[Any], site: FaultTopology
+    location: SourceLocation | None,
+    text: str,
+    targets: Iterable[Any],
+    context: Evaluator,
+    pending: PendingStatements,
 ) -> None:
     """Record a statement as incomplete where `any N of` finds fewer than N nodes."""
     for target in targets:
         if isinstance(target, AnyOf):
-            scope = site.scope(Random(0))
+            scope = context.scope(Random(0))
             wanted = int(value_of(target.count, scope))
             found = len(nodes_in(target.target, scope))
             reason = (
                 f"`{text}` asks for {wanted} nodes, but `{target.target.describe()}` had only "
                 f"{found}; ask for fewer, or wait until there are enough"
             )
-            site.agenda.at_least_once(location, target.describe(), reason if found < wanted else "")
+            pending.at_least_once(location, target.describe(), reason if found < wanted else "")
         elif isinstance(target, NodeGroup):
-            check_counts(location, text, target.targets, site)
+            check_counts(location, text, target.targets, context, pending)
 
 
-def _resolve(fault: Fault, site: FaultTopology, rng: Random, began: float) -> Targets:
+def _resolve(
+    fault: Fault, context: Evaluator, topology: FaultTopology, rng: Random, began: float
+) -> Targets:
     targets = targets_of(fault)
     found: dict[int, tuple[FaultTarget, ...]] = {}
     # Explicit targets are resolved first, because `others` means the remaining nodes.
     for position, target in sorted(enumerate(targets), key=lambda pair: _is_others(pair[1])):
         if isinstance(target, Mock):
-            found[position] = (target.value(site.scope(rng)),)
+            found[position] = (target.value(context.scope(rng)),)
             continue
         taken = [node for side in found.values() for node in side if not node.stands_in]
-        found[position] = resolve_nodes(target, site, rng, taken, began)
+        found[position] = resolve_nodes(target, context, topology, rng, taken, began)
     sides = tuple(found[position] for position in range(len(targets)))
     for target, side in zip(targets, sides, strict=True):
         if not side:
             raise Missing(f"{target.describe()} is empty")
-    scope = site.scope(rng)
+    scope = context.scope(rng)
     amounts = {name: drawn(value_of(v, scope), rng) for name, v in fault.params.items()}
     if limit := limits.of_fault(fault.kind, FAULTS[fault.kind].amount):
         main = next(iter(amounts.values()), None)
@@ -103,7 +112,8 @@ def _resolve(fault: Fault, site: FaultTopology, rng: Random, began: float) -> Ta
 
 def resolve_nodes(
     target: Expr,
-    site: FaultTopology,
+    context: Evaluator,
+    topology: FaultTopology,
     rng: Random | None = None,
     taken: Sequence[FaultTarget] = (),
     began: float | None = None,
@@ -111,9 +121,9 @@ def resolve_nodes(
     """Return the nodes of a target. `began` is the start time of a statement that has been
     waiting.
     """
-    scope = site.scope(rng, taken)
+    scope = context.scope(rng, taken)
     named = nodes_in(target, scope if began is None else replace(scope, since=began))
-    known = {(p.cluster, p.name): p for p in site.patients()}
+    known = {(p.cluster, p.name): p for p in topology.nodes()}
     return tuple(known[node.cluster, node.name] for node in named)
 
 
@@ -122,11 +132,11 @@ def drawn(amount: Any, rng: Random) -> Any:
     return rng.uniform(amount.low, amount.high) if isinstance(amount, Range) else amount
 
 
-def seconds_of(duration: Any, site: FaultTopology, rng: Random) -> float | None:
+def seconds_of(duration: Any, context: Evaluator, rng: Random) -> float | None:
     """Return a duration in seconds, drawing it at random if it is a range. None stays None."""
     if duration is None:
         return None
-    found = drawn(value_of(duration, site.scope(rng)), rng)
+    found = drawn(value_of(duration, context.scope(rng)), rng)
     if not isinstance(found, int | float) or found < 0:
         raise PlancError(f"{found!r} is not a duration")
     return check_limit(limits.TIME_BOUND, float(found))

@@ -7,12 +7,13 @@ from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
+from planc_runtime.backend_support.local_storage import LocalLog
 from planc_runtime.engine.monitor.log_timestamps import LogTimestamps
 from planc_runtime.engine.monitor.merged_log import LINE_TIMES, write_merged_log
 
 
 def node_with(log: Path) -> Any:
-    return SimpleNamespace(placement=SimpleNamespace(log=log))
+    return SimpleNamespace(log=LocalLog(log), log_path=log)
 
 
 def test_a_new_length_is_noted_once_with_the_time_of_the_look(tmp_path: Path) -> None:
@@ -21,7 +22,7 @@ def test_a_new_length_is_noted_once_with_the_time_of_the_look(tmp_path: Path) ->
     arrivals = LogTimestamps(tmp_path / "arrivals.jsonl", times.__next__)
     arrivals.look(node)
     for text in ("ready\n", "", "leader\n"):
-        with node.placement.log.open("a") as log:
+        with node.log_path.open("a") as log:
             log.write(text)
         arrivals.look(node)
     arrivals.close()

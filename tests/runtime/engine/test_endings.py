@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -86,7 +87,8 @@ def test_a_way_out_is_told_where_the_call_was_to_succeed() -> None:
 
     steps: Any = Refusing()
     call: Any = planc.do_call(planc.client("kv", over="http"), "read", "k")
-    ending = asyncio.run(ending_of(steps, call))
+    faults: Any = SimpleNamespace(all=[])
+    ending = asyncio.run(ending_of(steps, call, faults))
     for wanted, told in ((planc.succeeds(call), True), (planc.fails(call), False)):
         seen = wanted.witness(Scope(readings={id(wanted): ending}))
         assert ("{tls.cert}" in " ".join(seen)) is told

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
-from planc_runtime.engine.verdicts.inconclusive import lag_p99, slow_generators
+from planc_runtime.engine.verdicts.inconclusive import InconclusiveReasons, lag_p99
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.results.summary import ExpectationSummary, ScenarioVerdict
 from planc_runtime.workloads import LoadStats
@@ -194,8 +195,6 @@ def test_a_generator_that_fell_behind_is_a_doubt(
     """Sooner where it is judged how well the system serves than where only guarantees are."""
 
     class Bare:
-        workloads = ()
-
         class summary:
             expectations = (
                 ExpectationSummary(line="", text="", result=Result.PASSED, concern=concern),
@@ -203,11 +202,12 @@ def test_a_generator_that_fell_behind_is_a_doubt(
 
         class block:
             loads = [LoadStats("load", lags=[0.0] * 90 + [late] * 10)]  # noqa: RUF012
-            judged = False
 
         blocks = [block]  # noqa: RUF012
 
-    found = list(slow_generators(Bare(), Bare.blocks))  # type: ignore[arg-type]
+    reasons: Any = SimpleNamespace(recorder=Bare)
+    blocks: Any = Bare.blocks
+    found = list(InconclusiveReasons.slow_generators(reasons, blocks))
     assert bool(found) is doubtful
     assert lag_p99(Bare.block.loads[0]) == late
 

@@ -38,9 +38,10 @@ def service(**where: str) -> Any:
 
 
 def missing(root: Path, **where: str) -> str:
-    stage: Any = SimpleNamespace(root=root, world=SimpleNamespace(name="local"))
+    config: Any = SimpleNamespace(root=root)
+    world: Any = SimpleNamespace(name="local")
     with pytest.raises(NotInstalled) as caught:
-        check_needs([service(**where)], stage)
+        check_needs([service(**where)], config, world)
     return caught.value.message
 
 
@@ -89,9 +90,10 @@ def test_all_that_is_missing_is_named_at_once_with_one_command(root: Path) -> No
     modules = [planc.module("no_such_web", wheel="no-such-web"), planc.module("no_such_mail")]
     site = planc.service("site", folder=SYSTEMS, python="site:main", needs=[*modules, modules[0]])
     mail = planc.service("mail", folder=SYSTEMS, python="mail:main", needs=[modules[1]])
-    stage: Any = SimpleNamespace(root=root, world=SimpleNamespace(name="sim"))
+    config: Any = SimpleNamespace(root=root)
+    world: Any = SimpleNamespace(name="sim")
     with pytest.raises(NotInstalled) as caught:
-        check_needs([site, mail], stage)
+        check_needs([site, mail], config, world)
     assert caught.value.message == (
         "services 'site' and 'mail' need 'no_such_web' and 'no_such_mail', which are not installed: "
         "`pip install no-such-web no_such_mail`"

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.engine import stage as stages
+from planc_runtime.engine import wiring
 from planc_runtime.engine.overload.cpu_waits import Period
 from planc_runtime.engine.overload.detector import PERIOD, OverloadMonitor
 from planc_runtime.engine.verdicts.overload_correction import DISCOUNT, OverloadCorrection
@@ -28,7 +28,7 @@ def breathless(monkeypatch: pytest.MonkeyPatch) -> None:
             super().__init__(clock)
             self.spans = [BREATHLESS]
 
-    monkeypatch.setattr(stages, "OverloadMonitor", Always)
+    monkeypatch.setattr(wiring, "OverloadMonitor", Always)
 
 
 TWO_LEADERS = "await s.eventually(planc.count(planc.leaders(store)) == 2, within=1.0)"
@@ -193,7 +193,7 @@ def test_a_wait_for_a_cpu_excuses_only_what_it_explains(
             super().__init__(clock)
             self.nodes.periods = [Period(n / 10, (n + 1) / 10, waited) for n in range(100)]
 
-    monkeypatch.setattr(stages, "OverloadMonitor", Contended)
+    monkeypatch.setattr(wiring, "OverloadMonitor", Contended)
     summary = play(step)
     assert summary.verdict == verdict, summary.because
     assert ("the nodes waited for a CPU" in summary.because) == (verdict == "inconclusive")

@@ -339,7 +339,7 @@ def test_a_lack_met_on_the_way_is_a_skip_that_mends_what_was_begun(play: Any) ->
 def test_a_scenario_that_waits_for_ever_is_given_up(
     play: Any, project: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("planc_runtime.engine.run.TIMEOUT", 5.0)
+    monkeypatch.setattr("planc_runtime.engine.lifecycle.TIMEOUT", 5.0)
     (project.plans / "stuck.py").write_text(
         "import asyncio\nasync def forever():\n    await asyncio.Event().wait()\n"
     )

@@ -41,12 +41,9 @@ def test_a_trouble_that_nobody_met_is_not_known_to_have_been(
     ends: list[Evidence], hold: InjectionStatus
 ) -> None:
     fault: Any = SimpleNamespace(kind="slow_disk", location=None, describe=lambda: "slow disk")
-    site: Any = SimpleNamespace(
-        world=SimpleNamespace(now=lambda: 1.0),
-        line=lambda location: "a.plan:1",
-        tell=lambda kind, **words: None,
-    )
-    ledger = ActiveFaults(site)
+    topology: Any = SimpleNamespace(world=SimpleNamespace(now=lambda: 1.0))
+    line: Any = lambda location: "a.plan:1"  # noqa: E731
+    ledger = ActiveFaults(topology, line, lambda kind, **fields: None)
     trouble = ledger.enter(fault, [], [lease(end) for end in ends], 0.0)
     asyncio.run(ledger.heal(trouble))
 

@@ -1,0 +1,1 @@
+"""Execution of the steps that send requests or run programs."""

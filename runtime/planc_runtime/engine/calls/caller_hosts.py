@@ -2,44 +2,62 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from dataclasses import dataclass
+from typing import Any
 
 from planc_runtime.engine.calls.target_nodes import wait_for_nodes
+from planc_runtime.engine.nodes.topology import TESTER, Topology
+from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun, NotSupported, PlancError, StepFailed
+from planc_runtime.faults.active import ActiveFaults
 from planc_runtime.plan.expr import describe, value_of
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing
 from planc_vocabulary.host_names import HOST_HELP, HOST_NAME
 
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
+@dataclass(frozen=True, slots=True)
+class CallerHosts:
+    topology: Topology
+    context: EvalContext
+    faults: ActiveFaults
 
-async def host_of(origin: Any, stage: Stage) -> str:
-    """Return the backend's name for the host of a `from` clause.
+    async def host_of(self, origin: Any) -> str:
+        """Return the backend's name for the host of a `from` clause.
 
-    Raises CannotRun or NotSupported, never StepFailed, which `fails` would accept as a rejection.
-    """
-    world, said = stage.world, f"no call can come from {describe(origin)}"
-    if "partition" not in world.capabilities:
-        # A backend without link faults has one address for all callers.
-        raise NotSupported(world.name, "give a caller an address of its own on this host")
-    try:
-        value = value_of(origin, stage.scope())
-    except Missing:
-        value = NodeSet()  # A leader may still be elected.
-    if isinstance(value, str) and HOST_NAME.fullmatch(value):
-        return f"caller-{value}"
-    if not isinstance(value, NodeSet):
-        raise CannotRun(said, help=HOST_HELP)
-    try:
-        nodes = await wait_for_nodes(origin, stage)
-    except StepFailed as nobody:
-        raise CannotRun(f"{said}: {nobody.message}") from None
-    if len(nodes) != 1:
-        raise CannotRun(f"{said}: these are {len(nodes)} nodes", help="write `from any 1 of ...`")
-    try:
-        world.host(nodes[0].machine)
-    except PlancError:
-        raise NotSupported(world.name, "give a caller the address of a node") from None
-    return str(nodes[0].machine)
+        Raises CannotRun or NotSupported, never StepFailed, which `fails` would accept as a rejection.
+        """
+        world, said = self.topology.world, f"no call can come from {describe(origin)}"
+        if "partition" not in world.capabilities:
+            # A backend without link faults has one address for all callers.
+            raise NotSupported(world.name, "give a caller an address of its own on this host")
+        try:
+            value = value_of(origin, self.context.scope())
+        except Missing:
+            value = NodeSet()  # A leader may still be elected.
+        if isinstance(value, str) and HOST_NAME.fullmatch(value):
+            return f"caller-{value}"
+        if not isinstance(value, NodeSet):
+            raise CannotRun(said, help=HOST_HELP)
+        try:
+            nodes = await wait_for_nodes(origin, self.topology, self.context)
+        except StepFailed as nobody:
+            raise CannotRun(f"{said}: {nobody.message}") from None
+        if len(nodes) != 1:
+            raise CannotRun(
+                f"{said}: these are {len(nodes)} nodes", help="write `from any 1 of ...`"
+            )
+        try:
+            world.host(nodes[0].machine)
+        except PlancError:
+            raise NotSupported(world.name, "give a caller the address of a node") from None
+        return str(nodes[0].machine)
+
+    async def admit(self, host: str = TESTER) -> None:
+        """Register a host that sends requests, and extend the active link faults to it."""
+        self.topology.world.host(host)
+        if host not in self.topology.hosts and all(
+            node.machine != host for node in self.topology.nodes()
+        ):
+            self.topology.hosts[host] = None
+            await self.faults.reach()

@@ -8,7 +8,7 @@ import asyncio
 from collections.abc import AsyncIterator, Coroutine, Mapping, Sequence
 from contextlib import asynccontextmanager
 from socket import gaierror
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import Any, TypeVar
 
 from planc_runtime.clients.connect import connect
 from planc_runtime.clients.error_hints import suggest_fix
@@ -17,17 +17,23 @@ from planc_runtime.clients.errors import NotSent
 from planc_runtime.clients.http_encoder import InvalidRequest
 from planc_runtime.clients.http_step import send
 from planc_runtime.clients.tls.errors import failure_text
-from planc_runtime.engine.calls.caller_hosts import host_of
+from planc_runtime.controls.controller import Controller
+from planc_runtime.engine.calls.caller_hosts import CallerHosts
 from planc_runtime.engine.calls.sql_schedules import play
-from planc_runtime.engine.calls.target_nodes import wait_for_nodes
-from planc_runtime.engine.clients.absent_keys import is_not_found
+from planc_runtime.engine.calls.target_nodes import DEFAULT_NODES, wait_for_nodes
+from planc_runtime.engine.clients.absent_keys import AbsentKeys, is_not_found
 from planc_runtime.engine.clients.call_recording import record_call, track_call
-from planc_runtime.engine.clients.factory import client_spec, endpoints, served_by
+from planc_runtime.engine.clients.factory import ClientFactory, served_by
+from planc_runtime.engine.nodes.certificates import Certificates
 from planc_runtime.engine.nodes.http_requests import build_request
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.templates import number, render_argv
-from planc_runtime.engine.probes.node_commands import run_locally, run_on_node
-from planc_runtime.engine.startup.after_ready import DEFAULT_NODES
+from planc_runtime.engine.nodes.topology import TESTER, Topology
+from planc_runtime.engine.probes.node_commands import NodeCommands, run_locally
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun, NotSupported, StepFailed
 from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.client import Connection, Reply
@@ -36,13 +42,7 @@ from planc_runtime.plan.expr import evaluate
 from planc_runtime.plan.requests import NOTHING, Http
 from planc_runtime.plan.url_encoding import as_url_template
 
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
-
 T = TypeVar("T")
-
-TESTER = "tester"
-"""The machine that steps are taken from: a client like others, unlike the observer."""
 
 
 class NoResponse(StepFailed):
@@ -61,8 +61,31 @@ class NoResponse(StepFailed):
 class CallExecutor:
     """Step executor with a connection pool for each client and set of nodes."""
 
-    def __init__(self, stage: Stage) -> None:
-        self._stage = stage
+    def __init__(
+        self,
+        config: ScenarioConfig,
+        topology: Topology,
+        context: EvalContext,
+        oplog: OperationLog,
+        user_code: UserCode,
+        commands: NodeCommands,
+        controls: Controller,
+        certificates: Certificates,
+        client_factory: ClientFactory,
+        absent_keys: AbsentKeys,
+        callers: CallerHosts,
+    ) -> None:
+        self._config = config
+        self._topology = topology
+        self._context = context
+        self._oplog = oplog
+        self._user_code = user_code
+        self._commands = commands
+        self._controls = controls
+        self._certificates = certificates
+        self._client_factory = client_factory
+        self._absent_keys = absent_keys
+        self._callers = callers
         self._idle: dict[tuple[Client, str, tuple[tuple[str, int], ...]], list[Connection]] = {}
         """The idle connections. A connection carries one operation at a time."""
 
@@ -90,7 +113,7 @@ class CallExecutor:
         values = await self._values(args)
         reply = await self._invoke(client, operation, values, on, origin)
         if must and not reply.succeeded:
-            stored = self._stage.absences.was_stored
+            stored = self._absent_keys.was_stored
             if is_not_found(client, operation, reply) and not stored(client, operation, values):
                 self.assume_absent(client, operation, reply)
                 return reply
@@ -108,10 +131,10 @@ class CallExecutor:
 
     def assume_absent(self, client: Client, operation: str, reply: Reply) -> None:
         """See `AbsentKeys.assume`."""
-        self._stage.absences.assume(client, operation, reply)
+        self._absent_keys.assume(client, operation, reply)
 
     async def _values(self, args: Sequence[Any]) -> list[Any]:
-        scope = self._stage.scope()
+        scope = self._context.scope()
         return [await evaluate(argument, scope) for argument in args]
 
     async def _invoke(
@@ -120,9 +143,13 @@ class CallExecutor:
         nodes, host = await self._nodes(client, on), await self._host(origin)
         async with self._connection(client, nodes, host) as connection:
             called = self.as_tester(connection.invoke(operation, values), host)
-            called = track_call(self._stage, nodes, client, operation, values, called)
-            reply = await record_call(self._stage, client, operation, values, called)
-        self._stage.absences.record(client, operation, reply)
+            called = track_call(
+                self._topology.world, self._oplog, nodes, client, operation, values, called
+            )
+            reply = await record_call(
+                self._config, self._topology.world, self._oplog, client, operation, values, called
+            )
+        self._absent_keys.record(client, operation, reply)
         return reply
 
     @asynccontextmanager
@@ -161,16 +188,16 @@ class CallExecutor:
         """
         given = NOTHING if json is None else json
         written = Http(method, as_url_template(url), headers=headers or {}, json=given, body=body)
-        scope = self._stage.scope()
+        scope = self._context.scope()
         request = build_request(written, scope)
         seconds = 5.0 if timeout is None else number(timeout, scope)
         host = await self._host(origin)
-        began = self._stage.world.now()
-        papers = self._stage.papers
+        began = self._context.now()
+        papers = self._certificates
         tls = papers.of_anybody() if papers.wanted() else None
         asked = f"{request.method} {request.path}"
         try:
-            fields = await self._stage.controls.http(
+            fields = await self._controls.http(
                 request.method,
                 request.path,
                 seconds,
@@ -187,58 +214,61 @@ class CallExecutor:
             ) from None
         if must and fields["status"] >= 400:
             raise StepFailed(f"{asked} answered {fields['status']}")
-        return {**fields, "latency": self._stage.world.now() - began}
+        return {**fields, "latency": self._context.now() - began}
 
     async def exec(self, text: Any, on: Any, *, must: bool) -> Any:
         """Run a program on a node or on the controller's host. Return its exit, output and
         errors.
         """
-        if self._stage.world.name == "sim":
+        if self._topology.world.name == "sim":
             raise NotSupported("sim", "run programs", help="exec needs real processes: --on local")
-        scope = self._stage.scope()
+        scope = self._context.scope()
         if on is None:
             argv = render_argv(text, scope)
             done = await run_locally(argv)
         else:
-            node = self._node((await wait_for_nodes(on, self._stage))[0])
+            node = self._node((await wait_for_nodes(on, self._topology, self._context))[0])
             argv = render_argv(text, scope.with_names(**node.names()))
-            done = await run_on_node(node, argv, self._stage)
+            done = await self._commands.run_on_node(node, argv)
         if must and done["exit"] != 0:
             said = (done["errors"] or done["output"]).strip() or "it wrote nothing"
             raise StepFailed(f"{argv[0]} ended with {done['exit']}: {said}")
         return done
 
     async def python(self, reference: str, args: Sequence[Any]) -> Any:
-        return await self.as_tester(self._stage.escape(reference, await self._values(args)))
+        return await self.as_tester(self._user_code.call(reference, await self._values(args)))
 
     async def play(self, schedule: Schedule, client: Client, level: Any, showing: Any) -> Verdict:
         """Play a schedule on the first node that has the client's port."""
-        spec = client_spec(client, self._stage)
-        where = endpoints(client, await self._nodes(client, None), self._stage)[0]
-        played = play(schedule, spec, where, self._stage, level=level, showing=showing)
+        spec = self._client_factory.client_spec(client)
+        where = self._client_factory.endpoints(client, await self._nodes(client, None))[0]
+        played = play(schedule, spec, where, self._context, level=level, showing=showing)
         return await self.as_tester(played)
 
     async def as_tester(self, work: Coroutine[Any, Any, T], host: str = TESTER) -> T:
         """Run a coroutine on a caller host, by default the one that steps come from."""
-        context = self._stage.world.host(host)
-        await self._stage.admit(host)
+        context = self._topology.world.host(host)
+        await self._callers.admit(host)
         return await asyncio.get_running_loop().create_task(work, context=context)
 
     async def _host(self, origin: Any) -> str:
-        return TESTER if origin is None else await host_of(origin, self._stage)
+        return TESTER if origin is None else await self._callers.host_of(origin)
 
     def _connected(self, client: Client, nodes: Sequence[ClusterNode], host: str) -> Connection:
-        spec = client_spec(client, self._stage, host=host)
-        rng = self._stage.rng("step", client.name)
-        where = endpoints(client, nodes, self._stage)
-        return connect(spec, where, clock=self._stage.world.now, rng=rng)
+        spec = self._client_factory.client_spec(client, host=host)
+        rng = self._context.rng("step", client.name)
+        where = self._client_factory.endpoints(client, nodes)
+        return connect(spec, where, clock=self._context.now, rng=rng)
 
     async def _nodes(self, client: Client, on: Any) -> Sequence[ClusterNode]:
         """Return the nodes named, or those of the first cluster that has the client's port."""
         if on is not None:
-            return [self._node(patient) for patient in await wait_for_nodes(on, self._stage)]
+            return [
+                self._node(patient)
+                for patient in await wait_for_nodes(on, self._topology, self._context)
+            ]
         for nodes in (
-            [DEFAULT_NODES.get()] if DEFAULT_NODES.get() else self._stage.clusters.values()
+            [DEFAULT_NODES.get()] if DEFAULT_NODES.get() else self._topology.clusters.values()
         ):
             if fitting := served_by(client, nodes):
                 return fitting

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from dataclasses import replace
-from typing import TYPE_CHECKING, Any, TypeVar
+from dataclasses import dataclass, replace
+from typing import Any, TypeVar
 
-from planc_runtime.engine.calls.caller_hosts import host_of
-from planc_runtime.engine.startup.cluster_launcher import run_concurrently
+from planc_runtime.engine.calls.caller_hosts import CallerHosts
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.errors import Inconclusive, StepFailed
 from planc_runtime.faults.targets import TARGET_TIMEOUT, check_counts
 from planc_runtime.plan.actions import Step
@@ -17,122 +20,135 @@ from planc_runtime.plan.node_targets import nodes_in, with_port
 from planc_runtime.plan.nodeset import Each, NodeSet
 from planc_runtime.plan.scope import Missing
 
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
-
 T = TypeVar("T")
 
 
-async def on_each_node(
-    step: Step, stage: Stage, take: Callable[[Step], Awaitable[T]]
-) -> dict[str, T]:
-    """Execute a step on every node that it names, and return the results by node.
+@dataclass(frozen=True, slots=True)
+class Fanout:
+    topology: Topology
+    context: EvalContext
+    recorder: Recorder
+    callers: CallerHosts
 
-    The requests are concurrent, except for `each of`. Raises StepFailed if the target does not
-    exist, such as a leader that is never elected, and Inconclusive if it is an empty set.
-    """
-    steps, in_turn = (
-        (_by_url(step, stage), False) if step.kind == "http" else await _by_node(step, stage)
-    )
-    if len(steps) == 1:
-        return {node: await take(only) for node, only in steps.items()}
-    results: dict[str, T] = {}
+    async def on_each_node(self, step: Step, take: Callable[[Step], Awaitable[T]]) -> dict[str, T]:
+        """Execute a step on every node that it names, and return the results by node.
 
-    async def ask(node: str) -> None:
-        try:
-            results[node] = await take(steps[node])
-        except StepFailed as error:
-            if step.kind == "exec":  # Calls and requests name their node themselves.
-                error.message = f"on {node}: {error.message}"
-            raise
-
-    if in_turn:
-        for node in steps:
-            await ask(node)
-    else:
-        if step.kind != "exec":
-            # No request may overtake the link faults that the first one extends to its host.
-            origin = step.options.get("origin")
-            await (stage.admit() if origin is None else stage.admit(await host_of(origin, stage)))
-        await run_concurrently(ask(node) for node in steps)
-    return {node: results[node] for node in steps}
-
-
-async def _by_node(step: Step, stage: Stage) -> tuple[dict[str, Step], bool]:
-    """Return the step for each node, and whether the steps run sequentially."""
-    target = step.options["on"]
-    if target is None:
-        return {"": step}, False
-    port = step.arguments[0].port if step.kind == "call" else None
-    found = await _resolved(with_port(target, port), stage)
-    check_counts(step.location, step.describe(), [target], stage)
-    arguments = step.arguments
-    # A spare that was never started is not a member yet.
-    nodes = [node for node in found if not node.spare or stage.machine(node.placement.name).starts]
-    if step.kind == "call":
-        client, operation, *given = arguments
-        nodes = [n for n in nodes if client.port is None or client.port in n.placement.ports]
-        if found.how == "cluster" or len(nodes) <= 1:
-            # The client's `route` chooses among the nodes of a cluster.
-            nodes = []
-        else:
-            arguments = (client, operation, *[await evaluate(a, stage.scope()) for a in given])
-    if not nodes:
-        return {"": replace(step, options={**step.options, "on": NamedValue(found)})}, False
-    steps = {
-        node.placement.name: replace(
-            step,
-            arguments=arguments,
-            options={**step.options, "on": NamedValue(NodeSet((node,), single=True))},
+        The requests are concurrent, except for `each of`. Raises StepFailed if the target does not
+        exist, such as a leader that is never elected, and Inconclusive if it is an empty set.
+        """
+        steps, in_turn = (
+            (self._by_url(step), False) if step.kind == "http" else await self._by_node(step)
         )
-        for node in nodes
-    }
-    return steps, found.how == "each"
+        if len(steps) == 1:
+            return {node: await take(only) for node, only in steps.items()}
+        results: dict[str, T] = {}
 
+        async def ask(node: str) -> None:
+            try:
+                results[node] = await take(steps[node])
+            except StepFailed as error:
+                if step.kind == "exec":  # Calls and requests name their node themselves.
+                    error.message = f"on {node}: {error.message}"
+                raise
 
-async def _resolved(target: Any, stage: Stage) -> NodeSet:
-    """Return the nodes of a target, waiting for roles to be filled."""
-    deadline = stage.world.now() + TARGET_TIMEOUT
-    while True:
-        late = stage.world.now() >= deadline
-        try:
-            found = nodes_in(target, stage.scope(stage.rng("on", len(stage.history))))
-        except Missing as nobody:
-            if late:
-                raise StepFailed(f"the step has no target: {nobody.message}") from None
+        if in_turn:
+            for node in steps:
+                await ask(node)
         else:
-            if found.nodes:
-                return found
-            if late:
-                raise Inconclusive(
-                    f"no request was sent, because `{describe(target)}` was empty; wait until it "
-                    "has nodes, or name other nodes"
+            if step.kind != "exec":
+                # No request may overtake the link faults that the first one extends to its host.
+                origin = step.options.get("origin")
+                await (
+                    self.callers.admit()
+                    if origin is None
+                    else self.callers.admit(await self.callers.host_of(origin))
                 )
-        await stage.observed()
+            await run_concurrently(ask(node) for node in steps)
+        return {node: results[node] for node in steps}
 
-
-def _by_url(step: Step, stage: Stage) -> dict[str, Step]:
-    """Return one request for each address if the host of the URL expands to several nodes."""
-    method, url = step.arguments
-    pieces = url.pieces if isinstance(url, Text) else (url,)
-    values: list[Any] = []
-    for piece in pieces:
-        if isinstance(piece, str) and "/" in piece.replace("://", ""):
-            break  # The path begins here; a list in it is only text.
-        try:
-            values.append(value_of(piece, stage.scope()))
-        except Missing:
-            return {"": step}  # The request itself reports what is missing.
-    lists = [value for value in values if isinstance(value, Each)]
-    if not lists:
-        return {"": step}
-    steps = {}
-    for place in range(min(map(len, lists))):
-        host = [
-            NamedValue(v[place]) if isinstance(v, Each) else p
-            for v, p in zip(values, pieces, strict=False)
+    async def _by_node(self, step: Step) -> tuple[dict[str, Step], bool]:
+        """Return the step for each node, and whether the steps run sequentially."""
+        target = step.options["on"]
+        if target is None:
+            return {"": step}, False
+        port = step.arguments[0].port if step.kind == "call" else None
+        found = await self._resolved(with_port(target, port))
+        check_counts(step.location, step.describe(), [target], self.context, self.recorder.pending)
+        arguments = step.arguments
+        # A spare that was never started is not a member yet.
+        nodes = [
+            node
+            for node in found
+            if not node.spare or self.topology.node_on(node.placement.name).starts
         ]
-        steps[str(lists[0][place])] = replace(
-            step, arguments=(method, Text((*host, *pieces[len(host) :])))
-        )
-    return steps
+        if step.kind == "call":
+            client, operation, *given = arguments
+            nodes = [n for n in nodes if client.port is None or client.port in n.placement.ports]
+            if found.how == "cluster" or len(nodes) <= 1:
+                # The client's `route` chooses among the nodes of a cluster.
+                nodes = []
+            else:
+                arguments = (
+                    client,
+                    operation,
+                    *[await evaluate(a, self.context.scope()) for a in given],
+                )
+        if not nodes:
+            return {"": replace(step, options={**step.options, "on": NamedValue(found)})}, False
+        steps = {
+            node.placement.name: replace(
+                step,
+                arguments=arguments,
+                options={**step.options, "on": NamedValue(NodeSet((node,), single=True))},
+            )
+            for node in nodes
+        }
+        return steps, found.how == "each"
+
+    async def _resolved(self, target: Any) -> NodeSet:
+        """Return the nodes of a target, waiting for roles to be filled."""
+        deadline = self.context.now() + TARGET_TIMEOUT
+        while True:
+            late = self.context.now() >= deadline
+            try:
+                found = nodes_in(
+                    target, self.context.scope(self.context.rng("on", len(self.context.history)))
+                )
+            except Missing as nobody:
+                if late:
+                    raise StepFailed(f"the step has no target: {nobody.message}") from None
+            else:
+                if found.nodes:
+                    return found
+                if late:
+                    raise Inconclusive(
+                        f"no request was sent, because `{describe(target)}` was empty; wait until it "
+                        "has nodes, or name other nodes"
+                    )
+            await self.context.observed()
+
+    def _by_url(self, step: Step) -> dict[str, Step]:
+        """Return one request for each address if the host of the URL expands to several nodes."""
+        method, url = step.arguments
+        pieces = url.pieces if isinstance(url, Text) else (url,)
+        values: list[Any] = []
+        for piece in pieces:
+            if isinstance(piece, str) and "/" in piece.replace("://", ""):
+                break  # The path begins here; a list in it is only text.
+            try:
+                values.append(value_of(piece, self.context.scope()))
+            except Missing:
+                return {"": step}  # The request itself reports what is missing.
+        lists = [value for value in values if isinstance(value, Each)]
+        if not lists:
+            return {"": step}
+        steps = {}
+        for place in range(min(map(len, lists))):
+            host = [
+                NamedValue(v[place]) if isinstance(v, Each) else p
+                for v, p in zip(values, pieces, strict=False)
+            ]
+            steps[str(lists[0][place])] = replace(
+                step, arguments=(method, Text((*host, *pieces[len(host) :])))
+            )
+        return steps

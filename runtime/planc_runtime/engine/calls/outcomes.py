@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.clients.error_hints import suggest_fix
 from planc_runtime.clients.sql import is_syntax_error
@@ -12,21 +12,19 @@ from planc_runtime.engine.calls.executor import CallExecutor, NoResponse
 from planc_runtime.engine.calls.unsent import NOT_FOUND, why_unsent
 from planc_runtime.engine.clients.absent_keys import is_not_found
 from planc_runtime.errors import StepFailed
+from planc_runtime.faults.active import ActiveFaults
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import CallOutcome
 from planc_runtime.plan.requests import NOTHING
 
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
-
 _SYNTAX_HELP = "a syntax error is not a rejection: fix the query, or expect the error with `has`"
 _LATE = ("timeout", "no connection")
 """The errors of an operation that got no response."""
 
 
-async def ending_of(steps: CallExecutor, step: Step, stage: Stage | None = None) -> CallOutcome:
+async def ending_of(steps: CallExecutor, step: Step, faults: ActiveFaults) -> CallOutcome:
     """Make a call and return its outcome. A call that cannot be sent has an outcome too."""
     first, *rest = step.arguments
     try:
@@ -36,7 +34,7 @@ async def ending_of(steps: CallExecutor, step: Step, stage: Stage | None = None)
                 reply = await steps.reply(
                     first, operation, arguments, step.options["on"], step.options.get("origin")
                 )
-                if stage is not None and (why := why_unsent(first, reply, stage)):
+                if why := why_unsent(first, reply, faults):
                     return replace(_of_client(reply), unsent=why)
                 if first.over == "sql" and is_syntax_error(reply):
                     return replace(_of_client(reply), invalid_request=True, help=_SYNTAX_HELP)

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.clients.connect import transport_class
 from planc_runtime.clients.errors import NoResponse, NotSent
@@ -16,12 +16,10 @@ from planc_runtime.clients.sql_driver import Rows, SqlError
 from planc_runtime.clients.sql_sessions import Sessions, SessionStep
 from planc_runtime.engine.clients.factory import statement
 from planc_runtime.engine.nodes.templates import plain, render_template
+from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.entities import Interleaving, Schedule
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
 BLOCK_TIMEOUTS = (0.1, 0.4, 1.6)
 """Seconds after which a step is assumed to be blocked by another session.
@@ -35,13 +33,13 @@ async def play(
     schedule: Schedule,
     spec: ClientSpec,
     endpoint: Endpoint,
-    stage: Stage,
+    context: EvalContext,
     *,
     level: Any = None,
     showing: Any = None,
 ) -> Verdict:
     """Play every interleaving. Exactly those named in `showing` must show their anomaly."""
-    scope = stage.scope()
+    scope = context.scope()
     if level is not None:
         spec = replace(spec, isolation=render_template(level, scope))
     wanted = [] if showing is None else list(plain(showing, scope))
@@ -50,7 +48,7 @@ async def play(
         raise CannotRun(
             f"schedule {schedule.name!r} has no {strange[0]!r}", help=f"it has {', '.join(titles)}"
         )
-    player = _Player(spec, endpoint, stage)
+    player = _Player(spec, endpoint, context)
     shown, evidence, steps = [], [], {}
     for each in schedule.interleavings:
         for patience in BLOCK_TIMEOUTS:
@@ -72,10 +70,10 @@ async def play(
 
 
 class _Player:
-    def __init__(self, spec: ClientSpec, endpoint: Endpoint, stage: Stage) -> None:
+    def __init__(self, spec: ClientSpec, endpoint: Endpoint, context: EvalContext) -> None:
         self._spec = spec
         self._endpoint = endpoint
-        self._scope = stage.scope()
+        self._scope = context.scope()
 
     async def play(self, each: Interleaving, patience: float) -> tuple[bool, list[SessionStep]]:
         """Return whether the anomaly happened, and the result of every step."""

@@ -3,24 +3,28 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, Any
+from contextvars import ContextVar
+from typing import Any
 
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import StepFailed
 from planc_runtime.faults.targets import TARGET_TIMEOUT, resolve_nodes
 from planc_runtime.plan.scope import Missing
 
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
+DEFAULT_NODES: ContextVar[Sequence[ClusterNode]] = ContextVar("planc_home", default=())
+"""The default targets of calls while the `after ready` steps of these nodes run."""
 
 
-async def wait_for_nodes(target: Any, stage: Stage) -> Sequence[Any]:
+async def wait_for_nodes(target: Any, topology: Topology, context: EvalContext) -> Sequence[Any]:
     """Return the nodes of a target, waiting briefly for roles such as the leader to be filled."""
-    clock = stage.world.now
+    clock = context.now
     deadline = clock() + TARGET_TIMEOUT
     while True:
         try:
-            return resolve_nodes(target, stage, stage.rng("on", len(stage.history)))
+            return resolve_nodes(target, context, topology, context.rng("on", len(context.history)))
         except Missing as nobody:
             if clock() >= deadline:
                 raise StepFailed(f"the step has no target: {nobody.message}") from None
-        await stage.observed()
+        await context.observed()

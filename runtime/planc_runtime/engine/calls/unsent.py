@@ -6,20 +6,16 @@ handshake is different: that is the system's response.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
+from planc_runtime.faults.active import ActiveFaults
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.entities import Client
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
 NOT_FOUND = 127
 """The exit status by which shells and container engines report a missing program."""
 
 
-def why_unsent(client: Client, reply: Reply, stage: Stage) -> str:
+def why_unsent(client: Client, reply: Reply, faults: ActiveFaults) -> str:
     """Return why a call was never sent, or an empty string if the system saw or refused it."""
     error = reply.error or ""
     if client.over == "exec" and (
@@ -29,7 +25,7 @@ def why_unsent(client: Client, reply: Reply, stage: Stage) -> str:
     if error.startswith(("no token:", "no client:", "never sent:", "cannot be sent:")):
         return error.removeprefix("never sent: ")
     silent = reply.outcome is Outcome.FAIL and error in ("timeout", "no connection")
-    faulty = any(each.record.end is None for each in stage.ledger.troubles)
+    faulty = any(each.record.end is None for each in faults.all)
     if silent and client.token is not None and not faulty:
         return "the request for its token got no response"
     return ""

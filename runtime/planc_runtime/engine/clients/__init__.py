@@ -1,0 +1,1 @@
+"""Clients of the system under test: their construction and the recording of their calls."""

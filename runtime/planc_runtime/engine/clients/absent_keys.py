@@ -7,18 +7,17 @@ status as "key absent" immediately, and the scenario is inconclusive if that rea
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.realtime_order import changed_nothing
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.http_not_found import NOT_FOUND
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.entities import Client
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
 
 def is_not_found(client: Client, name: str, reply: Reply) -> bool:
@@ -30,8 +29,9 @@ def is_not_found(client: Client, name: str, reply: Reply) -> bool:
 class AbsentKeys:
     """Tracker of the reads that have succeeded in a scenario, and of those assumed to work."""
 
-    def __init__(self, stage: Stage) -> None:
-        self._stage = stage
+    def __init__(self, oplog: OperationLog, phases: RunPhases) -> None:
+        self._oplog = oplog
+        self._phases = phases
         self._working: set[tuple[Client, str]] = set()
         self._assumed: dict[tuple[Client, str], str | None] = {}
 
@@ -45,8 +45,8 @@ class AbsentKeys:
         URL.
         """
         if (client, name) not in self._working:
-            loads = {each.name for each in self._stage.workloads if each.client is client}
-            history = self._stage.history if loads else ()
+            loads = {each.name for each in self._phases.workloads if each.client is client}
+            history = self._oplog.history if loads else ()
             if any(
                 o.f == name and o.workload in loads and o.outcome is Outcome.OK for o in history
             ):
@@ -74,7 +74,7 @@ class AbsentKeys:
         key = canonical(args[place])
         changes = [
             change
-            for called in self._stage.called.values()
+            for called in self._oplog.call_histories.values()
             for change in map(normalize_operation, called.history)
             if canonical(change.key) == key
             and change.f != "read"

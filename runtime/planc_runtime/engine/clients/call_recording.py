@@ -9,42 +9,29 @@ including reads.
 from __future__ import annotations
 
 from collections.abc import Awaitable, Sequence
-from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.clients.redis_protocol import text_of
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.operation_log import CallHistory, OperationLog
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation as Recorded
+from planc_runtime.interfaces.backend import World
+from planc_runtime.interfaces.client import Reply
 from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.library_loader import declared
 from planc_runtime.workloads.operation_generator import explicit_meaning
 from planc_vocabulary.operation_verbs import VERBS
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.nodes.node import ClusterNode
-    from planc_runtime.engine.stage import Stage
-    from planc_runtime.interfaces.client import Reply
 
 _CHANGES = frozenset(VERBS) - {"read", "contains"}
 """The verbs that change a key. The checkers can draw no conclusion from any other verb."""
 _TRACKED = _CHANGES | {"read"}
 
 
-@dataclass(slots=True)
-class CallHistory:
-    """The calls to the keys of one cluster, kept for the durability check.
-
-    They are separate from the main history because a call's set next to a load's registers would
-    leave the other checkers without a model.
-    """
-
-    history: History = field(default_factory=History)
-    clients: list[Client] = field(default_factory=list)
-    """The client of each operation."""
-
-
 async def track_call(
-    stage: Stage,
+    world: World,
+    oplog: OperationLog,
     nodes: Sequence[ClusterNode],
     client: Client,
     name: str,
@@ -57,64 +44,76 @@ async def track_call(
         return await call
     if meaning.verb in ("add", "append", "remove") and len(meaning.order) == 1:
         return await call  # Its only argument is an element, not a key.
-    called, now = stage.called.setdefault(nodes[0].cluster, CallHistory()), stage.world.now()
+    called, now = oplog.call_histories.setdefault(nodes[0].cluster, CallHistory()), world.now()
     operation = Recorded(
         -1, len(called.clients), name, tuple(args), now, now, means=explicit_meaning(name, meaning)
     )
     called.history.begin(operation)
     called.clients.append(client)
     reply = await call
-    complete_operation(operation, reply, stage, called.history)
+    complete_operation(operation, reply, world, oplog, called.history)
     return reply
 
 
 async def record_call(
-    stage: Stage, client: Client, name: str, args: Sequence[Any], call: Awaitable[Reply]
+    config: ScenarioConfig,
+    world: World,
+    oplog: OperationLog,
+    client: Client,
+    name: str,
+    args: Sequence[Any],
+    call: Awaitable[Reply],
 ) -> Reply:
     """Await a call, and record it in the history if the checkers need it."""
-    if not (_concerns_a_load(stage, client, name, args) or _is_the_history(stage, client, name)):
+    if not (_concerns_a_load(config, client, name, args) or _is_the_history(config, client, name)):
         return await call
     if client.over == "redis":
         # Bytes are recorded in the form in which a read returns them, so that they compare equal.
         args = [text_of(each) if isinstance(each, bytes) else each for each in args]
     meaning = client.operations[name].meaning
-    now = stage.world.now()
+    now = world.now()
     operation = Recorded(
         -1,
-        next(stage.processes),
+        next(oplog.processes),
         name,
         tuple(args),
         now,
         now,
         means=explicit_meaning(name, meaning),
     )
-    stage.steps_recorded = True
-    stage.history.begin(operation)
+    oplog.has_steps = True
+    oplog.history.begin(operation)
     reply = await call
-    complete_operation(operation, reply, stage)
+    complete_operation(operation, reply, world, oplog)
     return reply
 
 
 def complete_operation(
-    operation: Recorded, reply: Reply, stage: Stage, history: History | None = None
+    operation: Recorded,
+    reply: Reply,
+    world: World,
+    oplog: OperationLog,
+    history: History | None = None,
 ) -> None:
     """Record that an operation has completed now with this reply."""
-    operation.completed = stage.world.now()
+    operation.completed = world.now()
     operation.outcome = reply.outcome
     operation.value = reply.value
     operation.error = reply.error
     operation.node = reply.node
-    (stage.history if history is None else history).end(operation)
+    (oplog.history if history is None else history).end(operation)
 
 
-def _is_the_history(stage: Stage, client: Client, name: str) -> bool:
-    words = stage.declaration.body.__code__.co_names
+def _is_the_history(config: ScenarioConfig, client: Client, name: str) -> bool:
+    words = config.declaration.body.__code__.co_names
     operation = client.operations.get(name)
     known = operation is not None and operation.meaning.verb in VERBS
     return known and "history" in words and "run" not in words
 
 
-def _concerns_a_load(stage: Stage, client: Client, name: str, args: Sequence[Any]) -> bool:
+def _concerns_a_load(
+    config: ScenarioConfig, client: Client, name: str, args: Sequence[Any]
+) -> bool:
     operation = client.operations.get(name)
     if operation is None or operation.meaning.verb not in _CHANGES:
         return False
@@ -128,6 +127,6 @@ def _concerns_a_load(stage: Stage, client: Client, name: str, args: Sequence[Any
         and number.isdecimal()
         and any(
             begins == load.key_name
-            for load in declared(stage.declaration.body.__globals__, Workload)
+            for load in declared(config.declaration.body.__globals__, Workload)
         )
     )

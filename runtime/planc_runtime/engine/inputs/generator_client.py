@@ -10,37 +10,45 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun, NotInstalled
+from planc_runtime.interfaces.backend import World
 from planc_runtime.plan.compound_expr import deep_value
 from planc_runtime.plan.entities import GeneratorSpec
 from planc_runtime.plan.schema import Schema
 from planc_vocabulary.schemas import DRAFT
 
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
-
-def generator_request(described: GeneratorSpec, stage: Stage, folder: str = "") -> dict[str, Any]:
+def generator_request(
+    described: GeneratorSpec, context: EvalContext, user_code: UserCode, folder: str = ""
+) -> dict[str, Any]:
     """Return the generator's request for a description. Raises CannotRun for an invalid schema."""
     if described.form == "python":
-        return {"python": described.by, "folders": [str(each) for each in stage.folders(folder)]}
-    schema = Schema(deep_value(described.by, stage.scope()))
+        return {
+            "python": described.by,
+            "folders": [str(each) for each in user_code.folders(folder)],
+        }
+    schema = Schema(deep_value(described.by, context.scope()))
     return {described.form: {"$schema": DRAFT, **schema.top}}
 
 
 class GeneratorClient:
-    def __init__(self, name: str, wanted: Mapping[str, Any], stage: Stage) -> None:
+    def __init__(
+        self, name: str, wanted: Mapping[str, Any], config: ScenarioConfig, world: World
+    ) -> None:
         self._name = name
         # A simulation must block meanwhile, or virtual time would advance.
-        self._waits = stage.world.name == "sim"
+        self._waits = not world.real_time
         with contextlib.ExitStack() as stack:
             # Output from user code could fill a pipe, so it goes to a file.
             self._said = stack.enter_context(tempfile.TemporaryFile())
             own = {
                 "PYTHONPATH": os.pathsep.join(filter(None, sys.path)),
-                "HYPOTHESIS_STORAGE_DIRECTORY": str(stage.root / ".planc" / "hypothesis"),
+                "HYPOTHESIS_STORAGE_DIRECTORY": str(config.root / ".planc" / "hypothesis"),
             }
             self._process = subprocess.Popen(
                 [sys.executable, "-P", "-m", "planc_runtime.engine.inputs.generator_process"],

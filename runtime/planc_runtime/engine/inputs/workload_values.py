@@ -9,18 +9,21 @@ from __future__ import annotations
 import contextlib
 import math
 from collections.abc import Iterable, Iterator
-from typing import TYPE_CHECKING, Any
+from dataclasses import dataclass
+from typing import Any
 
-from planc_runtime.engine.clients.factory import load_spec
 from planc_runtime.engine.inputs.generator_client import GeneratorClient, generator_request
+from planc_runtime.engine.loads.load_spec import load_spec
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.history.operation import Operation
+from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.value_text import as_text, show
 from planc_vocabulary.operation_semantics import GENERATED_ROLES
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
 MAX_VALUES = 1000
 """The maximum number of values per run, after which they repeat. Each takes milliseconds to
@@ -29,25 +32,39 @@ generate.
 _MAX_REMARKS = 5
 
 
-async def values_for(
-    workload: Workload, stage: Stage, seconds: float | None, rate: Any
-) -> tuple[Any, ...]:
-    """Return distinct values, up to one per operation, or none if the workload has no schema."""
-    if workload.values is None or workload.values.described is None:
-        return ()
-    spec = load_spec(workload, stage, rate)
-    due = spec.rate.due(seconds) if spec.rate is not None and seconds is not None else math.inf
-    wanted = {
-        "seed": stage.rng("values", workload.name, len(stage.blocks)).getrandbits(64),
-        "count": max(1, math.ceil(min(MAX_VALUES, spec.most, due))),
-        **generator_request(workload.values.described, stage, workload.client.folder),
-    }
-    found: list[Any] = []
-    with contextlib.closing(GeneratorClient(workload.name, wanted, stage)) as source:
-        while more := await source.next():
-            found += more
-            source.answer(held=True)
-    return tuple(found)
+@dataclass(frozen=True, slots=True)
+class WorkloadValues:
+    config: ScenarioConfig
+    world: World
+    context: EvalContext
+    phases: RunPhases
+    user_code: UserCode
+
+    async def values_for(
+        self, workload: Workload, seconds: float | None, rate: Any
+    ) -> tuple[Any, ...]:
+        """Return distinct values, up to one per operation, or none if the workload has no schema."""
+        if workload.values is None or workload.values.described is None:
+            return ()
+        spec = load_spec(workload, self.context, rate)
+        due = spec.rate.due(seconds) if spec.rate is not None and seconds is not None else math.inf
+        wanted = {
+            "seed": self.context.rng("values", workload.name, len(self.phases.blocks)).getrandbits(
+                64
+            ),
+            "count": max(1, math.ceil(min(MAX_VALUES, spec.most, due))),
+            **generator_request(
+                workload.values.described, self.context, self.user_code, workload.client.folder
+            ),
+        }
+        found: list[Any] = []
+        with contextlib.closing(
+            GeneratorClient(workload.name, wanted, self.config, self.world)
+        ) as source:
+            while more := await source.next():
+                found += more
+                source.answer(held=True)
+        return tuple(found)
 
 
 def remarks(workload: Workload, operations: Iterable[Operation]) -> Iterator[str]:

@@ -1,0 +1,1 @@
+"""Execution of workloads, in this process or in several."""

@@ -7,19 +7,19 @@ from collections.abc import AsyncIterator, Iterator, Sequence
 from contextlib import asynccontextmanager, contextmanager
 from contextvars import Context
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from planc_runtime.clients.connect import connect
 from planc_runtime.clients.spec import ClientSpec, Endpoint
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.history import History
 from planc_runtime.interfaces.client import Connection
 from planc_runtime.workloads.drive import drive
 from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.spec import LoadSpec
 from planc_runtime.workloads.unique_counter import UniqueCounter
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
 
 class LoadClient(NamedTuple):
@@ -31,7 +31,9 @@ class LoadClient(NamedTuple):
 
 @dataclass(frozen=True)
 class LoadWorker:
-    stage: Stage
+    context: EvalContext
+    recorder: Recorder
+    phases: RunPhases
     spec: LoadSpec
     members: Sequence[LoadClient]
     endpoints: Sequence[Endpoint]
@@ -56,17 +58,20 @@ class LoadWorker:
                 await connection.close()
 
     def _connect(self, member: LoadClient) -> Connection:
-        rng, clock = self.stage.rng("client", self.spec.name, member.position), self.stage.world.now
+        rng, clock = (
+            self.context.rng("client", self.spec.name, member.position),
+            self.context.now,
+        )
         return connect(member.client, self.endpoints, clock=clock, rng=rng, start=member.position)
 
     @contextmanager
     def told(self) -> Iterator[None]:
         """Emit the events that mark the start and the end of the workload."""
-        self.stage.tell("workload", name=self.spec.name, phase="start")
+        self.recorder.emit("workload", name=self.spec.name, phase="start")
         try:
             yield
         finally:
-            self.stage.tell("workload", name=self.spec.name, phase="end")
+            self.recorder.emit("workload", name=self.spec.name, phase="end")
 
     async def drive(
         self,
@@ -75,15 +80,15 @@ class LoadWorker:
         seconds: float | None,
         until: asyncio.Future[float] | None,
     ) -> LoadStats:
-        stage, spec = self.stage, self.spec
+        spec = self.spec
         part = (spec.part,) if spec.part else ()
         return await drive(
             spec,
             connections,
             self.hosts,
             history=history,
-            clock=stage.world.now,
-            rng=stage.rng("workload", spec.name, len(stage.blocks), *part),
+            clock=self.context.now,
+            rng=self.context.rng("workload", spec.name, len(self.phases.blocks), *part),
             values=self.values,
             processes=self.processes,
             seconds=seconds,

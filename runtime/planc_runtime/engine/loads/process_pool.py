@@ -15,7 +15,9 @@ from typing import Any
 
 from planc_runtime.engine.loads.load_worker import LoadWorker
 from planc_runtime.engine.overload.detector import OverloadMonitor
-from planc_runtime.engine.startup.cluster_launcher import first_error
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.task_groups import first_error
 from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.history.columnar_buffer import Columns
 from planc_runtime.history.history import History
@@ -39,7 +41,13 @@ class _WorkerResult:
 
 
 async def drive_in_processes(
-    crew: LoadWorker, parts: int, seconds: float | None, until: asyncio.Future[float] | None
+    crew: LoadWorker,
+    parts: int,
+    seconds: float | None,
+    until: asyncio.Future[float] | None,
+    context: EvalContext,
+    oplog: OperationLog,
+    overload: OverloadMonitor,
 ) -> LoadStats:
     """Drive a workload from several processes. Their operations go to `OperationLog.unmerged`."""
     async with AsyncExitStack() as stack:
@@ -52,9 +60,9 @@ async def drive_in_processes(
             said = f"cannot start the processes of {crew.spec.name}: {error.strerror}"
             raise CannotRun(said, help="use fewer `processes`") from error
         for channel in channels:
-            await _receive(crew, channel)
+            await _receive(crew, channel, oplog, overload)
         with crew.told():
-            return await _coordinate(crew, channels, until)
+            return await _coordinate(crew, channels, until, context, oplog, overload)
 
 
 def _split(crew: LoadWorker, parts: int) -> Iterator[LoadWorker]:
@@ -70,7 +78,12 @@ def _split(crew: LoadWorker, parts: int) -> Iterator[LoadWorker]:
 
 
 async def _coordinate(
-    crew: LoadWorker, channels: Sequence[Channel], until: asyncio.Future[float] | None
+    crew: LoadWorker,
+    channels: Sequence[Channel],
+    until: asyncio.Future[float] | None,
+    context: EvalContext,
+    oplog: OperationLog,
+    overload: OverloadMonitor,
 ) -> LoadStats:
     def say(*message: object) -> None:
         for channel in channels:
@@ -82,14 +95,16 @@ async def _coordinate(
             leading = {each.node for each in crew.endpoints if each.leads and each.leads()}
             if leading != told:
                 say("leaders", told := leading)
-            await crew.stage.observed()
+            await context.observed()
 
     if until is not None:
         until.add_done_callback(
             lambda done: None if done.cancelled() else say("until", done.result())
         )
     telling = asyncio.create_task(tell_leaders())
-    hearing = [asyncio.create_task(_receive(crew, channel)) for channel in channels]
+    hearing = [
+        asyncio.create_task(_receive(crew, channel, oplog, overload)) for channel in channels
+    ]
     whole = LoadStats(crew.spec.name)
     try:
         for part in await asyncio.shield(asyncio.gather(*hearing)):
@@ -103,7 +118,9 @@ async def _coordinate(
     return whole
 
 
-async def _receive(crew: LoadWorker, channel: Channel) -> LoadStats | None:
+async def _receive(
+    crew: LoadWorker, channel: Channel, oplog: OperationLog, overload: OverloadMonitor
+) -> LoadStats | None:
     """Wait until a process is ready, or receive its result. Raises the error that ended it."""
     try:
         handed: _WorkerResult | None = await channel.hear()
@@ -114,8 +131,8 @@ async def _receive(crew: LoadWorker, channel: Channel) -> LoadStats | None:
         ) from None
     if handed is None:
         return None
-    crew.stage.apart.append(handed.columns)
-    crew.stage.strain.spans += handed.strained
+    oplog.unmerged.append(handed.columns)
+    overload.spans += handed.strained
     crew.values.merge(handed.values)
     crew.processes.merge(handed.processes)
     if handed.trouble is not None:
@@ -130,7 +147,7 @@ async def _receive(crew: LoadWorker, channel: Channel) -> LoadStats | None:
 
 
 async def _work(crew: LoadWorker, seconds: float | None, channel: Channel) -> None:
-    history, strain = History(), OverloadMonitor(crew.stage.world.now)
+    history, strain = History(), OverloadMonitor(crew.context.now)
     handed = _WorkerResult(history.columns, crew.values, crew.processes, strain.spans)
     leading: set[str] = set()
     known = [replace(each, leads=partial(leading.__contains__, each.node))

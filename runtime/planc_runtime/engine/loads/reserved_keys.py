@@ -5,11 +5,14 @@ Scenarios that need no evidence are unchanged, so that their seeds send the same
 
 from __future__ import annotations
 
-from dataclasses import replace
-from typing import TYPE_CHECKING
+from dataclasses import dataclass, replace
 
 from planc_runtime.engine.nodes.templates import number
 from planc_runtime.engine.replay_command import simulator_version
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.faults.active import HEALED_BY_START
 from planc_runtime.faults.capabilities import fault_kinds_in
 from planc_runtime.plan.entities import Client, Operation, Workload
@@ -17,9 +20,6 @@ from planc_runtime.plan.library_loader import declared
 from planc_runtime.plan.scenario_requirements import names_in, strings_in
 from planc_runtime.workloads.spec import LoadSpec, Reservation
 from planc_vocabulary.simulator_versions import FIRST
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
 _DURABILITY = frozenset({"no_acknowledged_write_is_lost", "some_acknowledged_write_is_lost"})
 _OF_DATA = frozenset({"linearizable", "set-total"})
@@ -32,44 +32,77 @@ _MAX_BYTES = 4 << 20
 _MIN_PAUSE = 0.05
 
 
-def keeps_evidence(stage: Stage) -> bool:
+def keeps_evidence(config: ScenarioConfig) -> bool:
     """Return whether loads may keep evidence. An older finding must send the same operations."""
-    return simulator_version(stage.declaration, stage.options) != FIRST
+    return simulator_version(config.declaration, config.options) != FIRST
 
 
-def with_evidence(
-    spec: LoadSpec, workload: Workload, stage: Stage, seconds: float | None
-) -> LoadSpec:
-    """Return a load that keeps the evidence which the expectations of its scenario need."""
-    if not keeps_evidence(stage):
-        return spec
-    body = stage.declaration.body
-    durable = not _DURABILITY.isdisjoint(names_in(body))
-    restarts = not HEALED_BY_START.isdisjoint(fault_kinds_in(body))
-    expected = strings_in(body) if restarts else set()
-    spec = replace(spec, backlog=not _OF_QUEUES.isdisjoint(expected))
-    loads = (workload, *declared(body.__globals__, Workload))
-    sharing = [each for each in loads if each.key_name == workload.key_name]
-    if _sends_tokens(spec) and any(map(_acquires, sharing)):
-        spec = replace(spec, grants=stage.grants.setdefault(workload.key_name, {}))
-    if not (durable or _OF_DATA & expected) or reader_of(workload, stage) is None:
-        return spec
-    run = max(place for place, each in enumerate(stage.workloads) if each is workload)
-    first = first_reserved(workload, stage) + run * _RANGE
-    most = max(3, min(_MAX_KEYS, _MAX_BYTES // (spec.values.high or spec.values.low or 1)))
-    pause = max(_MIN_PAUSE * _MAX_KEYS, seconds or 0.0) / most
-    return replace(spec, reservation=Reservation(first, first + _RANGE - 1, durable, pause))
+@dataclass(frozen=True, slots=True)
+class ReservedKeys:
+    config: ScenarioConfig
+    context: EvalContext
+    oplog: OperationLog
+    phases: RunPhases
 
+    def with_evidence(self, spec: LoadSpec, workload: Workload, seconds: float | None) -> LoadSpec:
+        """Return a load that keeps the evidence which the expectations of its scenario need."""
+        if not keeps_evidence(self.config):
+            return spec
+        body = self.config.declaration.body
+        durable = not _DURABILITY.isdisjoint(names_in(body))
+        restarts = not HEALED_BY_START.isdisjoint(fault_kinds_in(body))
+        expected = strings_in(body) if restarts else set()
+        spec = replace(spec, backlog=not _OF_QUEUES.isdisjoint(expected))
+        loads = (workload, *declared(body.__globals__, Workload))
+        sharing = [each for each in loads if each.key_name == workload.key_name]
+        if _sends_tokens(spec) and any(map(_acquires, sharing)):
+            spec = replace(spec, grants=self.oplog.grants.setdefault(workload.key_name, {}))
+        if not (durable or _OF_DATA & expected) or self.reader_of(workload) is None:
+            return spec
+        run = max(place for place, each in enumerate(self.phases.workloads) if each is workload)
+        first = self.first_reserved(workload) + run * _RANGE
+        most = max(3, min(_MAX_KEYS, _MAX_BYTES // (spec.values.high or spec.values.low or 1)))
+        pause = max(_MIN_PAUSE * _MAX_KEYS, seconds or 0.0) / most
+        return replace(spec, reservation=Reservation(first, first + _RANGE - 1, durable, pause))
 
-def first_reserved(workload: Workload, stage: Stage) -> int:
-    """Return the number of the first reserved key: a power of ten beyond all declared keys."""
-    sharing = [
-        each.keys
-        for each in (workload, *declared(stage.declaration.body.__globals__, Workload))
-        if each.key_name == workload.key_name and each.keys is not None
-    ]
-    counts = [int(number(keys.count, stage.scope())) for keys in sharing]
-    return int(10 ** len(str(max([_RANGE, *counts]) - 1)))
+    def first_reserved(self, workload: Workload) -> int:
+        """Return the number of the first reserved key: a power of ten beyond all declared keys."""
+        sharing = [
+            each.keys
+            for each in (workload, *declared(self.config.declaration.body.__globals__, Workload))
+            if each.key_name == workload.key_name and each.keys is not None
+        ]
+        counts = [int(number(keys.count, self.context.scope())) for keys in sharing]
+        return int(10 ** len(str(max([_RANGE, *counts]) - 1)))
+
+    def exclude_rejected(self, spec: LoadSpec) -> None:
+        """Keep rejected writes to reserved keys out of the measures: the plan did not ask for them."""
+        rejected = spec.reservation.rejected if spec.reservation is not None else ()
+        for operation in self.oplog.history if rejected else ():
+            if operation.workload == spec.name and operation.key in rejected:
+                operation.workload, self.oplog.has_steps = "", True
+
+    def has_fixed_keys(self, workload: Workload) -> bool:
+        """Return whether the store has rejected the reserved keys of a load."""
+        first, prefix = self.first_reserved(workload), f"{workload.key_name}-"
+        return any(
+            not (o.workload or o.f == "final_read" or o.succeeded)
+            and str(o.key).startswith(prefix)
+            and is_reserved(o.key, first)
+            for o in self.oplog.history
+        )
+
+    def reader_of(self, workload: Workload) -> Client | None:
+        """Return a client that can read a workload's keys: its own, or that of a load that shares
+        them.
+        """
+        others = declared(self.config.declaration.body.__globals__, Workload)
+        for each in (workload, *self.phases.workloads, *others):
+            read = operation_of(each.client, "read")
+            shares = each.key_name == workload.key_name and each.on.name == workload.on.name
+            if shares and read is not None and len(read.parameters) <= 1:
+                return each.client
+        return None
 
 
 def is_reserved(key: object, first: int) -> bool:
@@ -78,42 +111,10 @@ def is_reserved(key: object, first: int) -> bool:
     return digits.isdecimal() and int(digits) >= first
 
 
-def exclude_rejected(spec: LoadSpec, stage: Stage) -> None:
-    """Keep rejected writes to reserved keys out of the measures: the plan did not ask for them."""
-    rejected = spec.reservation.rejected if spec.reservation is not None else ()
-    for operation in stage.history if rejected else ():
-        if operation.workload == spec.name and operation.key in rejected:
-            operation.workload, stage.steps_recorded = "", True
-
-
-def has_fixed_keys(workload: Workload, stage: Stage) -> bool:
-    """Return whether the store has rejected the reserved keys of a load."""
-    first, prefix = first_reserved(workload, stage), f"{workload.key_name}-"
-    return any(
-        not (o.workload or o.f == "final_read" or o.succeeded)
-        and str(o.key).startswith(prefix)
-        and is_reserved(o.key, first)
-        for o in stage.history
-    )
-
-
 def operation_of(client: Client, verb: str) -> Operation | None:
     """Return the client's operation for a verb, preferring the one that is named like the verb."""
     found = [each for each in client.operations.values() if each.meaning.verb == verb]
     return next((each for each in found if each.name == verb), found[0] if found else None)
-
-
-def reader_of(workload: Workload, stage: Stage) -> Client | None:
-    """Return a client that can read a workload's keys: its own, or that of a load that shares
-    them.
-    """
-    others = declared(stage.declaration.body.__globals__, Workload)
-    for each in (workload, *stage.workloads, *others):
-        read = operation_of(each.client, "read")
-        shares = each.key_name == workload.key_name and each.on.name == workload.on.name
-        if shares and read is not None and len(read.parameters) <= 1:
-            return each.client
-    return None
 
 
 def _sends_tokens(spec: LoadSpec) -> bool:

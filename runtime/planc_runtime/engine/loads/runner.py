@@ -4,16 +4,25 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
-from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from dataclasses import dataclass, replace
+from typing import Any
 
+from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.target_nodes import wait_for_nodes
-from planc_runtime.engine.clients.factory import client_spec, endpoints, load_spec, served_by
+from planc_runtime.engine.clients.factory import ClientFactory, served_by
+from planc_runtime.engine.loads.load_spec import load_spec
 from planc_runtime.engine.loads.load_worker import LoadClient, LoadWorker
-from planc_runtime.engine.loads.reserved_keys import exclude_rejected, with_evidence
+from planc_runtime.engine.loads.reserved_keys import ReservedKeys
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.templates import number
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.overload.detector import OverloadMonitor
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.errors import StepFailed
+from planc_runtime.faults.active import ActiveFaults
 from planc_runtime.interfaces.backend import CanExec
 from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.expr import describe
@@ -22,48 +31,110 @@ from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.spec import LoadSpec
 from planc_vocabulary import limits
 
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
+@dataclass(frozen=True, slots=True)
+class LoadRunner:
+    topology: Topology
+    context: EvalContext
+    recorder: Recorder
+    oplog: OperationLog
+    phases: RunPhases
+    faults: ActiveFaults
+    overload: OverloadMonitor
+    controls: Controller
+    client_factory: ClientFactory
+    reserved_keys: ReservedKeys
 
-async def drive_workload(
-    workload: Workload,
-    stage: Stage,
-    *,
-    seconds: float | None,
-    rate: Any = None,
-    until: asyncio.Future[float] | None = None,
-    generated: Sequence[Any] = (),
-) -> LoadStats:
-    """Drive a workload and return its statistics. See `workloads.drive` for `seconds` and
-    `until`.
-    """
-    spec, client = load_spec(workload, stage, rate), workload.client
-    _check_limits(spec, seconds if until is None else None)
-    spec = replace(spec, values=replace(spec.values, generated=generated))
-    spec = with_evidence(spec, workload, stage, seconds)
-    nodes = await target_nodes(workload, stage)
-    parts = _processes(workload, spec.clients, stage)
-    clients = [client_spec(client, stage, workload.timeout, part) for part in range(parts)]
-    clients = [stage.controls.intercepted(each, client, workload.name) for each in clients]
-    where = endpoints(client, served_by(client, nodes) or nodes, stage)
-    members = []
-    for position in range(spec.clients):
-        name = f"client-{workload.name}-{position + 1}"
-        stage.hosts[name] = None
-        members.append(LoadClient(position, clients[position % parts], stage.world.host(name)))
-    crew = LoadWorker(stage, spec, members, where, stage.values, stage.processes)
-    await stage.ledger.reach()
-    # A control keeps its state in this process, so its load is not forked.
-    if parts > 1 and not _has_worker_processes(client, stage) and not stage.controls.applies_defect:
-        from planc_runtime.engine.loads.process_pool import drive_in_processes
+    async def drive_workload(
+        self,
+        workload: Workload,
+        *,
+        seconds: float | None,
+        rate: Any = None,
+        until: asyncio.Future[float] | None = None,
+        generated: Sequence[Any] = (),
+    ) -> LoadStats:
+        """Drive a workload and return its statistics. See `workloads.drive` for `seconds` and
+        `until`.
+        """
+        spec, client = load_spec(workload, self.context, rate), workload.client
+        _check_limits(spec, seconds if until is None else None)
+        spec = replace(spec, values=replace(spec.values, generated=generated))
+        spec = self.reserved_keys.with_evidence(spec, workload, seconds)
+        nodes = await self.target_nodes(workload)
+        parts = self._processes(workload, spec.clients)
+        clients = [
+            self.client_factory.client_spec(client, workload.timeout, part) for part in range(parts)
+        ]
+        clients = [self.controls.intercepted(each, client, workload.name) for each in clients]
+        where = self.client_factory.endpoints(client, served_by(client, nodes) or nodes)
+        members = []
+        for position in range(spec.clients):
+            name = f"client-{workload.name}-{position + 1}"
+            self.topology.hosts[name] = None
+            members.append(
+                LoadClient(position, clients[position % parts], self.topology.world.host(name))
+            )
+        crew = LoadWorker(
+            self.context,
+            self.recorder,
+            self.phases,
+            spec,
+            members,
+            where,
+            self.oplog.values,
+            self.oplog.processes,
+        )
+        await self.faults.reach()
+        # A control keeps its state in this process, so its load is not forked.
+        if (
+            parts > 1
+            and not self._has_worker_processes(client)
+            and not self.controls.applies_defect
+        ):
+            from planc_runtime.engine.loads.process_pool import drive_in_processes
 
-        return await drive_in_processes(crew, parts, seconds, until)
-    async with crew.connected() as connections:
-        with crew.told():
-            load = await crew.drive(connections, stage.history, seconds, until)
-    exclude_rejected(spec, stage)
-    return load
+            return await drive_in_processes(
+                crew, parts, seconds, until, self.context, self.oplog, self.overload
+            )
+        async with crew.connected() as connections:
+            with crew.told():
+                load = await crew.drive(connections, self.oplog.history, seconds, until)
+        self.reserved_keys.exclude_rejected(spec)
+        return load
+
+    def _processes(self, workload: Workload, clients: int) -> int:
+        """Return the number of load processes. A simulation uses one, to stay deterministic."""
+        if not isinstance(asyncio.get_running_loop(), asyncio.SelectorEventLoop):
+            return 1
+        return max(
+            1,
+            min(
+                int(
+                    check_limit(limits.PROCESSES, number(workload.processes, self.context.scope()))
+                ),
+                clients,
+            ),
+        )
+
+    def _has_worker_processes(self, client: Client) -> bool:
+        """Return whether a client runs in worker processes, which then share the load."""
+        in_python = client.python or (client.token and client.token.client.python)
+        return bool(in_python) and isinstance(self.topology.world, CanExec)
+
+    async def target_nodes(self, workload: Workload) -> Sequence[ClusterNode]:
+        """Return the nodes that a workload sends its requests to."""
+        nodes = self.topology.nodes_of(workload.on.name)
+        if workload.nodes is None:
+            return nodes
+        named = await wait_for_nodes(workload.nodes, self.topology, self.context)
+        if found := [node for node in nodes if node in named]:
+            return found
+        said = (
+            f"the workload has no target: no node of {workload.on.name} is one of "
+            f"{describe(workload.nodes)}"
+        )
+        raise StepFailed(said)
 
 
 def _check_limits(spec: LoadSpec, seconds: float | None) -> None:
@@ -77,34 +148,3 @@ def _check_limits(spec: LoadSpec, seconds: float | None) -> None:
         check_limit(limits.RATE, max(spec.rate.start, spec.rate.end))
         due = round(min(spec.rate.due(seconds or 0.0), spec.most))
         check_limit(limits.BYTES_WRITTEN, check_limit(limits.OPERATIONS, due) * size)
-
-
-def _processes(workload: Workload, clients: int, stage: Stage) -> int:
-    """Return the number of load processes. A simulation uses one, to stay deterministic."""
-    if not isinstance(asyncio.get_running_loop(), asyncio.SelectorEventLoop):
-        return 1
-    return max(
-        1,
-        min(int(check_limit(limits.PROCESSES, number(workload.processes, stage.scope()))), clients),
-    )
-
-
-def _has_worker_processes(client: Client, stage: Stage) -> bool:
-    """Return whether a client runs in worker processes, which then share the load."""
-    in_python = client.python or (client.token and client.token.client.python)
-    return bool(in_python) and isinstance(stage.world, CanExec)
-
-
-async def target_nodes(workload: Workload, stage: Stage) -> Sequence[ClusterNode]:
-    """Return the nodes that a workload sends its requests to."""
-    nodes = stage.nodes_of(workload.on.name)
-    if workload.nodes is None:
-        return nodes
-    named = await wait_for_nodes(workload.nodes, stage)
-    if found := [node for node in nodes if node in named]:
-        return found
-    said = (
-        f"the workload has no target: no node of {workload.on.name} is one of "
-        f"{describe(workload.nodes)}"
-    )
-    raise StepFailed(said)

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from planc_runtime.engine.state.observations import VisibleTime
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.observations import Observations, VisibleTime
 from planc_runtime.plan.builtin_functions import CountBy
 from planc_runtime.plan.compound_expr import Call
 from planc_runtime.plan.entities import Cluster
@@ -14,17 +16,20 @@ from planc_runtime.plan.node_targets import InRole, OneNode, nodes_in
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing, Scope
 
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
-
-def visible_times(condition: Any, stage: Stage, since: float) -> dict[str, VisibleTime]:
+def visible_times(
+    condition: Any,
+    topology: Topology,
+    context: EvalContext,
+    observations: Observations,
+    since: float,
+) -> dict[str, VisibleTime]:
     """Return the visibility of each node whose state a condition depends on, by name."""
     if not any(map(_reads_state, _inside(condition))):
         return {}
-    named = {(node.cluster, node.name) for node in _named(condition, stage.scope())}
-    watched = [node for node in stage.patients() if (node.cluster, node.name) in named]
-    sights = stage.observer.sights
+    named = {(node.cluster, node.name) for node in _named(condition, context.scope())}
+    watched = [node for node in topology.nodes() if (node.cluster, node.name) in named]
+    sights = observations
     return {node.machine: sights.share(node, since) for node in watched if node.starts}
 
 
@@ -40,13 +45,18 @@ def describe_visibility(found: Mapping[str, VisibleTime]) -> str:
     return f"the nodes' state was known {least.of_time:.1%} of the time or more ({name}){down}"
 
 
-def unseen_role(condition: Any, asked: Iterable[tuple[str, str]], stage: Stage) -> str | None:
+def unseen_role(
+    condition: Any,
+    asked: Iterable[tuple[str, str]],
+    context: EvalContext,
+    observations: Observations,
+) -> str | None:
     """Describe a role in the condition that no node was ever seen in, or return None.
 
     If no node was ever a leader, the run does not show that a leader would have been recognized.
     """
-    sights = stage.observer.sights
-    for cluster, role in dict.fromkeys([*asked, *_compared(condition, stage.scope())]):
+    sights = observations
+    for cluster, role in dict.fromkeys([*asked, *_compared(condition, context.scope())]):
         if not sights.held(cluster, role):
             return f"no node of {cluster} was ever seen as {role}"
     return None

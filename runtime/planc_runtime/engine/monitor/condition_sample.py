@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.engine.monitor.hypothetical_view import HypotheticalView
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.observations import Observations
 from planc_runtime.plan.builtin_functions import CountBy, StatusOf
 from planc_runtime.plan.compound_expr import Both, Call, Either, Negate
 from planc_runtime.plan.entities import Cluster
@@ -15,9 +17,6 @@ from planc_runtime.plan.node_targets import FilteredNodes, InRole, Leader, OneNo
 from planc_runtime.plan.scope import Incomparable, Missing, NotObserved, Scope, StatusUnavailable
 from planc_runtime.plan.value_diff import evidence_lines
 from planc_runtime.plan.value_text import show
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,7 +61,11 @@ def is_plain(condition: Any) -> bool:
 
 
 async def sample_condition(
-    condition: Any, stage: Stage, since: float, quiet: bool | None = None
+    condition: Any,
+    context: EvalContext,
+    observations: Observations,
+    since: float,
+    quiet: bool | None = None,
 ) -> Sample:
     """Evaluate a condition against the current observations.
 
@@ -70,14 +73,14 @@ async def sample_condition(
     time, because conditions are evaluated a hundred times a second.
     """
     if quiet is not None:
-        view = HypotheticalView(stage.view)
-        scope = Scope({"history": stage.history}, view, since, strict_types=True)
+        view = HypotheticalView(context.view)
+        scope = Scope({"history": context.history}, view, since, strict_types=True)
         found, _ = _evaluated(condition, scope)
         roles = tuple(view.asked)
         if found is quiet and _is_certain(condition, scope, view, found):
             return Sample(found, roles=roles)
-    view = HypotheticalView(stage.view)
-    scope = replace(stage.scope(), view=view, since=since, strict_types=True)
+    view = HypotheticalView(context.view)
+    scope = replace(context.scope(), view=view, since=since, strict_types=True)
     if isinstance(condition, Expr):
         await prefetch(condition, scope)
     found, missing = _evaluated(condition, scope)
@@ -94,7 +97,7 @@ async def sample_condition(
         return Sample(None, seen, told, accused, roles=roles)
     if _is_certain(condition, scope, view, found):
         return Sample(found, seen or [missing.message if missing else ""], roles=roles)
-    sights = stage.observer.sights
+    sights = observations
     accused = not found and all(map(sights.fell_silent, view.doubts))
     return Sample(None, seen, list(view.doubts.values()), accused, roles=roles)
 

@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import contextlib
 import json
-import os
 from collections.abc import Callable
 from pathlib import Path
 from typing import IO
@@ -34,9 +33,9 @@ class LogTimestamps:
     def look(self, node: ClusterNode) -> None:
         """Record the size of a node's log if it has changed."""
         with contextlib.suppress(OSError):
-            size = os.stat(node.placement.log).st_size
-            name = node.placement.log.name
-            if size != self._sizes.get(name, 0):
+            size = node.log.size()
+            name = node.log_path.name
+            if size != self._sizes.get(name, 0) and node.log.exists():
                 self.grew(name, size, self._clock())
 
     def grew(self, name: str, size: int, now: float) -> None:

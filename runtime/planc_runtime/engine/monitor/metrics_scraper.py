@@ -14,11 +14,9 @@ import zlib
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from itertools import takewhile
-from typing import TYPE_CHECKING
 
 from planc_runtime.checkers.measures import ScrapedMetric
 from planc_runtime.clients.http_body import fields_of
-from planc_runtime.engine.monitor.observer import Bell
 from planc_runtime.engine.monitor.prometheus import (
     InvalidMetrics,
     Labels,
@@ -30,17 +28,18 @@ from planc_runtime.engine.nodes.http_requests import build_request
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeClient, ProbeFailed
 from planc_runtime.engine.nodes.templates import number
-from planc_runtime.engine.probes.node_commands import run_command
+from planc_runtime.engine.nodes.topology import OBSERVER
+from planc_runtime.engine.probes.node_commands import NodeCommands
+from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import writing
-from planc_runtime.engine.usercode.dispatcher import OBSERVER
+from planc_runtime.engine.state.bell import Bell
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import StepFailed
 from planc_runtime.plan.requests import Command, Http, Python
 from planc_runtime.plan.scenario_requirements import requirements_of
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.undecodable_body import Undecodable
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
 REQUIRED_BY = "of_metric"
 DEFAULT_INTERVAL = 1.0
@@ -85,25 +84,31 @@ class MetricsScraper:
     `metrics`.
     """
 
-    def __init__(self, stage: Stage) -> None:
-        self._stage = stage
+    def __init__(
+        self,
+        config: ScenarioConfig,
+        context: EvalContext,
+        user_code: UserCode,
+        commands: NodeCommands,
+        window_boundary: Bell,
+    ) -> None:
+        self._config = config
+        self._context = context
+        self._user_code = user_code
+        self._commands = commands
         self._tasks: dict[ClusterNode, asyncio.Task[None]] = {}
         self._askers: dict[ClusterNode, ProbeClient] = {}
         self._readings: dict[ClusterNode, Readings] = {}
-        self._bell = Bell()
+        self._bell = window_boundary
 
     def watch(self, nodes: Iterable[ClusterNode]) -> None:
         """Start scraping the nodes that are not being scraped yet."""
-        asked = REQUIRED_BY in requirements_of(self._stage.declaration.body).words
+        asked = REQUIRED_BY in requirements_of(self._config.declaration.body).words
         for node in nodes:
             if node not in self._tasks and (asked or node.service.metrics is not None):
                 self._readings[node] = Readings()
                 name = f"metrics of {node.name}"
                 self._tasks[node] = asyncio.create_task(self._watch(node), name=name)
-
-    def ring(self) -> None:
-        """Read every node now, beside the schedule: here a part of the run begins or ends."""
-        self._bell.ring()
 
     async def look(self, nodes: Iterable[ClusterNode]) -> None:
         """Scrape some nodes now, so that an expectation sees current values."""
@@ -118,7 +123,7 @@ class MetricsScraper:
 
     def store(self) -> None:
         """Write all pages, each preceded by a comment with the time of its scrape."""
-        folder = self._stage.folder / "metrics"
+        folder = self._config.folder / "metrics"
         for node, readings in self._readings.items():
             with writing(folder):
                 folder.mkdir(exist_ok=True)
@@ -173,11 +178,11 @@ class MetricsScraper:
 
     async def _watch(self, node: ClusterNode) -> None:
         declared = node.service.metrics
-        every = number(declared.every, self._stage.scope()) if declared else DEFAULT_INTERVAL
-        due = self._stage.world.now()
+        every = number(declared.every, self._context.scope()) if declared else DEFAULT_INTERVAL
+        due = self._context.now()
         while self._readings[node].size < _MAX_BYTES:
             await self._look(node)
-            now = self._stage.world.now()
+            now = self._context.now()
             if now >= due:
                 due = max(due + every, now)
             with contextlib.suppress(TimeoutError):
@@ -185,7 +190,7 @@ class MetricsScraper:
                     await self._bell.wait()
 
     async def _look(self, node: ClusterNode) -> None:
-        moment = self._stage.world.now()
+        moment = self._context.now()
         readings = self._readings[node]
         try:
             if not node.running:
@@ -200,20 +205,22 @@ class MetricsScraper:
 
     async def page(self, node: ClusterNode) -> str:
         """Fetch a node's metrics page. Raises ProbeFailed, Missing or OSError."""
-        scope = self._stage.scope().with_names(**node.names())
+        scope = self._context.scope().with_names(**node.names())
         request = node.service.metrics.request if node.service.metrics else default_request(node)
         match request:
             case Http():
                 return await self._over_http(node, request, scope)
             case Command():
                 try:
-                    return str((await run_command(node, request, self._stage))["output"])
+                    return str((await self._commands.run_command(node, request))["output"])
                 except StepFailed as silent:
                     raise ProbeFailed(silent.message) from silent
             case Python(reference=reference):
                 try:
                     return str(
-                        await self._stage.escape(reference, (node,), node.service.folder, OBSERVER)
+                        await self._user_code.call(
+                            reference, (node,), node.service.folder, OBSERVER
+                        )
                     )
                 except StepFailed as silent:
                     raise ProbeFailed(silent.message) from silent

@@ -5,16 +5,17 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from planc_runtime.engine.state.cluster_view import probe
-from planc_runtime.errors import PlancError
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.errors import NotSupported, PlancError
 from planc_runtime.faults.targets import resolve_nodes
+from planc_runtime.interfaces.backend import HasProbes, World
 from planc_runtime.plan.expr import Expr
 from planc_runtime.plan.scenario_requirements import requirements_of
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
 PERIOD = 0.5
 """Seconds between two readings of a node."""
@@ -24,13 +25,15 @@ REQUIRED_BY = frozenset({"memory_growth", "open_files_of", "open_files_growth"})
 class ResourceGauges:
     """Sampler of every running node, active only if the scenario uses these measures."""
 
-    def __init__(self, stage: Stage) -> None:
-        self._stage = stage
+    def __init__(self, config: ScenarioConfig, topology: Topology, context: EvalContext) -> None:
+        self._config = config
+        self._topology = topology
+        self._context = context
         self._task: asyncio.Task[None] | None = None
         self._readings: dict[str, list[tuple[float, dict[str, Any]]]] = {}
 
     def begin(self) -> None:
-        if not REQUIRED_BY.isdisjoint(requirements_of(self._stage.declaration.body).words):
+        if not REQUIRED_BY.isdisjoint(requirements_of(self._config.declaration.body).words):
             self._task = asyncio.create_task(self._watch(), name="gauges")
 
     async def close(self) -> None:
@@ -43,7 +46,7 @@ class ResourceGauges:
 
         The lists are empty if the backend cannot measure the resource.
         """
-        nodes = resolve_nodes(target, self._stage, self._stage.rng("gauges"))
+        nodes = resolve_nodes(target, self._context, self._topology, self._context.rng("gauges"))
         return {
             node.name: [
                 (at, float(found[what])) for at, found in self._of(node.machine) if what in found
@@ -56,10 +59,17 @@ class ResourceGauges:
 
     async def _watch(self) -> None:
         while True:
-            for node in self._stage.patients():
+            for node in self._topology.nodes():
                 if node.running:
                     with contextlib.suppress(PlancError):
-                        found = await probe(self._stage, node)
-                        reading = (self._stage.world.now(), found)
+                        found = await resource_usage(node, self._topology.world)
+                        reading = (self._context.now(), found)
                         self._readings.setdefault(node.machine, []).append(reading)
             await asyncio.sleep(PERIOD)
+
+
+async def resource_usage(node: ClusterNode, world: World) -> dict[str, Any]:
+    """Return a node's resource usage. Raises NotSupported if the backend cannot measure it."""
+    if not isinstance(world, HasProbes):
+        raise NotSupported(world.name, "measure memory and open files of nodes")
+    return await world.probe(node.machine)

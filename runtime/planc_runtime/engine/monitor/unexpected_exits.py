@@ -4,17 +4,16 @@ from __future__ import annotations
 
 import signal
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
 from planc_runtime.engine.nodes.log_tail import last_lines
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.faults.active import ActiveFault
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.faults.active import ActiveFault, ActiveFaults
+from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.node import NodeState
 from planc_vocabulary.faults import FAULTS
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
 GRACE_PERIOD = 2.0
 """Seconds after a fault is healed in which it may still explain an exit."""
@@ -42,8 +41,13 @@ class NodeExit:
 class UnexpectedExits:
     """Recorder of the exits that planc did not request, at most one per incarnation."""
 
-    def __init__(self, stage: Stage) -> None:
-        self._stage = stage
+    def __init__(
+        self, config: ScenarioConfig, world: World, recorder: Recorder, faults: ActiveFaults
+    ) -> None:
+        self._config = config
+        self._world = world
+        self._recorder = recorder
+        self._faults = faults
         self._seen: set[tuple[ClusterNode, int]] = set()
         self.all: list[NodeExit] = []
 
@@ -56,19 +60,19 @@ class UnexpectedExits:
         how = f"exited unexpectedly, with {describe_exit(node.node.exit_status)}"
         meant = self._meant(node)
         proof = f"{how}: {meant}" if meant else how
-        self._stage.tell("node", node=node.name, state=node.state.value, proof=proof)
-        said = f"{how} (seen at {self._stage.world.now():.3f} s)"
-        log = node.placement.log
+        self._recorder.emit("node", node=node.name, state=node.state.value, proof=proof)
+        said = f"{how} (seen at {self._world.now():.3f} s)"
+        log = node.save_log()
         self.all.append(NodeExit(node.machine, said, meant, str(log), tuple(last_lines(log))))
 
     def _meant(self, node: ClusterNode) -> str:
         """Return the fault that explains an exit, or the setting that allows it."""
         if node.service.mortal:
             return f"the service {node.service.name} is `mortal`"
-        if self._stage.declaration.mortal:
+        if self._config.declaration.mortal:
             return "the scenario says `mortal`"
-        now = self._stage.world.now()
-        for trouble in reversed(self._stage.ledger.troubles):
+        now = self._world.now()
+        for trouble in reversed(self._faults.all):
             if node in trouble.patients and _can_kill(trouble, now):
                 return f"under `{trouble.record.name}`"
         return ""

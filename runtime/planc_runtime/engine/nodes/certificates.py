@@ -9,6 +9,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients.tls.config import TlsConfig
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.expr import ErrorExpr
@@ -16,23 +19,22 @@ from planc_vocabulary.certificates import CLIENT_CERTIFICATES, FILES
 
 if TYPE_CHECKING:
     from planc_runtime.clients.tls.certificate_authority import CertificateAuthority
-    from planc_runtime.engine.nodes.node import ClusterNode
-    from planc_runtime.engine.stage import Stage
 
 FOLDER = "tls"
 """The subfolder for certificates: in a node's data directory, or the scenario's folder for
 clients.
 """
 SECRET = 0o600
-OBSERVER = "planc"
+PROBE_NAME = "planc"
 """The name in the client certificate of status and metrics probes."""
 
 
 class Certificates:
     """Factory that creates keys and certificates on first use."""
 
-    def __init__(self, stage: Stage) -> None:
-        self._stage = stage
+    def __init__(self, config: ScenarioConfig, topology: Topology) -> None:
+        self._config = config
+        self._topology = topology
         self._made: CertificateAuthority | None = None
         self._terms: dict[tuple[str, str | None, str | None], TlsConfig] = {}
 
@@ -41,12 +43,12 @@ class Certificates:
         if self._made is None:
             from planc_runtime.clients.tls.certificate_authority import CertificateAuthority
 
-            self._made = CertificateAuthority(fixed_length=self._stage.world.name == "sim")
+            self._made = CertificateAuthority(fixed_length=self._topology.world.name == "sim")
         return self._made
 
     def wanted(self) -> bool:
         """Return whether any port uses TLS, in which case every node gets a certificate."""
-        return any(node.service.tls for nodes in self._stage.clusters.values() for node in nodes)
+        return any(node.service.tls for nodes in self._topology.clusters.values() for node in nodes)
 
     def paths(self, node: ClusterNode) -> Any:
         """Return the value of `tls` in the templates of a node's service."""
@@ -73,11 +75,11 @@ class Certificates:
         """Return the TLS settings of probes, with a client certificate in case the server needs
         one.
         """
-        return self._shown(OBSERVER, "mutual", None)
+        return self._shown(PROBE_NAME, "mutual", None)
 
     def of_anybody(self) -> TlsConfig:
         """Return TLS settings without a client certificate."""
-        return self._shown(OBSERVER, None, None)
+        return self._shown(PROBE_NAME, None, None)
 
     def of_client(self, client: Client, name: str | None) -> TlsConfig:
         """Return the TLS settings of a client. `name` overrides the name in its certificate."""
@@ -89,7 +91,7 @@ class Certificates:
     def _shown(self, name: str, shows: str | None, version: str | None) -> TlsConfig:
         key = (name, shows, version)
         if key not in self._terms:
-            folder = self._stage.folder.absolute() / FOLDER / str(len(self._terms) + 1)
+            folder = self._config.folder.absolute() / FOLDER / str(len(self._terms) + 1)
             texts = self._texts(name, ()) if shows else {"ca": self._authority.certificate}
             write(folder, {FILES[word]: text for word, text in texts.items()})
             cert = str(folder / FILES[CLIENT_CERTIFICATES[shows]]) if shows else None
@@ -104,7 +106,7 @@ class Certificates:
         key = authority.new_key()
         cert, secret = authority.certify(key, name, places), key_pem(key)
         later = authority.new_key()
-        stranger = CertificateAuthority(fixed_length=self._stage.world.name == "sim")
+        stranger = CertificateAuthority(fixed_length=self._topology.world.name == "sim")
         return {
             "ca": authority.certificate,
             "cert": cert,

@@ -11,33 +11,33 @@ import os
 import shutil
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.errors import CannotRun, NotInstalled
-from planc_runtime.interfaces.backend import HasImages
+from planc_runtime.interfaces.backend import HasImages, World
 from planc_runtime.plan.entities import BinaryNeed, ModuleNeed, Service
 from planc_vocabulary import program_lookup
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
 REQUIRE_SYSTEMS = "PLANC_REQUIRE_SYSTEMS"
 """If this environment variable is 1, a missing dependency is an error instead of a skip."""
 
 
-def check_needs(services: Iterable[Service], stage: Stage) -> None:
+def check_needs(services: Iterable[Service], config: ScenarioConfig, world: World) -> None:
     """Raise NotInstalled listing all missing dependencies. A simulation needs no programs."""
     missing: dict[str, tuple[list[BinaryNeed | ModuleNeed], Path]] = {}
     wanting: dict[str, None] = {}
     for service in services:
-        if isinstance(stage.world, HasImages) and stage.world.uses_image(service.name):
+        if isinstance(world, HasImages) and world.uses_image(service.name):
             continue
-        folder = stage.root / service.folder
+        folder = config.root / service.folder
         for need in service.needs:
             choices = list(_flat([need]))
-            if stage.world.name == "sim":
+            if world.name == "sim":
                 choices = [choice for choice in choices if isinstance(choice, ModuleNeed)]
-            if choices and not any(_is_installed(choice, folder, stage.root) for choice in choices):
+            if choices and not any(
+                _is_installed(choice, folder, config.root) for choice in choices
+            ):
                 missing.setdefault(choices[0].name, (choices, folder))
                 wanting[service.name] = None
     if not missing:
@@ -46,7 +46,7 @@ def check_needs(services: Iterable[Service], stage: Stage) -> None:
         f"service{'s' * (len(wanting) > 1)} {_listed(wanting)} need{'s' * (len(wanting) == 1)} "
         f"{_listed(missing)}, which {'is' if len(missing) == 1 else 'are'} not installed"
     )
-    ways = _install_hints(list(missing.values()), stage.root)
+    ways = _install_hints(list(missing.values()), config.root)
     if os.environ.get(REQUIRE_SYSTEMS) == "1":
         raise CannotRun(said, help=ways)
     raise NotInstalled(f"{said}: {ways}", help=ways)

@@ -6,12 +6,14 @@ import asyncio
 import contextlib
 import math
 from collections.abc import Callable, Mapping
-from dataclasses import replace
+from dataclasses import dataclass, replace
+from pathlib import Path
 from typing import Any
 
+from planc_runtime.clients.http_parser import HttpResponse as HttpResponse
 from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.engine.nodes.http_requests import build_request
-from planc_runtime.engine.nodes.probe_client import HttpResponse, ProbeClient, ProbeFailed
+from planc_runtime.engine.nodes.probe_client import ProbeClient, ProbeFailed
 from planc_runtime.engine.nodes.snapshots import NodeSnapshot, ServiceSnapshot, field_of_node
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.fault_evidence import (
@@ -32,6 +34,21 @@ UNKNOWN: Any = object()
 """The status of a node that has not responded since its last start."""
 
 
+@dataclass(frozen=True, slots=True)
+class NodeListener:
+    """The functions through which a node reports to the rest of the engine."""
+
+    emit: Callable[..., None]
+    before_start: Callable[[ClusterNode], None]
+    """Called before each start, while the exit of the previous incarnation is still visible."""
+    after_start: Callable[[ClusterNode], None]
+    """Called after each start, so that spare nodes are observed from their first one."""
+    unknown_reason: Callable[[ClusterNode], str | None]
+    """Returns why the node's state is unknown although it should be known."""
+    probe_tls: Callable[[], TlsConfig | None]
+    """Returns the settings for probes of its TLS ports."""
+
+
 class ClusterNode:
     """A node of a cluster. It implements `NodeView` for expressions and `FaultTarget` for
     faults.
@@ -44,6 +61,8 @@ class ClusterNode:
         index: int,
         service: Service,
         node: Node,
+        listener: NodeListener,
+        log_path: Path,
         *,
         zone: str | None = None,
         spare: bool = False,
@@ -56,13 +75,9 @@ class ClusterNode:
         self.service = service
         self.node = node
         self.launch: Launch | None = None
-        self.started: Callable[[ClusterNode], None] = lambda node: None
-        """Called with every incarnation; spare nodes are observed from their first one on."""
-        self.leaving: Callable[[ClusterNode], None] = lambda node: None
-        """Called before a new incarnation, while it is still to be seen how the last one ended."""
-        self.told: Callable[..., None] = lambda kind, **fields: None
-        self.papers: Callable[[], TlsConfig | None] = lambda: None
-        """Says how probes shake hands at its ports that speak TLS."""
+        self._listener = listener
+        self.log_path = log_path
+        """The path of its log in the scenario's folder. See `save_log`."""
         self.tls_files: Any = None
         """The value of `tls` in the templates of its service."""
         self.ip6: Any = None
@@ -89,8 +104,6 @@ class ClusterNode:
         self.changes: dict[str, float] = {}
         """See `NodeView`."""
         self._shown: dict[str, Any] = {}
-        self.doubted: Callable[[ClusterNode], str | None] = lambda node: None
-        """Says why its state is not known although it should be."""
         self._askers: dict[int, ProbeClient] = {}
 
     def __repr__(self) -> str:
@@ -109,6 +122,12 @@ class ClusterNode:
     @property
     def files(self) -> NodeFiles:
         return self.node.files
+
+    def save_log(self) -> Path:
+        """Bring the local copy of the log up to date if possible, and return its path."""
+        with contextlib.suppress(OSError):
+            self.log.save(self.log_path)
+        return self.log_path
 
     @property
     def state(self) -> NodeState:
@@ -149,7 +168,7 @@ class ClusterNode:
 
     def _tell_silence(self, what: str) -> None:
         """Raise Silent if the node should have reported this field and did not."""
-        if why := self.doubted(self):
+        if why := self._listener.unknown_reason(self):
             raise StatusUnavailable(
                 f"the {what} of {self.name} is not known: {why}",
                 spoke=self.spoke and not self.known,
@@ -232,7 +251,7 @@ class ClusterNode:
 
     def asker(self, port: str | None) -> ProbeClient:
         """Return a new probe client for one of its ports. Raises Missing."""
-        terms = self.papers() if uses_tls(self, port) else None
+        terms = self._listener.probe_tls() if uses_tls(self, port) else None
         return ProbeClient(*host_and_port(self, port), terms)
 
     # --- faults
@@ -251,19 +270,19 @@ class ClusterNode:
             raise CannotRun(f"node {self.name} was never prepared")
         if self.held_down:
             return skipped(f"the control no-recovery keeps {self.name} down")
-        self.leaving(self)
+        self._listener.before_start(self)
         self.forget()
         # Files are written only at the first start, because the plan may have changed them since.
         launch = replace(self.launch, files={}) if self.starts else self.launch
         if self.starts and self.state not in (NodeState.RUNNING, NodeState.PAUSED):
             with contextlib.suppress(OSError):
-                self.logged_before = self.placement.log.stat().st_size
+                self.logged_before = self.log.size()
         evidence = await self.node.start(launch)
         # Until now, an observer must see the previous incarnation as killed rather than crashed.
         self.killed = False
         if evidence.hold is not InjectionStatus.SKIPPED:
             self.starts += 1
-            self.started(self)
+            self._listener.after_start(self)
         self._tell(evidence)
         return evidence
 
@@ -290,5 +309,5 @@ class ClusterNode:
         return installed(proof) if answer.status < 300 else indeterminate(proof)
 
     def _tell(self, evidence: Evidence) -> Evidence:
-        self.told("node", node=self.name, state=self.state.value, proof=evidence.proof)
+        self._listener.emit("node", node=self.name, state=self.state.value, proof=evidence.proof)
         return evidence

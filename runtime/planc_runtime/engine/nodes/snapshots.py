@@ -21,8 +21,12 @@ def field_of_node(node: Any, name: str) -> Any:
             return node.address6()
         case "port" | "ports":
             return dict(node.placement.ports)
-        case "data" | "log":
-            return str(getattr(node.placement, name))
+        case "data":
+            return str(node.placement.data)
+        case "log":
+            if node.placement.log is None:
+                raise Missing(f"the log of {node.name} is not a file on this backend")
+            return str(node.placement.log)
         case "state":
             return node.state.value
     raise Missing(f"a node has no {name!r}")

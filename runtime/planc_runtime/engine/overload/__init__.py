@@ -1,0 +1,1 @@
+"""Detection of overload in planc itself and of CPU contention among the nodes."""

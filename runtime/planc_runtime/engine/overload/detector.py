@@ -31,15 +31,19 @@ _SCHEDULED = Path("/proc/thread-self/schedstat")
 class OverloadMonitor:
     """Monitor of the event loop that it is started in. `spans` are on the world's clock."""
 
-    def __init__(self, clock: Callable[[], float], busy: Callable[[], float] | None = None) -> None:
+    def __init__(
+        self,
+        clock: Callable[[], float],
+        busy: Callable[[], float] | None = None,
+        on_span: Callable[[float, float], None] | None = None,
+    ) -> None:
         self._clock = clock
         self._busy = busy or busy_thread
         self._tasks: list[asyncio.Task[None]] = []
         self.nodes = CpuWaits()
         """The periods in which the nodes, rather than planc, were short of CPU time."""
         self.spans: list[tuple[float, float]] = []
-        self.told: Callable[[float, float], None] = lambda start, end: None
-        """Called with each span."""
+        self._on_span = on_span
         self.of_authors = False
         """True if some spans come from a worker process."""
 
@@ -90,7 +94,8 @@ class OverloadMonitor:
 
     def _note(self, start: float, end: float) -> None:
         self.spans.append((start, end))
-        self.told(start, end)
+        if self._on_span is not None:
+            self._on_span(start, end)
 
 
 def busy_thread() -> float:

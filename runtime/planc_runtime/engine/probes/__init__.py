@@ -1,0 +1,1 @@
+"""Probes that query a node on demand: readiness, status and commands."""

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import re
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
 from planc_runtime.checkers.logged_exceptions import LoggedException, exceptions_in
 from planc_runtime.clients.error_hints import suggest_fix
@@ -14,18 +13,18 @@ from planc_runtime.engine.nodes.log_tail import last_lines
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeFailed, names_of
 from planc_runtime.engine.nodes.templates import number, render_template
-from planc_runtime.engine.probes.node_commands import run_command
-from planc_runtime.engine.usercode.dispatcher import OBSERVER
+from planc_runtime.engine.nodes.topology import OBSERVER
+from planc_runtime.engine.probes.node_commands import NodeCommands
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun, StepFailed
-from planc_runtime.interfaces.backend import ReportsListeners
+from planc_runtime.interfaces.backend import ReportsListeners, World
 from planc_runtime.plan.builtin_functions import endpoint_of, host_and_port
 from planc_runtime.plan.entities import Ready
 from planc_runtime.plan.expr import describe, value_of
 from planc_runtime.plan.requests import Command, Http, LogLine, Python, TcpOpen
 from planc_runtime.plan.scope import Missing, Scope
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
 PAUSE = 0.02
 """Seconds between two probes of one node."""
@@ -44,59 +43,134 @@ class WaitState:
     last: str = "no probe completed"
 
 
-async def wait_ready(node: ClusterNode, stage: Stage) -> None:
-    """Probe a node until it is ready.
+@dataclass(frozen=True, slots=True)
+class Readiness:
+    config: ScenarioConfig
+    world: World
+    context: EvalContext
+    user_code: UserCode
+    commands: NodeCommands
 
-    Raises CannotRun, with the last response and the end of the log, if the node exits or times out.
-    """
-    ready = node.service.ready or _default(node)
-    if ready is None:
-        return
-    within = number(ready.within, stage.scope())
-    waiting = WaitState()
-    dies = asyncio.ensure_future(node.node.wait_exit())
-    probing = asyncio.ensure_future(_probe_until(node, ready, stage, waiting))
-    try:
-        done, _ = await asyncio.wait(
-            {dies, probing}, timeout=within, return_when=asyncio.FIRST_COMPLETED
-        )
-        if probing in done:
-            probing.result()
+    async def wait_ready(self, node: ClusterNode) -> None:
+        """Probe a node until it is ready.
+
+        Raises CannotRun, with the last response and the end of the log, if the node exits or times out.
+        """
+        ready = node.service.ready or _default(node)
+        if ready is None:
             return
-        if dies in done:
-            ended = (
-                f"node {node.name} ended before it was ready, with {_describe_exit(dies.result())}"
-            )
-            if raised := _fatal_exception(node, stage):
-                raise CannotRun(f"{ended}: {raised}", help=f"its log is {node.placement.log}")
-            raise CannotRun(ended, help=log_tail(node))
-        told = _wrong_address(node, ready.probe, stage) or waiting.last
-        way = suggest_fix(told)
-        raise CannotRun(
-            f"node {node.name} was not ready within {within:g} s: {told}",
-            help="\n".join(filter(None, (way and f"{_line(node, stage)}: {way}", log_tail(node)))),
-        )
-    finally:
-        for task in (dies, probing):
-            task.cancel()
-        await asyncio.gather(dies, probing, return_exceptions=True)
-
-
-async def is_ready(node: ClusterNode, stage: Stage) -> bool:
-    """Return whether a node is running and passes its probe now."""
-    ready = node.service.ready or _default(node)
-    if node.running and ready is not None:
+        within = number(ready.within, self.context.scope())
+        waiting = WaitState()
+        dies = asyncio.ensure_future(node.node.wait_exit())
+        probing = asyncio.ensure_future(self._probe_until(node, ready, waiting))
         try:
-            async with asyncio.timeout(number(ready.within, stage.scope())):
-                await probe(node, ready, stage)
-        except (NotReady, TimeoutError):
-            return False
-    return node.running
+            done, _ = await asyncio.wait(
+                {dies, probing}, timeout=within, return_when=asyncio.FIRST_COMPLETED
+            )
+            if probing in done:
+                probing.result()
+                return
+            if dies in done:
+                ended = f"node {node.name} ended before it was ready, with {_describe_exit(dies.result())}"
+                if raised := self._fatal_exception(node):
+                    raise CannotRun(f"{ended}: {raised}", help=f"its log is {node.save_log()}")
+                raise CannotRun(ended, help=log_tail(node))
+            told = self._wrong_address(node, ready.probe) or waiting.last
+            way = suggest_fix(told)
+            raise CannotRun(
+                f"node {node.name} was not ready within {within:g} s: {told}",
+                help="\n".join(
+                    filter(None, (way and f"{self._line(node)}: {way}", log_tail(node)))
+                ),
+            )
+        finally:
+            for task in (dies, probing):
+                task.cancel()
+            await asyncio.gather(dies, probing, return_exceptions=True)
 
+    async def is_ready(self, node: ClusterNode) -> bool:
+        """Return whether a node is running and passes its probe now."""
+        ready = node.service.ready or _default(node)
+        if node.running and ready is not None:
+            try:
+                async with asyncio.timeout(number(ready.within, self.context.scope())):
+                    await self.probe(node, ready)
+            except (NotReady, TimeoutError):
+                return False
+        return node.running
 
-def _line(node: ClusterNode, stage: Stage) -> str:
-    """Return the location of the node's service in the plan."""
-    return str(stage.line(node.service.location))
+    def _line(self, node: ClusterNode) -> str:
+        """Return the location of the node's service in the plan."""
+        return str(self.config.line(node.service.location))
+
+    def _fatal_exception(self, node: ClusterNode) -> LoggedException | None:
+        """Return the exception at the end of a node's log, with its location in user code."""
+        lines = [line for line in last_lines(node.save_log(), _OF_A_STACK) if line.strip()]
+        found = list(exceptions_in(lines, self.config.root))
+        return found[-1] if found and found[-1].message == lines[-1] else None
+
+    def _wrong_address(self, node: ClusterNode, request: object) -> str:
+        """Describe a mismatch between the probed address and the addresses that the node listens on."""
+        world = self.world
+        if not isinstance(request, Http | TcpOpen) or not isinstance(world, ReportsListeners):
+            return ""
+        wanted = endpoint_of(node, request.port)
+        port = wanted.rpartition(":")[2]
+        found = world.listeners(node.placement.name)
+        if set(found) & {wanted, f"0.0.0.0:{port}", f"[::]:{port}"}:
+            return ""
+        told = f"at {', '.join(found)}" if found else "nowhere"
+        asked = ""
+        if isinstance(request, Http):
+            asked = (
+                f" for {describe_request(request, self.context.scope().with_names(**node.names()))}"
+            )
+        return f"it listens {told}, but is probed at {wanted}{asked}"
+
+    async def _probe_until(self, node: ClusterNode, ready: Ready, waiting: WaitState) -> None:
+        # Readiness can only be polled.
+        while True:
+            try:
+                return await self.probe(node, ready)
+            except NotReady as answer:
+                waiting.last = str(answer)
+            if not await _switch_to_ipv6(node, ready.probe):
+                await asyncio.sleep(PAUSE)
+
+    async def probe(self, node: ClusterNode, ready: Ready) -> None:
+        """Probe a node once. Raises NotReady."""
+        scope = self.context.scope().with_names(**node.names())
+        match ready.probe:
+            case Http():
+                await _over_http(node, ready, ready.probe, scope)
+            case TcpOpen():
+                await _accepts(node, ready.probe)
+            case LogLine():
+                _has_printed(node, render_template(ready.probe.pattern, scope))
+            case Command():
+                await self._succeeds(node, ready.probe)
+            case Python():
+                await self._python_probe(node, ready.probe.reference)
+            case _:
+                raise CannotRun(f"{type(ready.probe).__name__} is not a probe")
+
+    async def _python_probe(self, node: ClusterNode, reference: str) -> None:
+        try:
+            said = await self.user_code.call(reference, (node,), node.service.folder, OBSERVER)
+        except StepFailed as trouble:
+            raise NotReady(trouble.message) from None
+        if not said:
+            raise NotReady(f"{reference} returned {quoted(said)}")
+
+    async def _succeeds(self, node: ClusterNode, request: Command) -> None:
+        try:
+            ended = await self.commands.run_command(node, request)
+        except StepFailed as trouble:
+            raise CannotRun(trouble.message) from None
+        if ended["exit"]:
+            said = quoted(ended["errors"] or ended["output"]) or "no output"
+            asked = render_template(request.text, self.context.scope().with_names(**node.names()))
+            raise NotReady(f'exec "{asked}" ended with {ended["exit"]}: {said}')
 
 
 def _default(node: ClusterNode) -> Ready | None:
@@ -109,65 +183,12 @@ def _describe_exit(status: int) -> str:
     return f"signal {-status}" if status < 0 else f"exit status {status}"
 
 
-def _fatal_exception(node: ClusterNode, stage: Stage) -> LoggedException | None:
-    """Return the exception at the end of a node's log, with its location in user code."""
-    lines = [line for line in last_lines(node.placement.log, _OF_A_STACK) if line.strip()]
-    found = list(exceptions_in(lines, stage.root))
-    return found[-1] if found and found[-1].message == lines[-1] else None
-
-
-def _wrong_address(node: ClusterNode, request: object, stage: Stage) -> str:
-    """Describe a mismatch between the probed address and the addresses that the node listens on."""
-    world = stage.world
-    if not isinstance(request, Http | TcpOpen) or not isinstance(world, ReportsListeners):
-        return ""
-    wanted = endpoint_of(node, request.port)
-    port = wanted.rpartition(":")[2]
-    found = world.listeners(node.placement.name)
-    if set(found) & {wanted, f"0.0.0.0:{port}", f"[::]:{port}"}:
-        return ""
-    told = f"at {', '.join(found)}" if found else "nowhere"
-    asked = ""
-    if isinstance(request, Http):
-        asked = f" for {describe_request(request, stage.scope().with_names(**node.names()))}"
-    return f"it listens {told}, but is probed at {wanted}{asked}"
-
-
 def log_tail(node: ClusterNode) -> str:
     """Return the path of a node's log and its last lines."""
-    log = node.placement.log
+    log = node.save_log()
     lines = last_lines(log)
     shown = "".join(f"\n    {line}" for line in lines)
     return f"its log is {log}" + (f"; the last lines:{shown}" if lines else ", which is empty")
-
-
-async def _probe_until(node: ClusterNode, ready: Ready, stage: Stage, waiting: WaitState) -> None:
-    # Readiness can only be polled.
-    while True:
-        try:
-            return await probe(node, ready, stage)
-        except NotReady as answer:
-            waiting.last = str(answer)
-        if not await _switch_to_ipv6(node, ready.probe):
-            await asyncio.sleep(PAUSE)
-
-
-async def probe(node: ClusterNode, ready: Ready, stage: Stage) -> None:
-    """Probe a node once. Raises NotReady."""
-    scope = stage.scope().with_names(**node.names())
-    match ready.probe:
-        case Http():
-            await _over_http(node, ready, ready.probe, scope)
-        case TcpOpen():
-            await _accepts(node, ready.probe)
-        case LogLine():
-            _has_printed(node, render_template(ready.probe.pattern, scope))
-        case Command():
-            await _succeeds(node, ready.probe, stage)
-        case Python():
-            await _python_probe(node, ready.probe.reference, stage)
-        case _:
-            raise CannotRun(f"{type(ready.probe).__name__} is not a probe")
 
 
 async def _over_http(node: ClusterNode, ready: Ready, request: Http, scope: Scope) -> None:
@@ -195,15 +216,6 @@ async def _accepts(node: ClusterNode, request: TcpOpen) -> None:
         raise NotReady(f"no connection to {endpoint_of(node, request.port)}")
 
 
-async def _python_probe(node: ClusterNode, reference: str, stage: Stage) -> None:
-    try:
-        said = await stage.escape(reference, (node,), node.service.folder, OBSERVER)
-    except StepFailed as trouble:
-        raise NotReady(trouble.message) from None
-    if not said:
-        raise NotReady(f"{reference} returned {quoted(said)}")
-
-
 async def _switch_to_ipv6(node: ClusterNode, request: object) -> bool:
     """Switch to a node's IPv6 address if it listens on no other."""
     six = node.placement.address6
@@ -229,21 +241,9 @@ async def _connects(host: str, port: int) -> bool:
 
 def _has_printed(node: ClusterNode, pattern: str) -> None:
     try:
-        with node.placement.log.open(encoding="utf-8", errors="replace") as log:
-            log.seek(node.logged_before)
-            text = log.read()
+        text = node.log.read(node.logged_before).decode("utf-8", "replace")
+        text = re.sub(r"\r\n?", "\n", text)
     except OSError:
         text = ""
     if re.search(pattern, text, re.MULTILINE) is None:
         raise NotReady(f"no line of its log matches {pattern!r}")
-
-
-async def _succeeds(node: ClusterNode, request: Command, stage: Stage) -> None:
-    try:
-        ended = await run_command(node, request, stage)
-    except StepFailed as trouble:
-        raise CannotRun(trouble.message) from None
-    if ended["exit"]:
-        said = quoted(ended["errors"] or ended["output"]) or "no output"
-        asked = render_template(request.text, stage.scope().with_names(**node.names()))
-        raise NotReady(f'exec "{asked}" ended with {ended["exit"]}: {said}')

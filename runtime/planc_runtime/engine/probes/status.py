@@ -3,50 +3,58 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import dataclass
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.engine.nodes.http_requests import describe_request, quoted
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeFailed, names_of
 from planc_runtime.engine.nodes.templates import render_template
-from planc_runtime.engine.probes.node_commands import run_command
-from planc_runtime.engine.usercode.dispatcher import OBSERVER
+from planc_runtime.engine.nodes.topology import OBSERVER
+from planc_runtime.engine.probes.node_commands import NodeCommands
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.plan.expr import Var, value_of
 from planc_runtime.plan.requests import Command, Http, Python
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.undecodable_body import Undecodable
 
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
-
 STATUS_TIMEOUT = 1.0
 """The timeout of a status probe in seconds. The node is then unknown until it responds again."""
 
 
-async def read_status(node: ClusterNode, stage: Stage) -> Any:
-    """Request a node's status. Raises ProbeFailed with the request and its result."""
-    declared = node.service.status
-    assert declared is not None
-    scope = stage.scope(names=node.names())
-    match declared.request:
-        case Http():
-            return await _over_http(node, declared.request, declared.returns, scope)
-        case Command():
-            try:
-                said = await run_command(node, declared.request, stage)
-            except StepFailed as silent:
-                raise ProbeFailed(silent.message) from silent
-            asked = render_template(declared.request.text, scope)
-            told = partial('exec "{}" gave {}'.format, asked, quoted(said))
-            return _read(declared.returns, scope, said, told)
-        case Python(reference=reference):
-            try:
-                return await stage.escape(reference, (node,), node.service.folder, OBSERVER)
-            except (StepFailed, CannotRun) as silent:
-                raise ProbeFailed(silent.message) from silent
-    raise ProbeFailed(f"{type(declared.request).__name__} cannot read a status")
+@dataclass(frozen=True, slots=True)
+class StatusProbe:
+    context: EvalContext
+    user_code: UserCode
+    commands: NodeCommands
+
+    async def read_status(self, node: ClusterNode) -> Any:
+        """Request a node's status. Raises ProbeFailed with the request and its result."""
+        declared = node.service.status
+        assert declared is not None
+        scope = self.context.scope(names=node.names())
+        match declared.request:
+            case Http():
+                return await _over_http(node, declared.request, declared.returns, scope)
+            case Command():
+                try:
+                    said = await self.commands.run_command(node, declared.request)
+                except StepFailed as silent:
+                    raise ProbeFailed(silent.message) from silent
+                asked = render_template(declared.request.text, scope)
+                told = partial('exec "{}" gave {}'.format, asked, quoted(said))
+                return _read(declared.returns, scope, said, told)
+            case Python(reference=reference):
+                try:
+                    return await self.user_code.call(
+                        reference, (node,), node.service.folder, OBSERVER
+                    )
+                except (StepFailed, CannotRun) as silent:
+                    raise ProbeFailed(silent.message) from silent
+        raise ProbeFailed(f"{type(declared.request).__name__} cannot read a status")
 
 
 async def _over_http(node: ClusterNode, request: Http, returns: Any, scope: Scope) -> Any:

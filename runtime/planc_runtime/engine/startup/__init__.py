@@ -1,0 +1,1 @@
+"""Start-up of a scenario: the backend, mocks, node placement, launch settings and links."""

@@ -13,18 +13,20 @@ import re
 import socket
 from collections.abc import Mapping, Sequence
 from random import Random
-from typing import TYPE_CHECKING, Any
+from typing import Any
 from urllib.parse import unquote
 
 from planc_runtime.engine.nodes.snapshots import MockSnapshot
 from planc_runtime.engine.nodes.templates import number, plain, render_template, render_templates
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.errors import CannotRun
+from planc_runtime.faults.active import ActiveFaults
 from planc_runtime.plan.entities import Mock, MockReply, MockRoute
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.scope import Missing, Scope
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
 PORT = 8080
 """The default port on a simulated host. Real backends choose a free port."""
@@ -37,10 +39,20 @@ class MockServer:
     stands_in = True
     cluster = ""
 
-    def __init__(self, mock: Mock, stage: Stage) -> None:
+    def __init__(
+        self,
+        mock: Mock,
+        topology: Topology,
+        context: EvalContext,
+        recorder: Recorder,
+        faults: ActiveFaults,
+    ) -> None:
         self._mock = mock
-        self._stage = stage
-        self._rng: Random = stage.rng("mock", mock.name)
+        self._topology = topology
+        self._context = context
+        self._recorder = recorder
+        self._faults = faults
+        self._rng: Random = self._context.rng("mock", mock.name)
         self._server: asyncio.Server | None = None
         self._turns: dict[int, int] = {}
         self.address = ""
@@ -77,9 +89,9 @@ class MockServer:
     async def open(self) -> None:
         """Start the server. Raises CannotRun if the port is in use."""
         host = self.machine
-        context = self._stage.world.host(host)
-        self._stage.hosts[host] = None
-        await self._stage.ledger.reach()
+        context = self._topology.world.host(host)
+        self._topology.hosts[host] = None
+        await self._faults.reach()
         loop = asyncio.get_running_loop()
         await loop.create_task(self._open(host), context=context)
 
@@ -93,7 +105,7 @@ class MockServer:
             found = await asyncio.get_running_loop().getaddrinfo(host, wanted or PORT)
             self.address, self.port = str(found[0][4][0]), wanted or PORT
         except socket.gaierror:
-            placement = self._stage.world.place(host, {"http": wanted})
+            placement = (await self._topology.world.create_node(host, {"http": wanted})).placement
             self.address, self.port = placement.address, placement.ports["http"]
         try:
             self._server = await asyncio.start_server(
@@ -115,14 +127,14 @@ class MockServer:
             request, keeps = await read_request(reader)
         except asyncio.IncompleteReadError:
             return False
-        request["at"] = self._stage.world.now()
+        request["at"] = self._context.now()
         self.requests.append(request)
         try:
             answer = await self._answer(request)
         except Missing as missing:
             asked = f"{request['method']} {request['path']}"
             said = f"the mock {self.name} cannot answer {asked}: {missing.message}"
-            self._stage.note(said)
+            self._recorder.note(said)
             answer = _refusal(500, said)
         if answer is None:
             writer.transport.abort()
@@ -144,7 +156,7 @@ class MockServer:
         """Return the status, headers, body and declared length of a response, or None to send
         none.
         """
-        scope = self._stage.scope()
+        scope = self._context.scope()
         for route in self._mock.routes:
             names = matched(route, request)
             if names is not None:
@@ -241,3 +253,32 @@ async def _read_body(reader: asyncio.StreamReader, headers: Mapping[str, str]) -
     while (await reader.readline()).strip():
         pass  # Skip the trailers.
     return b"".join(chunks)
+
+
+class MockServers:
+    """The servers of all mocks that a scenario declares."""
+
+    def __init__(
+        self,
+        config: ScenarioConfig,
+        topology: Topology,
+        context: EvalContext,
+        recorder: Recorder,
+        faults: ActiveFaults,
+    ) -> None:
+        self._config = config
+        self._topology = topology
+        self._context = context
+        self._recorder = recorder
+        self._faults = faults
+        self._servers: dict[str, MockServer] = {}
+
+    async def open(self) -> None:
+        for mock in self._config.declaration.mocks:
+            server = MockServer(mock, self._topology, self._context, self._recorder, self._faults)
+            self._topology.mocks[mock.name] = self._servers[mock.name] = server
+            await server.open()
+
+    async def close(self) -> None:
+        for server in self._servers.values():
+            await server.close()

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.compound_expr import Text
 from planc_runtime.plan.entities import PlantedBug, Service
@@ -36,3 +37,23 @@ def _merged(setting: str, by_bug: Mapping[str, Mapping[str, Any]]) -> dict[str, 
                     help="plant them in separate runs",
                 )
     return {name: value for name, (_, value) in first.items()}
+
+
+def check_plant(config: ScenarioConfig) -> None:
+    """Raise CannotRun if no service of the scenario has the requested planted bug."""
+    plant = config.options.plant
+    if config.declaration.plan.version > 1:
+        # The compiler has checked this, including clusters that the scenario starts itself.
+        return
+    services = {m.service for cluster in config.declaration.clusters for m in cluster.members}
+    own_clusters = "cluster" in config.declaration.body.__code__.co_names
+    if (
+        plant
+        and not own_clusters
+        and not any(bug in each.plants for each in services for bug in config.options.plants)
+    ):
+        known = sorted({name for service in services for name in service.plants})
+        raise CannotRun(
+            f"no service of this scenario has a planted bug {plant!r}",
+            help=f"there are: {', '.join(known) or 'none'}",
+        )

@@ -8,12 +8,13 @@ import re
 from pathlib import Path
 
 from planc_runtime.errors import CannotRun
+from planc_runtime.interfaces.node import NodeFiles
 
 _READ_SEARCH = "dac_read_search", 1 << 2
 """The name and bit of the capability that bypasses directory permissions (capabilities(7))."""
 
 
-def as_user(user: str, argv: tuple[str, ...], data: Path) -> tuple[str, ...]:
+def as_user(user: str, argv: tuple[str, ...], data: Path, files: NodeFiles) -> tuple[str, ...]:
     """Return a command that runs a program as a user, and make that user own the data directory.
 
     The command is unchanged unless planc runs as root. Raises CannotRun.
@@ -28,8 +29,7 @@ def as_user(user: str, argv: tuple[str, ...], data: Path) -> tuple[str, ...]:
             help="install the database's package, which creates it, or change `user` in the "
             "service",
         ) from None
-    data.mkdir(parents=True, exist_ok=True)
-    os.chown(data, who.pw_uid, who.pw_gid)
+    files.set_owner(who.pw_uid, who.pw_gid)
     become = ("setpriv", f"--reuid={who.pw_uid}", f"--regid={who.pw_gid}", "--init-groups")
     return (*become, *_access_options(user, data), *argv)
 

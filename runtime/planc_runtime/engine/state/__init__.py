@@ -1,0 +1,1 @@
+"""The mutable state of a running scenario: events, operations, phases and observations."""

@@ -2,43 +2,56 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from collections.abc import Awaitable, Callable, Mapping
+from typing import Any
 
-from planc_runtime.engine.monitor.prometheus import InvalidMetrics, sample_sum
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.nodes.probe_client import ProbeFailed
-from planc_runtime.engine.probes.readiness import is_ready
-from planc_runtime.errors import NotSupported
-from planc_runtime.interfaces.backend import HasProbes
-from planc_runtime.plan.nodeset import Each, NodeSet, field_of
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.state.observations import Observations
+from planc_runtime.plan.nodeset import NodeSet, field_of
 from planc_runtime.plan.scope import Missing
 
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
+Reader = Callable[..., Awaitable[Any]]
+"""A function that fetches a value which is not observed continuously, such as a metric."""
 
 
 class ClusterView:
     """Plays `View` for expressions."""
 
-    def __init__(self, stage: Stage) -> None:
-        self._stage = stage
+    def __init__(
+        self,
+        topology: Topology,
+        observations: Observations,
+        readers: Mapping[str, Reader] | None = None,
+    ) -> None:
+        self._topology = topology
+        self._observations = observations
+        self._readers = dict(readers or {})
+
+    def with_readers(self, readers: Mapping[str, Reader]) -> ClusterView:
+        return ClusterView(self._topology, self._observations, {**self._readers, **readers})
+
+    async def read(self, what: str, arguments: tuple[Any, ...]) -> Any:
+        if what not in self._readers:
+            raise Missing(f"planc cannot read {what} here")
+        return await self._readers[what](*arguments)
 
     def cluster(self, name: str) -> NodeSet:
-        nodes = tuple(self._stage.nodes_of(name))
+        nodes = tuple(self._topology.nodes_of(name))
         if not nodes:
             raise Missing(f"the cluster {name} is not running")
         return NodeSet(nodes, how="cluster")
 
     def with_role(self, cluster: str, role: str) -> NodeSet:
-        return NodeSet(tuple(n for n in self._stage.nodes_of(cluster) if n.role == role))
+        return NodeSet(tuple(n for n in self._topology.nodes_of(cluster) if n.role == role))
 
     def doubtful(self, cluster: str, role: str, by: str | None = None) -> dict[ClusterNode, str]:
         """Return the nodes that may have a role without being seen in it, each with the reason.
 
         With `by`, also return the nodes that have the role but do not report that field.
         """
-        sights, found = self._stage.observer.sights, {}
-        for node in self._stage.nodes_of(cluster):
+        sights, found = self._observations, {}
+        for node in self._topology.nodes_of(cluster):
             why = sights.doubt(node, role)
             if why is None and by is not None and node.role == role:
                 why = _missing_field(node, by)
@@ -47,47 +60,14 @@ class ClusterView:
         return found
 
     def most_seen(self, cluster: str, role: str, by: str, since: float) -> tuple[Any, NodeSet]:
-        return self._stage.observer.most_seen(cluster, role, by, since)
+        return self._observations.most_seen(
+            self._topology.nodes_of(cluster), cluster, role, by, since
+        )
 
     def mock(self, name: str) -> Any:
-        if name not in self._stage.mocks:
+        if name not in self._topology.mocks:
             raise Missing(f"the mock {name} is not running")
-        return self._stage.mocks[name]
-
-    async def read(self, what: str, arguments: tuple[Any, ...]) -> Any:
-        if what == "python":
-            reference, *rest = arguments
-            return await self._stage.escape(str(reference), rest)
-        if what == "ending":
-            return await self._stage.ending(*arguments)
-        target, *rest = arguments
-        if not isinstance(target, NodeSet):
-            raise Missing(f"{what} can only be read from nodes")
-        if what == "ready":
-            return await self._ready(target)
-        found = [await self._of_node(what, node, rest) for node in target]
-        if len(found) == 1:
-            return found[0]
-        return Each(found)
-
-    async def _ready(self, target: NodeSet) -> bool:
-        """Return whether all nodes are ready. Spare nodes count once they have been started."""
-        nodes = [self._stage.machine(node.placement.name) for node in target]
-        nodes = [node for node in nodes if node.starts]
-        for node in nodes:
-            if not await is_ready(node, self._stage):
-                return False
-        return bool(nodes)
-
-    async def _of_node(self, what: str, node: Any, rest: list[Any]) -> Any:
-        match what:
-            case "memory":
-                return (await probe(self._stage, node))["memory"]
-            case "open_files":
-                return (await probe(self._stage, node))["files"]
-            case "metric":
-                return await metric(self._stage, node, str(rest[0]))
-        raise Missing(f"planc does not know how to read {what}")
+        return self._topology.mocks[name]
 
 
 def _missing_field(node: ClusterNode, name: str) -> str | None:
@@ -97,24 +77,3 @@ def _missing_field(node: ClusterNode, name: str) -> str | None:
     except Missing as missing:
         return f"its status has no {name!r}: {missing.message}"
     return None
-
-
-async def probe(stage: Stage, node: ClusterNode) -> dict[str, Any]:
-    """Return a node's resource usage. Raises NotSupported if the backend cannot measure it."""
-    world = stage.world
-    if not isinstance(world, HasProbes):
-        raise NotSupported(world.name, "measure memory and open files of nodes")
-    return await world.probe(node.machine)
-
-
-async def metric(stage: Stage, node: ClusterNode, name: str) -> float:
-    """Return the current sum of a metric's samples on a node."""
-    try:
-        found = sample_sum(await stage.scraper.page(node), name)
-    except ProbeFailed as silent:
-        raise Missing(f"{node.name} did not show its metrics: {silent}") from None
-    except InvalidMetrics as broken:
-        raise Missing(f"{node.name}: {broken}") from None
-    if found is None:
-        raise Missing(f"{node.name} has no metric {name!r}")
-    return found

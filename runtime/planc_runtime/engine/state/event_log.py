@@ -20,11 +20,16 @@ from planc_vocabulary.format_versions import EVENTS
 class EventLog:
     """Writer of `events.jsonl`, with one line for each event."""
 
-    def __init__(self, path: Path, clock: Callable[[], float]) -> None:
+    def __init__(
+        self,
+        path: Path,
+        clock: Callable[[], float],
+        listener: Callable[[dict[str, Any]], None] | None = None,
+    ) -> None:
         self._clock = clock
         self._path = path
         self._begun = False
-        self.listener: Callable[[dict[str, Any]], None] | None = None
+        self._listener = listener
         with writing(path):
             # Line buffering preserves the last events if the run is killed.
             self._file: IO[str] = path.open(
@@ -38,8 +43,8 @@ class EventLog:
             event["version"], self._begun = EVENTS, True
         with writing(self._path):
             self._write(_encode(event))
-        if self.listener is not None:
-            self.listener(event)
+        if self._listener is not None:
+            self._listener(event)
 
     def close(self) -> None:
         with writing(self._path):

@@ -6,11 +6,17 @@ such a node has no role. Any other time without a status is unknown.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+import contextlib
+import json
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from enum import StrEnum
+from typing import Any
 
 from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.state.bell import Bell
+from planc_runtime.plan.nodeset import NodeSet, field_of
+from planc_runtime.plan.scope import Missing
 
 STARTING = 5.0
 """Seconds after its start in which a node need not report a status."""
@@ -52,11 +58,41 @@ class _Record:
     """The reason why the last status does not determine a role."""
 
 
+@dataclass(slots=True)
+class RoleHolders:
+    """The nodes that were seen in one role, with the last time, by the value of one status
+    field.
+    """
+
+    values: dict[str, Any] = field(default_factory=dict)
+    seen: dict[str, dict[ClusterNode, float]] = field(default_factory=dict)
+
+    def add(self, value: Any, node: ClusterNode, now: float) -> None:
+        # Most values are integers, such as terms or versions.
+        key = str(value) if type(value) is int else _encode(value)
+        self.values[key] = value
+        self.seen.setdefault(key, {})[node] = now
+
+    def most(self, since: float) -> tuple[Any, tuple[ClusterNode, ...]]:
+        best: tuple[Any, tuple[ClusterNode, ...]] = (None, ())
+        for key, nodes in self.seen.items():
+            recent = tuple(node for node, last in nodes.items() if last >= since)
+            if len(recent) > len(best[1]):
+                best = (self.values[key], recent)
+        return best
+
+
+_encode = json.JSONEncoder(sort_keys=True, default=repr).encode
+
+
 class Observations:
     def __init__(self, clock: Callable[[], float]) -> None:
         self._clock = clock
         self._records: dict[ClusterNode, _Record] = {}
         self._held: set[tuple[str, str]] = set()
+        self._holders: dict[tuple[str, str, str], RoleHolders] = {}
+        self.bell = Bell()
+        """Rings after every poll of a node."""
 
     # --- updates from the observer
 
@@ -129,3 +165,23 @@ class Observations:
         if record.life != node.starts:
             record.life, record.began = node.starts, self._clock()
         return record
+
+    def most_seen(
+        self, nodes: Sequence[ClusterNode], cluster: str, role: str, by: str, since: float
+    ) -> tuple[Any, NodeSet]:
+        """Evaluate `count(ROLE(cluster) by FIELD)`. The field is tracked from the first call on."""
+        key = (cluster, role, by)
+        if key not in self._holders:
+            self._holders[key] = RoleHolders()
+            for node in nodes:
+                self.record_role(node)
+        value, holders = self._holders[key].most(since)
+        return value, NodeSet(holders)
+
+    def record_role(self, node: ClusterNode) -> None:
+        if not node.known:
+            return
+        for (cluster, role, by), holders in self._holders.items():
+            if node.cluster == cluster and node.role == role:
+                with contextlib.suppress(Missing):
+                    holders.add(field_of(node.status, by), node, self._clock())

@@ -1,0 +1,1 @@
+"""Execution of a scenario's statements: steps, blocks and searches."""

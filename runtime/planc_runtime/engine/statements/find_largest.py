@@ -13,10 +13,13 @@ from __future__ import annotations
 import math
 from collections.abc import AsyncIterator, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from planc_runtime.engine.statements.backlog_drain import drain_backlog
-from planc_runtime.engine.verdicts.inconclusive import slow_generators
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.statements.backlog_drain import BacklogDrain
+from planc_runtime.engine.verdicts.inconclusive import InconclusiveReasons
 from planc_runtime.errors import StepFailed
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.interfaces.text_conversion import scalar_text
@@ -25,9 +28,6 @@ from planc_runtime.plan.compound_expr import Range
 from planc_runtime.plan.expr import Expr, NamedValue, describe, value_of
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.results.summary import ExpectationSummary
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,7 +48,11 @@ class LargestSearch(AsyncIterator[Expr]):
 
     def __init__(
         self,
-        stage: Stage,
+        context: EvalContext,
+        recorder: Recorder,
+        phases: RunPhases,
+        inconclusive: InconclusiveReasons,
+        backlog: BacklogDrain,
         location: SourceLocation,
         name: str,
         values: Any,
@@ -56,12 +60,16 @@ class LargestSearch(AsyncIterator[Expr]):
         thresholds: list[ExpectationSummary],
     ) -> None:
         self._thresholds = thresholds
-        self._stage = stage
+        self._context = context
+        self._recorder = recorder
+        self._phases = phases
+        self._inconclusive = inconclusive
+        self._backlog = backlog
         self._spot = location
         self._name = name
         self._unit = unit
         self._words = f"for {name} in {describe(values)} find largest"
-        self._values = _ordered(value_of(values, stage.scope()), self._words)
+        self._values = _ordered(value_of(values, self._context.scope()), self._words)
         self._holds = -1
         """The index of the largest value that has passed, or -1."""
         self._beyond = len(self._values)
@@ -78,34 +86,32 @@ class LargestSearch(AsyncIterator[Expr]):
         return self
 
     async def __anext__(self) -> Expr:
-        stage, began = self._stage, self._stage.since
+        began = self._phases.since
         if self._trying is not None and self._judge(self._trying):
             raise StopAsyncIteration
         if self._beyond - self._holds == 1:
             self._conclude()
             raise StopAsyncIteration
         if self._trying is not None:
-            workloads = list(dict.fromkeys(stage.workloads[self._first_workload :]))
-            self._backlog = await drain_backlog(workloads, began, stage)
-        self._first_workload = len(stage.workloads)
+            workloads = list(dict.fromkeys(self._phases.workloads[self._first_workload :]))
+            self._backlog = await self._backlog.drain_backlog(workloads, began)
+        self._first_workload = len(self._phases.workloads)
         self._trying = (self._holds + self._beyond) // 2
         value = self._values[self._trying]
-        self._first = len(self._stage.summary.expectations)
-        self._stage.since = self._stage.world.now()
-        line = str(self._stage.line(self._spot))
-        self._stage.tell("step", line=line, text=f"{self._name} = {self._shown(value)}")
+        self._first = len(self._recorder.summary.expectations)
+        self._phases.since = self._context.now()
+        self._recorder.emit_step(self._spot, f"{self._name} = {self._shown(value)}")
         return NamedValue(value, self._name)
 
     def _judge(self, place: int) -> bool:
         """Evaluate a trial and narrow the search. Return whether it violated a safety property."""
-        stage = self._stage
-        expectations = stage.summary.expectations
+        expectations = self._recorder.summary.expectations
         said = expectations[self._first :]
-        late = next(slow_generators(stage, stage.measured_blocks), "")
+        late = next(self._inconclusive.slow_generators(self._phases.measured_blocks), "")
         del expectations[self._first :]
-        for block in stage.measured_blocks:
-            block.judged = True
-        stage.since = -math.inf
+        for block in self._phases.measured_blocks:
+            block.lag_checked = True
+        self._phases.since = -math.inf
         thresholds = set(map(id, self._thresholds))
         self._thresholds.clear()
         violations = [
@@ -151,8 +157,8 @@ class LargestSearch(AsyncIterator[Expr]):
         }
         wanted = f"one of {len(self._values):,} values for which the block holds"
         verdict = Verdict(result, found, wanted, (), data)
-        self._stage.judged(self._spot, self._words, verdict, Concern.SERVICE)
-        said = self._stage.summary.expectations[-1]
+        self._recorder.record_expectation(self._spot, self._words, verdict, Concern.SERVICE)
+        said = self._recorder.summary.expectations[-1]
         said.text = said.text.removesuffix("{").rstrip()
 
     def _shown(self, value: float) -> str:

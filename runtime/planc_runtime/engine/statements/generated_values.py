@@ -13,18 +13,18 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Mapping
 from dataclasses import dataclass
 from types import TracebackType
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.engine.inputs.generator_client import GeneratorClient
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.errors import CannotRun, Inconclusive, StepFailed
 from planc_runtime.history.verdict import Result, Verdict
+from planc_runtime.interfaces.backend import World
 from planc_runtime.plan.expr import Expr, NamedValue
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.value_text import show
 from planc_runtime.results.summary import ExpectationSummary
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
 MAX_SHRINKS = 500
 """The maximum number of values that are tried while shrinking."""
@@ -42,9 +42,17 @@ class Failure:
 
 class Trials(AsyncIterator["Trial"]):
     def __init__(
-        self, stage: Stage, location: SourceLocation, name: str, wanted: Mapping[str, Any]
+        self,
+        config: ScenarioConfig,
+        world: World,
+        recorder: Recorder,
+        location: SourceLocation,
+        name: str,
+        wanted: Mapping[str, Any],
     ) -> None:
-        self.stage = stage
+        self._config = config
+        self._world = world
+        self._recorder = recorder
         self.name = name
         self._spot = location
         self._wanted = wanted
@@ -71,7 +79,7 @@ class Trials(AsyncIterator["Trial"]):
         if self._failed and self._held and not self._checks:
             return self._check()
         if not self._over and (found := await self._next()):
-            return Trial(self, found[0])
+            return Trial(self, self._recorder, found[0])
         self._over = True
         if len(self._failed) > 1 and self._checks == 1 and self._changed is None:
             return self._check()
@@ -80,7 +88,7 @@ class Trials(AsyncIterator["Trial"]):
 
     async def _next(self) -> list[Any]:
         if self._source is None:
-            self._source = GeneratorClient(self.name, self._wanted, self.stage)
+            self._source = GeneratorClient(self.name, self._wanted, self._config, self._world)
         try:
             return [] if self._is_enough() else await self._source.next()
         except BaseException as trouble:
@@ -92,7 +100,7 @@ class Trials(AsyncIterator["Trial"]):
 
     def _check(self) -> Trial:
         self._checks, self._checking = self._checks + 1, True
-        return Trial(self, self._held[0])
+        return Trial(self, self._recorder, self._held[0])
 
     def note(self, value: Any, failure: Failure | None, unsure: str) -> None:
         """Record the result of a trial."""
@@ -107,7 +115,7 @@ class Trials(AsyncIterator["Trial"]):
             failure = None
         self._tried += 1
         if failure is not None:
-            self._since = self._since if self._failed else self.stage.world.now()
+            self._since = self._since if self._failed else self._world.now()
             self._failed.append(failure)
         elif not self._failed and not unsure:
             self._held.append(value)
@@ -118,7 +126,7 @@ class Trials(AsyncIterator["Trial"]):
         """Stop the trials because an unrelated error has ended the scenario."""
         assert self._source is not None
         self._source.close()
-        self.stage.summary.remarks.append(f"it ended while {self.name} was {show(value)}")
+        self._recorder.summary.remarks.append(f"it ended while {self.name} was {show(value)}")
         if self._failed:
             self._conclude()
 
@@ -126,7 +134,7 @@ class Trials(AsyncIterator["Trial"]):
         """Return whether the budget for shrinking is exhausted."""
         return bool(self._failed) and (
             self._tried > self._wanted["count"] + MAX_SHRINKS
-            or self.stage.world.now() - self._since > MAX_SHRINK_SECONDS
+            or self._world.now() - self._since > MAX_SHRINK_SECONDS
         )
 
     def _conclude(self) -> None:
@@ -145,8 +153,8 @@ class Trials(AsyncIterator["Trial"]):
             data |= {"simplest": simplest.value, "first": self._failed[0].value}
         wanted = f"what the block expects, for each of {self._wanted['count']:,} values"
         verdict = Verdict(result, said, wanted, tuple(evidence), data)
-        self.stage.judged(self._spot, f"for {self.name} in values", verdict)
-        line = self.stage.summary.expectations[-1]
+        self._recorder.record_expectation(self._spot, f"for {self.name} in values", verdict)
+        line = self._recorder.summary.expectations[-1]
         line.text = line.text.removesuffix("{").rstrip()
 
     def _how_found(self) -> list[str]:
@@ -168,16 +176,17 @@ class Trials(AsyncIterator["Trial"]):
 class Trial:
     """Context manager for one run of the block with one value."""
 
-    def __init__(self, trials: Trials, value: Any) -> None:
+    def __init__(self, trials: Trials, recorder: Recorder, value: Any) -> None:
+        self._recorder = recorder
         self._trials = trials
         self._value = value
         self._first = 0
         """The index of this trial's first entry in the scenario's expectations."""
 
     async def __aenter__(self) -> Expr:
-        stage = self._trials.stage
-        self._first = len(stage.summary.expectations)
-        stage.hushed = True
+
+        self._first = len(self._recorder.summary.expectations)
+        self._recorder.quiet = True
         return NamedValue(self._value, self._trials.name)
 
     async def __aexit__(
@@ -186,9 +195,9 @@ class Trial:
         trouble: BaseException | None,
         trace: TracebackType | None,
     ) -> bool:
-        stage = self._trials.stage
-        stage.hushed = False
-        expectations = stage.summary.expectations
+
+        self._recorder.quiet = False
+        expectations = self._recorder.summary.expectations
         said = expectations[self._first :]
         del expectations[self._first :]
         if trouble is not None and not isinstance(trouble, StepFailed | Inconclusive):

@@ -3,35 +3,27 @@
 from __future__ import annotations
 
 import asyncio
-import math
 from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
-from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from planc_runtime.engine import conditions
+from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.executor import CallExecutor
-from planc_runtime.engine.calls.fanout import on_each_node
-from planc_runtime.engine.calls.outcomes import ending_of
-from planc_runtime.engine.calls.unsent import why_unsent
-from planc_runtime.engine.clients.absent_keys import is_not_found
-from planc_runtime.engine.conditions import InvariantMonitor
-from planc_runtime.engine.inputs.generator_client import generator_request
-from planc_runtime.engine.nodes.templates import number, render_template
-from planc_runtime.engine.state_machine_explorer import explore
-from planc_runtime.engine.statements.find_largest import LargestSearch
-from planc_runtime.engine.statements.generated_values import Trials
-from planc_runtime.engine.statements.run_block import Block, block
-from planc_runtime.engine.verdicts.evaluator import evaluate_expectation
-from planc_runtime.engine.verdicts.expectation_kinds import compares_data, concern_of, is_invariant
-from planc_runtime.engine.waits import not_in_time
+from planc_runtime.engine.conditions import Conditions, InvariantMonitor, evidence
+from planc_runtime.engine.nodes.templates import number
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
+from planc_runtime.engine.statements.run_block import Block, BlockRunner
+from planc_runtime.engine.statements.searches import Searches
+from planc_runtime.engine.statements.step_runner import StepRunner
 from planc_runtime.errors import Inconclusive, StepFailed
-from planc_runtime.history.verdict import Concern
+from planc_runtime.faults.injector import InjectorFactory
 from planc_runtime.history.windows import Window
 from planc_runtime.plan import declarations
 from planc_runtime.plan.actions import Action, Step
-from planc_runtime.plan.call_conditions import UNSENT_HELP
-from planc_runtime.plan.call_results import AbsentResult, DataResult, MultiNodeResult, UnsentResult
 from planc_runtime.plan.entities import (
     Client,
     Cluster,
@@ -41,31 +33,47 @@ from planc_runtime.plan.entities import (
     StateMachine,
     Workload,
 )
-from planc_runtime.plan.expr import CallResult, Expr, NamedValue, describe, evaluate, value_of
+from planc_runtime.plan.expr import Expr, NamedValue, describe, evaluate, value_of
 from planc_runtime.plan.limit_checks import check_limit
 from planc_runtime.plan.location import SourceLocation, caller_location, result_is_assigned
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.scope import Missing
-from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary import limits
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
 
 class Interpreter:
     """The `Scenario` that a running body receives."""
 
-    def __init__(self, stage: Stage) -> None:
-        self._stage = stage
-        self._steps = CallExecutor(stage)
+    def __init__(
+        self,
+        config: ScenarioConfig,
+        context: EvalContext,
+        recorder: Recorder,
+        controls: Controller,
+        executor: CallExecutor,
+        conditions: Conditions,
+        explorer: StateMachineExplorer,
+        steps: StepRunner,
+        injectors: InjectorFactory,
+        launcher: ClusterLauncher,
+        blocks: BlockRunner,
+        searches: Searches,
+    ) -> None:
+        self._config = config
+        self._context = context
+        self._recorder = recorder
+        self._controls = controls
+        self._executor = executor
+        self._conditions = conditions
+        self._explorer = explorer
+        self._steps = steps
+        self._injectors = injectors
+        self._launcher = launcher
+        self._blocks = blocks
+        self._searches = searches
         self._monitors: list[tuple[InvariantMonitor, asyncio.Task[None]]] = []
-        self._performer = stage.performer()
-        self._thresholds: list[ExpectationSummary] = []
-        """The expectations that `find largest` may exceed without failing the scenario."""
-        stage.step_taker = self.take
-        stage.step_asker = partial(ending_of, self._steps, stage=stage)
+        self._performer = self._injectors()
 
     async def judge_monitors(self) -> None:
         """Evaluate the `always` and `never` statements one last time and record their verdicts."""
@@ -79,20 +87,20 @@ class Interpreter:
     async def close(self) -> None:
         for _, task in self._monitors:
             task.cancel()
-        await self._steps.close()
+        await self._executor.close()
 
     # --- blocks --------------------------------------------------------------------------------
 
     def run(
         self, *workloads: Workload, seconds: Any = None, rate: Any = None, until: Any = None
     ) -> AbstractAsyncContextManager[Block]:
-        return block(self._stage, workloads, seconds, rate, until)
+        return self._blocks.block(workloads, seconds, rate, until)
 
     def over(self, seconds: Any) -> AbstractAsyncContextManager[Block]:
-        return block(self._stage, (), seconds, None)
+        return self._blocks.block((), seconds, None)
 
     async def do(self, action: Action) -> None:
-        self._tell(action.location or caller_location(), action.describe())
+        self._recorder.emit_step(action.location or caller_location(), action.describe())
         await self._performer.perform(action)
 
     # --- steps ---------------------------------------------------------------------------------
@@ -101,9 +109,9 @@ class Interpreter:
         self, client: Client, op: str, *args: Any, on: Any = None, origin: Any = None
     ) -> Expr:
         location = caller_location()
-        self._tell(location, f"call {client.name}.{op}")
+        self._recorder.emit_step(location, f"call {client.name}.{op}")
         step = Step("call", (client, op, *args), {"on": on, "origin": origin}, location)
-        return await self._ask(step, must=not result_is_assigned())
+        return await self._steps.request(step, must=not result_is_assigned())
 
     async def http(
         self,
@@ -117,22 +125,22 @@ class Interpreter:
         origin: Any = None,
     ) -> Expr:
         location = caller_location()
-        self._tell(location, f"http {describe(method)} {describe(url)}")
+        self._recorder.emit_step(location, f"http {describe(method)} {describe(url)}")
         options = {"headers": headers, "json": json, "body": body, "timeout": timeout}
         step = Step("http", (method, url), {**options, "origin": origin}, location)
-        return await self._ask(step, must=not result_is_assigned())
+        return await self._steps.request(step, must=not result_is_assigned())
 
     async def exec(self, text: Any, on: Any = None) -> Expr:
         location = caller_location()
-        self._tell(location, f"exec {describe(text)}")
-        return await self._ask(
+        self._recorder.emit_step(location, f"exec {describe(text)}")
+        return await self._steps.request(
             Step("exec", (text,), {"on": on}, location), must=not result_is_assigned()
         )
 
     async def python(self, ref: str, *args: Any) -> Expr:
         location = caller_location()
-        self._tell(location, f"python {ref}")
-        return _known(await self._steps.python(ref, args), location)
+        self._recorder.emit_step(location, f"python {ref}")
+        return NamedValue(await self._executor.python(ref, args), None, location)
 
     async def cluster(
         self,
@@ -146,20 +154,18 @@ class Interpreter:
         made = declarations.cluster(
             name, *members, set=set, links=links, retransmit=retransmit, after_ready=after_ready
         )
-        await self._stage.bring_up(made)
+        await self._launcher.launch([made])
         return made
 
     async def wait(self, seconds: Any) -> None:
-        await asyncio.sleep(check_limit(limits.DURATION, number(seconds, self._stage.scope())))
-
-    async def wait_until(self, condition: Any, within: Any) -> None:
-        self._tell(caller_location(), f"wait until {describe(condition)}")
-        await self._wait_until(condition, within)
+        await self._steps.wait(seconds)
 
     def mark(self, name: Any) -> None:
-        word = render_template(name, self._stage.scope())
-        self._stage.marks[word] = self._stage.world.now()
-        self._stage.tell("mark", name=word)
+        self._steps.mark(name)
+
+    async def wait_until(self, condition: Any, within: Any) -> None:
+        self._recorder.emit_step(caller_location(), f"wait until {describe(condition)}")
+        await self._steps.wait_until(condition, within)
 
     def let(self, name: str, value: Any) -> Expr:
         """Bind a name to the current value: `let old = leader(store)` keeps referring to that
@@ -167,22 +173,22 @@ class Interpreter:
         """
         try:
             return NamedValue(
-                value_of(value, self._stage.scope(self._stage.rng("let", name))), name
+                value_of(value, self._context.scope(self._context.rng("let", name))), name
             )
         except Missing as nothing:
             raise StepFailed(f"{describe(value)} has no value: {nothing}") from None
 
     async def each(self, values: Any) -> Sequence[Expr]:
         location = caller_location()
-        found = await evaluate(values, self._stage.scope())
+        found = await evaluate(values, self._context.scope())
         items = [
             NamedValue(v) for v in (found.one_by_one() if isinstance(found, NodeSet) else found)
         ]
-        self._stage.agenda.loop(location, self._loop_text(location), len(items))
+        self._recorder.pending.loop(location, self._loop_text(location), len(items))
         return items
 
     def find_largest(self, name: str, values: Any, unit: str = "") -> AsyncIterator[Expr]:
-        return LargestSearch(self._stage, caller_location(), name, values, unit, self._thresholds)
+        return self._searches.find_largest(caller_location(), name, values, unit)
 
     def generated(
         self,
@@ -193,18 +199,12 @@ class Interpreter:
         unlike: Any = None,
         python: str | None = None,
     ) -> AsyncIterator[AbstractAsyncContextManager[Expr]]:
-        scope = self._stage.scope()
-        wanted: dict[str, Any] = {
-            "seed": self._stage.seed,
-            "count": int(check_limit(limits.GENERATED, number(count, scope))),
-        }
-        wanted |= generator_request(declarations.generator_spec(like, unlike, python), self._stage)
-        return Trials(self._stage, caller_location(), name, wanted)
+        return self._searches.generated(caller_location(), name, count, like, unlike, python)
 
     async def when(self, condition: Any) -> bool:
-        found = await conditions.sample_now(condition, self._stage)
+        found = await self._conditions.sample_now(condition)
         if found.holds is None:
-            told = "; ".join(conditions.evidence(found))
+            told = "; ".join(evidence(found))
             raise (Inconclusive if found.unseen else StepFailed)(
                 f"the condition of `when` could not be evaluated: {told}"
             )
@@ -213,156 +213,48 @@ class Interpreter:
     def times(self, n: Any) -> Iterator[int]:
         location, count = (
             caller_location(),
-            check_limit(limits.REPEATS, int(value_of(n, self._stage.scope()))),
+            check_limit(limits.REPEATS, int(value_of(n, self._context.scope()))),
         )
-        self._stage.agenda.loop(location, self._loop_text(location), count)
+        self._recorder.pending.loop(location, self._loop_text(location), count)
         return iter(range(count))
 
     def _loop_text(self, location: SourceLocation) -> str:
-        return self._stage.line(location).text.partition(" {")[0]
+        return self._config.line(location).text.partition(" {")[0]
 
     # --- expectations --------------------------------------------------------------------------
 
     async def eventually(self, condition: Any, within: Any) -> None:
-        await self._eventually(caller_location(), condition, within)
+        await self._steps.eventually(caller_location(), condition, within)
 
     async def stays(self, condition: Any, seconds: Any) -> None:
-        await self._stays(caller_location(), condition, seconds)
+        await self._steps.stays(caller_location(), condition, seconds)
 
     def always(self, condition: Any) -> None:
-        self._watch(InvariantMonitor(condition, True, self._stage, caller_location()))
+        self._watch(self._conditions.monitor(condition, True, caller_location()))
 
     def never(self, condition: Any) -> None:
-        self._watch(InvariantMonitor(condition, False, self._stage, caller_location()))
+        self._watch(self._conditions.monitor(condition, False, caller_location()))
 
     async def expect(self, expectation: Any, window: Window | None = None) -> None:
-        await self._expect(caller_location(), expectation, window)
+        await self._steps.expect(caller_location(), expectation, window)
 
     async def explore(self, machine: StateMachine, steps: Any) -> None:
         location = caller_location()
-        count = int(check_limit(limits.REPEATS, number(steps, self._stage.scope())))
-        with self._stage.controls.exploration(location):
-            found = await explore(machine, count, self._stage, self._steps)
-        self._stage.judged(location, f"explore {machine.name} for {count} steps", found.verdict())
+        count = int(check_limit(limits.REPEATS, number(steps, self._context.scope())))
+        with self._controls.exploration(location):
+            found = await self._explorer.explore(machine, count)
+        self._recorder.record_expectation(
+            location, f"explore {machine.name} for {count} steps", found.verdict()
+        )
 
     async def play(
         self, schedule: Schedule, client: Client, at: Any = None, showing: Any = None
     ) -> None:
         location = caller_location()
         words = f"play {schedule.name} over {client.name}"
-        self._tell(location, words)
-        verdict = await self._steps.play(schedule, client, at, showing)
-        self._stage.judged(location, words, verdict)
-
-    # --- steps as actions ----------------------------------------------------------------------
-
-    async def take(self, step: Step) -> None:
-        """Execute a step that appears in a block or a fault declaration."""
-        options = dict(step.options)
-        match step.kind:
-            case "call" | "http" | "exec":
-                await self._ask(step, must=True)
-            case "python":
-                reference, *args = step.arguments
-                await self._steps.python(reference, args)
-            case "wait":
-                await self.wait(step.arguments[0])
-            case "wait_until":
-                await self._wait_until(step.arguments[0], options["within"])
-            case "mark":
-                self.mark(step.arguments[0])
-            case "eventually":
-                await self._eventually(step.location, step.arguments[0], options["within"])
-            case "stays":
-                await self._stays(step.location, step.arguments[0], options["seconds"])
-            case "expect":
-                await self._expect(step.location, step.arguments[0], options["window"])
-
-    async def _ask(self, step: Step, *, must: bool) -> Expr:
-        """Execute a `call`, `http` or `exec` step on every node that it names."""
-        with self._stage.controls.calls_of(step.location, examined=not must):
-            answers = await on_each_node(step, self._stage, partial(self._ask_one, must=must))
-        if len(answers) == 1:
-            return next(iter(answers.values()))
-        return MultiNodeResult(None, None, step.location, answers)
-
-    async def _ask_one(self, step: Step, *, must: bool) -> Expr:
-        first, *rest = step.arguments
-        if step.kind == "exec":
-            return _known(
-                await self._steps.exec(first, step.options["on"], must=must), step.location
-            )
-        if step.kind == "http":
-            options = {"headers": None, "json": NOTHING, "body": None, "timeout": None}
-            found = await self._steps.http(first, rest[0], **{**options, **step.options}, must=must)
-            return _known(found, step.location)
-        on, origin = step.options["on"], step.options.get("origin")
-        reply = await self._steps.call(first, rest[0], rest[1:], on, must=must, origin=origin)
-        beside = {**reply.fields, "outcome": reply.outcome.value, "error": reply.error}
-        if why := why_unsent(first, reply, self._stage):
-            agenda, text = self._stage.agenda, step.describe()
-            entry = agenda.omit(
-                step.location, text, f"`{text}` was never sent: {why}; {UNSENT_HELP}"
-            )
-            acknowledge = partial(agenda.discard, entry)
-            return UnsentResult(None, None, step.location, beside, acknowledge=acknowledge)
-        if is_not_found(first, rest[0], reply):
-            assume = partial(self._steps.assume_absent, first, rest[0], reply)
-            return AbsentResult(None, None, step.location, beside, assume=assume)
-        is_data = reply.value is not None and first.operations[rest[0]].meaning.verb == "read"
-        return (DataResult if is_data else CallResult)(reply.value, None, step.location, beside)
-
-    async def _wait_until(self, condition: Any, within: Any) -> None:
-        seconds = check_limit(limits.TIME_BOUND, number(within, self._stage.scope()))
-        since = self._stage.world.now()
-        after, last = await conditions.becomes_true(condition, seconds, self._stage, since)
-        if after is None:
-            raise not_in_time(last, seconds, since, self._stage)
-
-    async def _eventually(
-        self, location: SourceLocation | None, condition: Any, within: Any
-    ) -> None:
-        seconds = check_limit(limits.TIME_BOUND, number(within, self._stage.scope()))
-        words = f"eventually within {seconds:g}s {describe(condition)}"
-        with self._stage.controls.check(location, condition):
-            verdict = await conditions.eventually(condition, seconds, self._stage)
-            self._stage.judged(location, words, verdict, Concern.LIVENESS)
-
-    async def _stays(self, location: SourceLocation | None, condition: Any, seconds: Any) -> None:
-        length = check_limit(limits.DURATION, number(seconds, self._stage.scope()))
-        record = partial(
-            self._stage.judged, location, f"stays for {length:g}s {describe(condition)}"
-        )
-        with self._stage.controls.check(location, condition):
-            record(await conditions.stays(condition, length, self._stage, cut=record))
-
-    async def _expect(
-        self, location: SourceLocation | None, expectation: Any, window: Window | None
-    ) -> None:
-        if self._stage.controls.can_skip(expectation):
-            return
-        words = f"expect {describe(expectation)}"
-        words = words if window is None else f"{words} {window}"
-        earlier = {name: len(each.history) for name, each in self._stage.called.items()}
-        with self._stage.controls.check(location, expectation, window):
-            verdict = await evaluate_expectation(expectation, window, self._stage)
-            self._stage.judged(location, words, verdict, concern_of(expectation))
-        if self._stage.since == -math.inf or is_invariant(expectation):
-            return
-        calls = [
-            operation
-            for name, each in self._stage.called.items()
-            for operation in each.history.operations[earlier.get(name, 0) :]
-        ]
-        if not compares_data(expectation, calls):
-            self._thresholds.append(self._stage.summary.expectations[-1])
+        self._recorder.emit_step(location, words)
+        verdict = await self._executor.play(schedule, client, at, showing)
+        self._recorder.record_expectation(location, words, verdict)
 
     def _watch(self, monitor: InvariantMonitor) -> None:
         self._monitors.append((monitor, asyncio.create_task(monitor.watch())))
-
-    def _tell(self, location: SourceLocation, text: str) -> None:
-        self._stage.tell("step", line=str(self._stage.line(location)), text=text)
-
-
-def _known(value: Any, location: SourceLocation | None) -> Expr:
-    return NamedValue(value, None, location)

@@ -10,18 +10,21 @@ import asyncio
 import math
 from collections.abc import AsyncIterator, Coroutine, Sequence
 from contextlib import asynccontextmanager
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from planc_runtime.engine.conditions import InvariantMonitor, becomes_true
-from planc_runtime.engine.inputs.workload_values import remarks, values_for
-from planc_runtime.engine.loads.runner import drive_workload
+from planc_runtime.engine.conditions import Conditions
+from planc_runtime.engine.inputs.workload_values import WorkloadValues, remarks
+from planc_runtime.engine.loads.runner import LoadRunner
 from planc_runtime.engine.nodes.templates import number
-from planc_runtime.engine.stage import BlockRecord
-from planc_runtime.engine.startup.cluster_launcher import first_error
-from planc_runtime.engine.waits import not_in_time
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.run_phases import BlockRecord, RunPhases
+from planc_runtime.engine.task_groups import first_error
 from planc_runtime.errors import PlancError
 from planc_runtime.faults.active import uninterruptible
-from planc_runtime.faults.injector import FaultInjector
+from planc_runtime.faults.injector import FaultInjector, InjectorFactory
 from planc_runtime.faults.pending_statements import Entry
 from planc_runtime.plan.actions import Action
 from planc_runtime.plan.entities import Workload
@@ -30,70 +33,147 @@ from planc_runtime.plan.location import SourceLocation, caller_location
 from planc_runtime.workloads import LoadStats
 from planc_vocabulary import limits
 
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
-
 
 class Block:
     """The `Timeline` that a scenario body sees inside a block."""
 
-    def __init__(self, stage: Stage) -> None:
-        self._stage = stage
-        self._planned: list[tuple[float, tuple[Action, ...]]] = []
-        self._conditions: list[tuple[Any, bool, SourceLocation]] = []
+    def __init__(self, context: EvalContext) -> None:
+        self._context = context
+        self.planned: list[tuple[float, tuple[Action, ...]]] = []
+        self.conditions: list[tuple[Any, bool, SourceLocation]] = []
 
     def at(self, seconds: Any, *actions: Action) -> None:
-        self._planned.append((number(seconds, self._stage.scope()), actions))
+        self.planned.append((number(seconds, self._context.scope()), actions))
 
     def do(self, *actions: Action) -> None:
-        self._planned.append((0.0, actions))
+        self.planned.append((0.0, actions))
 
     def always(self, condition: Any) -> None:
-        self._conditions.append((condition, True, caller_location()))
+        self.conditions.append((condition, True, caller_location()))
 
     def never(self, condition: Any) -> None:
-        self._conditions.append((condition, False, caller_location()))
+        self.conditions.append((condition, False, caller_location()))
 
-    async def carry_out(
-        self, workloads: Sequence[Workload], seconds: float | None, rate: Any, until: Any = None
+
+class BlockTasks:
+    """The tasks of a running block."""
+
+    def __init__(self, recorder: Recorder, injectors: InjectorFactory, until: float) -> None:
+        self._recorder = recorder
+        self._injectors = injectors
+        self._tasks: dict[asyncio.Task[None], None] = {}
+        # A dict keeps the order of cancellation deterministic, which a set would not.
+        self._done = 0
+        self._progress = asyncio.Event()
+        self.group: asyncio.TaskGroup | None = None
+        self.performer: FaultInjector = self._injectors(self.spawn, until)
+
+    def spawn(self, work: Coroutine[Any, Any, None]) -> None:
+        assert self.group is not None
+        task = self.group.create_task(work)
+        self._tasks[task] = None
+        task.add_done_callback(lambda done: self._tasks.pop(done, None))
+
+    async def at(self, begin: float, actions: Sequence[Action], entries: Sequence[Entry]) -> None:
+        await asyncio.sleep(begin)
+        for action, entry in zip(actions, entries, strict=True):
+            self._recorder.emit_step(action.location, action.describe())
+            await self.performer.perform(action, entry)
+        self._done += 1
+        self._progress.set()
+
+    async def planned_done(self, planned: Sequence[object]) -> None:
+        while self._done < len(planned):
+            self._progress.clear()
+            await self._progress.wait()
+
+    def stop(self) -> None:
+        for task in list(self._tasks):
+            task.cancel()
+
+
+class BlockRunner:
+    def __init__(
+        self,
+        config: ScenarioConfig,
+        context: EvalContext,
+        recorder: Recorder,
+        oplog: OperationLog,
+        phases: RunPhases,
+        conditions: Conditions,
+        injectors: InjectorFactory,
+        load_runner: LoadRunner,
+        workload_values: WorkloadValues,
+    ) -> None:
+        self._config = config
+        self._context = context
+        self._recorder = recorder
+        self._oplog = oplog
+        self._phases = phases
+        self._conditions = conditions
+        self._injectors = injectors
+        self._load_runner = load_runner
+        self._workload_values = workload_values
+
+    @asynccontextmanager
+    async def block(
+        self, workloads: Sequence[Workload], seconds: Any, rate: Any, until: Any = None
+    ) -> AsyncIterator[Block]:
+        """Collect the statements of a block, then execute them."""
+        collected = Block(self._context)
+        yield collected
+        # `--stretch` lengthens the block, but it scales neither `at` times nor `until` deadlines.
+        stretch = self._config.options.stretch if until is None else 1.0
+        length = None if seconds is None else number(seconds, self._context.scope()) * stretch
+        check_limit(limits.DURATION if until is None else limits.TIME_BOUND, length or 0.0)
+        await self.execute(collected, workloads, length, rate, until)
+
+    async def execute(
+        self,
+        block: Block,
+        workloads: Sequence[Workload],
+        seconds: float | None,
+        rate: Any,
+        until: Any = None,
     ) -> None:
         """Drive the load, inject the faults and monitor the invariants, then heal the faults.
 
         With `until`, the block ends when that condition holds, and raises an error if it never
         does.
         """
-        stage = self._stage
-        made = {w: await values_for(w, stage, seconds, rate) for w in workloads}
-        begun = len(stage.history)
-        monitors = [
-            InvariantMonitor(c, wanted, stage, location) for c, wanted, location in self._conditions
-        ]
-        running = BlockTasks(stage, stage.world.now() + (math.inf if seconds is None else seconds))
-        stage.workloads += workloads
+        made = {w: await self._workload_values.values_for(w, seconds, rate) for w in workloads}
+        begun = len(self._oplog.history)
+        monitors = [self._conditions.monitor(*each) for each in block.conditions]
+        running = BlockTasks(
+            self._recorder,
+            self._injectors,
+            self._context.now() + (math.inf if seconds is None else seconds),
+        )
+        self._phases.workloads += workloads
         reached = None if until is None else asyncio.get_running_loop().create_future()
         missed: PlancError | None = None
-        record = BlockRecord(stage.world.now(), 0.0, [], driven=bool(workloads))
+        record = BlockRecord(self._context.now(), 0.0, [], driven=bool(workloads))
         try:
             async with asyncio.TaskGroup() as group:
                 running.group = group
                 for monitor in monitors:
                     running.spawn(monitor.watch())
-                for begin, actions in self._planned:
+                for begin, actions in block.planned:
                     entries = [running.performer.plan(action) for action in actions]
                     running.spawn(running.at(begin, actions, entries))
                 loads = [
                     group.create_task(
-                        drive_workload(
-                            w, stage, seconds=seconds, rate=rate, until=reached, generated=made[w]
+                        self._load_runner.drive_workload(
+                            w, seconds=seconds, rate=rate, until=reached, generated=made[w]
                         )
                     )
                     for w in workloads
                 ]
                 if reached is None:
-                    await self._until_over(running, loads, seconds)
+                    await self._until_over(block, running, loads, seconds)
                 else:
                     missed = await self._until_true(until, seconds or 0.0, reached)
-                record.end = stage.world.now()
+                record.end = self._context.now()
                 for monitor in monitors:
                     await monitor.once()
                 self._cut_off(running.performer, record, early=until is not None)
@@ -104,12 +184,14 @@ class Block:
         except BaseExceptionGroup as troubles:
             raise first_error(troubles) from None
         finally:
-            record.end = record.end or stage.world.now()
-            stage.blocks.append(record)
-            stage.history.merge(stage.apart)
-            stage.apart.clear()
+            record.end = record.end or self._context.now()
+            self._phases.blocks.append(record)
+            self._oplog.history.merge(self._oplog.unmerged)
+            self._oplog.unmerged.clear()
             for workload in filter(made.get, workloads):
-                stage.summary.remarks += remarks(workload, stage.history.operations[begun:])
+                self._recorder.summary.remarks += remarks(
+                    workload, self._oplog.history.operations[begun:]
+                )
             for monitor in monitors:
                 monitor.judge()
             await uninterruptible(running.performer.heal_opened())
@@ -126,82 +208,30 @@ class Block:
         else:
             advice = "move it earlier, or make the block longer"
         ended = f"its block ended after {round(record.end - record.start, 2):g} s"
-        self._stage.agenda.cut_off(entries, ended, advice)
+        self._recorder.pending.cut_off(entries, ended, advice)
 
     async def _until_true(
         self, condition: Any, seconds: float, reached: asyncio.Future[float]
     ) -> PlancError | None:
         """Wait until a condition holds and stop the load. Return the error if it never holds."""
-        stage = self._stage
-        since = stage.world.now()
-        after, last = await becomes_true(condition, seconds, stage, since)
+        since = self._context.now()
+        after, last = await self._conditions.becomes_true(condition, seconds, since)
         if after is None:
-            return not_in_time(last, seconds, since, stage)
-        reached.set_result(stage.world.now())
+            return self._conditions.not_in_time(last, seconds, since)
+        reached.set_result(self._context.now())
         return None
 
     async def _until_over(
-        self, running: BlockTasks, loads: Sequence[asyncio.Task[LoadStats]], seconds: float | None
+        self,
+        block: Block,
+        running: BlockTasks,
+        loads: Sequence[asyncio.Task[LoadStats]],
+        seconds: float | None,
     ) -> None:
         """Wait for the duration, or without one until the load and the statements have finished."""
         if seconds is not None:
             await asyncio.sleep(seconds)
             return
-        await running.planned_done(self._planned)
+        await running.planned_done(block.planned)
         if loads:
             await asyncio.wait(loads)
-
-
-class BlockTasks:
-    """The tasks of a running block."""
-
-    def __init__(self, stage: Stage, until: float) -> None:
-        self._stage = stage
-        self._tasks: dict[asyncio.Task[None], None] = {}
-        # A dict keeps the order of cancellation deterministic, which a set would not.
-        self._done = 0
-        self._progress = asyncio.Event()
-        self.group: asyncio.TaskGroup | None = None
-        self.performer: FaultInjector = stage.performer(self.spawn, until)
-
-    def spawn(self, work: Coroutine[Any, Any, None]) -> None:
-        assert self.group is not None
-        task = self.group.create_task(work)
-        self._tasks[task] = None
-        task.add_done_callback(lambda done: self._tasks.pop(done, None))
-
-    async def at(self, begin: float, actions: Sequence[Action], entries: Sequence[Entry]) -> None:
-        await asyncio.sleep(begin)
-        for action, entry in zip(actions, entries, strict=True):
-            self._stage.tell("step", **_step(action, self._stage))
-            await self.performer.perform(action, entry)
-        self._done += 1
-        self._progress.set()
-
-    async def planned_done(self, planned: Sequence[object]) -> None:
-        while self._done < len(planned):
-            self._progress.clear()
-            await self._progress.wait()
-
-    def stop(self) -> None:
-        for task in list(self._tasks):
-            task.cancel()
-
-
-def _step(action: Action, stage: Stage) -> dict[str, str]:
-    line = stage.line(action.location)
-    return {"line": str(line), "text": action.describe()}
-
-
-@asynccontextmanager
-async def block(
-    stage: Stage, workloads: Sequence[Workload], seconds: Any, rate: Any, until: Any = None
-) -> AsyncIterator[Block]:
-    """Collect the statements of a block, then execute them."""
-    collected = Block(stage)
-    yield collected
-    # `--stretch` lengthens the block, but it scales neither `at` times nor `until` deadlines.
-    stretch = stage.options.stretch if until is None else 1.0
-    length = None if seconds is None else number(seconds, stage.scope()) * stretch
-    check_limit(limits.DURATION if until is None else limits.TIME_BOUND, length or 0.0)
-    await collected.carry_out(workloads, length, rate, until)

@@ -11,30 +11,30 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.clients.errors import NoResponse
 from planc_runtime.clients.spec import ClientSpec
 from planc_runtime.clients.sql import DRIVER, SqlTransport, driver_of
+from planc_runtime.engine.import_path import project_path
+from planc_runtime.engine.nodes.topology import OBSERVER, TESTER, Topology
+from planc_runtime.engine.overload.detector import OverloadMonitor
+from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import FILES, FILES_VARIABLE
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.usercode.loader import call_function, load_client, load_reference
 from planc_runtime.engine.usercode.remote_transport import RemoteTransport
-from planc_runtime.engine.usercode.service_functions import named_by, probe_functions
+from planc_runtime.engine.usercode.service_functions import probe_functions
 from planc_runtime.engine.usercode.worker_client import WorkerClient, WorkerProcess
 from planc_runtime.errors import CannotRun, NotSupported, StepFailed
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.backend import HOST, CanExec, HostCommand, RunsUserCodeInProcess
 from planc_runtime.plan.entities import Service
+from planc_runtime.plan.library_loader import folders_of
+from planc_runtime.plan.scenario_requirements import requirements_of
 
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
-
-OBSERVER, TESTER = "planc", "tester"
-"""The hosts of the observer and of steps. Link faults never affect the observer's host.
-
-Each has one worker process, so user modules keep their state between steps.
-"""
 _TALKATIVE = {"PYTHONUNBUFFERED": "1", "PYTHONFAULTHANDLER": "1"}
 """These settings preserve the worker's output and stack trace if it crashes."""
 _START = (
@@ -44,28 +44,40 @@ _START = (
 
 
 class UserCode:
-    def __init__(self, stage: Stage) -> None:
-        self._stage = stage
-        self._away = isinstance(stage.world, CanExec)
+    def __init__(
+        self,
+        config: ScenarioConfig,
+        topology: Topology,
+        recorder: Recorder,
+        oplog: OperationLog,
+        overload: OverloadMonitor,
+    ) -> None:
+        self._config = config
+        self._topology = topology
+        self._recorder = recorder
+        self._oplog = oplog
+        self._overload = overload
+        self._away = isinstance(self._topology.world, CanExec)
         """True if user code runs in worker processes."""
         self._expected = False
         """True once the world has been prepared for user code in this process."""
         self._doors: dict[tuple[str, int], asyncio.Task[WorkerClient]] = {}
         self._drivers: set[tuple[WorkerClient, str]] = set()
+        self._folders: dict[tuple[str | Sequence[str], ...], list[Path]] = {}
+        """Cache of search paths, because a status function needs one at every poll."""
 
     def _here(self) -> None:
         """Prepare the world for user code that runs in this process."""
-        if not self._expected and isinstance(self._stage.world, RunsUserCodeInProcess):
-            self._stage.world.prepare_user_code()
+        if not self._expected and isinstance(self._topology.world, RunsUserCodeInProcess):
+            self._topology.world.prepare_user_code()
         self._expected = True
 
     async def look_over(self, services: Iterable[Service]) -> None:
         """Import all user code that a scenario and its services name. Raises CannotRun."""
-        stage = self._stage
-        named = named_by(stage.declaration)
+        named = requirements_of(self._config.declaration.body)
         for client in named.clients:
             assert client.python is not None
-            places = stage.folders(client.folder)
+            places = self.folders(client.folder)
             operations = None if client.over == "sql" else list(client.operations)
             try:
                 await self._find(client.python, places, TESTER, operations)
@@ -76,16 +88,16 @@ class UserCode:
                     missing.help = f"client {client.name!r} needs it: pip install {driver}"
                 raise
         for reference in named.functions:
-            await self._find(reference, stage.folders(), TESTER)
+            await self._find(reference, self.folders(), TESTER)
         for service in dict.fromkeys(services):
             for reference in probe_functions(service):
-                await self._find(reference, stage.folders(service.folder), OBSERVER)
+                await self._find(reference, self.folders(service.folder), OBSERVER)
 
     async def _find(
         self, reference: str, folders: Sequence[Path], host: str, operations: Any = None
     ) -> None:
         """Import one reference in the process that will run it."""
-        if isinstance(self._stage.world, CanExec):
+        if isinstance(self._topology.world, CanExec):
             door = await self._door(host)
             await door.ask("find", reference, _texts(folders), operations, doing=reference)
             return
@@ -96,11 +108,12 @@ class UserCode:
             load_client(reference, folders, operations)
 
     async def call(
-        self, reference: str, arguments: Sequence[Any], folders: Sequence[Path], host: str = TESTER
+        self, reference: str, arguments: Sequence[Any], folder: str = "", host: str = TESTER
     ) -> Any:
         """Call a user function from the host of the current context. Raises StepFailed or
         CannotRun.
         """
+        folders = self.folders(folder)
         if not self._away:
             self._here()
             return await call_function(reference, arguments, folders)
@@ -117,11 +130,11 @@ class UserCode:
         """Check a history with a user-defined model in a worker. Return None if there are no
         workers.
         """
-        if not isinstance(self._stage.world, CanExec):
+        if not isinstance(self._topology.world, CanExec):
             self._here()
             return None
         door = await self._door(TESTER)
-        chance = self._stage.rng("power", prop).getrandbits(64)
+        chance = self._config.rng("power", prop).getrandbits(64)
         what = (prop, history, reference, _texts(folders), chance)
         verdict: Verdict = await door.ask("judge", *what, doing=f"the model {reference}")
         return verdict
@@ -138,10 +151,10 @@ class UserCode:
 
         Each `part` of a load has its own worker process, and so has each calling `host`.
         """
-        if not isinstance(self._stage.world, CanExec):
+        if not isinstance(self._topology.world, CanExec):
             if spec.over == "sql":
                 lacking = "its network is simulated, and a SQL driver opens real connections"
-                raise NotSupported(self._stage.world.name, "run SQL", help=lacking)
+                raise NotSupported(self._topology.world.name, "run SQL", help=lacking)
             self._here()
             return replace(spec, python=load_client(reference, folders, spec.operations))
         door = partial(self._door, host, part)
@@ -185,22 +198,46 @@ class UserCode:
         return door
 
     async def _open(self, host: str, part: int) -> WorkerClient:
-        stage, world = self._stage, self._stage.world
+        world = self._topology.world
         assert isinstance(world, CanExec)
         name = f"{host}-{part + 1}" if part else host
-        log = stage.folder.absolute() / "logs" / f"python-of-{name}.log"
-        door = WorkerClient(name, log, stage.history, stage.machine)
-        door.troubles = stage.note
-        door.strained = stage.strain.add
+        log = self._config.folder.absolute() / "logs" / f"python-of-{name}.log"
+        door = WorkerClient(
+            name,
+            log,
+            self._oplog.history,
+            self._topology.node_on,
+            on_error=self._recorder.note,
+            on_overload=self._overload.add,
+        )
 
         async def begin(path: str) -> WorkerProcess:
             argv = (sys.executable, "-P", "-c", _START, json.dumps(sys.path), path)
-            place = str((stage.folder / FILES).absolute())
+            place = str((self._config.folder / FILES).absolute())
             env = {**_TALKATIVE, FILES_VARIABLE: place}
             return await world.exec_command(host, HostCommand(argv, log, env=env))
 
-        await door.open(stage.folder, begin, world.open_socket_channel())
+        await door.open(self._config.folder, begin, world.open_socket_channel())
         return door
+
+    def folders(self, first: str = "") -> Sequence[Path]:
+        """Return where the author's modules lie, of those of one name the first one's first.
+
+        In one folder, the plan's, its systems', the project's.
+        """
+        services = tuple(dict.fromkeys(node.service.folder for node in self._topology.nodes()))
+        key = (first, services, *sys.path)
+        if key not in self._folders:
+            self._folders[key] = self._found_folders(first, services)
+        return self._folders[key]
+
+    def _found_folders(self, first: str, services: Sequence[str]) -> list[Path]:
+        # Of a cluster that the scenario brings up itself nothing is known at its beginning.
+        services = [*services, *filter(None, folders_of(self._config.declaration.body.__globals__))]
+        found = [self._config.root / first] if first else []
+        found += [self._config.plan_folder, *(self._config.root / folder for folder in services)]
+        found += project_path(self._config.root)
+        return list(dict.fromkeys(found))
 
 
 def _is_lost(opening: asyncio.Task[WorkerClient]) -> bool:

@@ -4,13 +4,6 @@ from __future__ import annotations
 
 from planc_runtime.plan.entities import Service
 from planc_runtime.plan.requests import Python
-from planc_runtime.plan.scenario import ScenarioDeclaration
-from planc_runtime.plan.scenario_requirements import ScenarioRequirements, requirements_of
-
-
-def named_by(declaration: ScenarioDeclaration) -> ScenarioRequirements:
-    """Return the clients over python and the functions that the scenario itself uses."""
-    return requirements_of(declaration.body)
 
 
 def probe_functions(service: Service) -> list[str]:

@@ -110,7 +110,7 @@ class Worker(asyncio.Protocol):
     def tell_strain(self, start: float, end: float) -> None:
         """Report an overload of this process, which matters only if it runs clients."""
         if self._hands:
-            self._say(0, "strain", (start, end))
+            self._say(0, "overload", (start, end))
 
     def _say(self, number: int, kind: str, value: Any) -> None:
         assert self._transport is not None
@@ -185,7 +185,7 @@ class Worker(asyncio.Protocol):
         place = self._places.of(host)
         self._hands[number] = HostedClient(
             shapes,
-            PythonTransport(spec, place.thread, lambda said: self._say(0, "trouble", said)),
+            PythonTransport(spec, place.thread, lambda said: self._say(0, "error", said)),
             place.context,
         )
 
@@ -212,8 +212,7 @@ class Worker(asyncio.Protocol):
 async def _serve(line: socket.socket, places: HostContexts) -> None:
     loop = asyncio.get_running_loop()
     _, workshop = await loop.connect_accepted_socket(lambda: Worker(places), line)
-    strain = OverloadMonitor(loop.time, busy_process)
-    strain.told = workshop.tell_strain
+    strain = OverloadMonitor(loop.time, busy_process, on_span=workshop.tell_strain)
     strain.begin()
     await asyncio.Event().wait()
 

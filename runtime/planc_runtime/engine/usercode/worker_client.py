@@ -87,7 +87,16 @@ class WorkerClient(asyncio.Protocol):
     forwarded.
     """
 
-    def __init__(self, host: str, log: Path, history: History, node: Callable[[str], Any]) -> None:
+    def __init__(
+        self,
+        host: str,
+        log: Path,
+        history: History,
+        node: Callable[[str], Any],
+        *,
+        on_error: Callable[[str], None] = lambda message: None,
+        on_overload: Callable[[float, float], None] = lambda start, end: None,
+    ) -> None:
         self._host = host
         self._log = log
         self._told = HistorySync(history)
@@ -106,10 +115,10 @@ class WorkerClient(asyncio.Protocol):
         self._ended: asyncio.Task[None] | None = None
         self.lost: str | None = None
         """The reason why the worker is gone."""
-        self.troubles: Callable[[str], None] = lambda said: None
-        """Told what went wrong in the author's code where nobody waited for it."""
-        self.strained: Callable[[float, float], None] = lambda start, end: None
-        """Told when clients there had no time to spare, on the clock of the event loop."""
+        self._on_error = on_error
+        """Receives errors in user code that no request is waiting for."""
+        self._on_overload = on_overload
+        """Receives the spans in which the worker was overloaded, on the event loop's clock."""
 
     async def open(self, folder: Path, begin: StartProcess, seats: int | None) -> None:
         """Start the worker, which connects to a socket in `folder`. Raises CannotRun.
@@ -205,10 +214,10 @@ class WorkerClient(asyncio.Protocol):
     def data_received(self, data: bytes) -> None:
         for frame in self._frames.feed(data):
             number, kind, value = serialization.unpack(frame, self._names)
-            if kind == "trouble":
-                self.troubles(value)
-            elif kind == "strain":
-                self.strained(*value)
+            if kind == "error":
+                self._on_error(value)
+            elif kind == "overload":
+                self._on_overload(*value)
             elif (answer := self._answers.get(number)) is not None and not answer.done():
                 answer.set_result((kind, value))
 

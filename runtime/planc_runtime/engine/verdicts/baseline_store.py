@@ -16,12 +16,11 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from math import nan
 from pathlib import Path
-from typing import TYPE_CHECKING
 
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.interfaces.backend import World
 from planc_vocabulary.format_versions import BASELINE, UnsupportedVersion, require_known
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
 FOLDER = Path(".planc", "baselines")
 NEEDED = 3
@@ -50,23 +49,6 @@ class BaselineStore:
         self._renew = renew
         self._not_kept = "" if may_keep else ", because a bug is planted or a control is applied"
         """The reason why this run must not be stored. Empty if it may be."""
-
-    @classmethod
-    def of(cls, stage: Stage, text: str) -> BaselineStore:
-        summary, options = stage.summary, stage.options
-        backend = stage.world.name
-        # Simulated time is the same everywhere.
-        machine = backend if backend == "sim" else fingerprint()
-        name = "\n".join((summary.plan, summary.test, text, backend, f"{options.stretch:g}"))
-        file = hashlib.sha256(name.encode()).hexdigest()[:24]
-        return cls(
-            stage.root / FOLDER / f"{file}.json",
-            machine,
-            # Only the first of several repetitions resets the baseline.
-            renew=options.new_baseline and summary.repeat == 0,
-            # A deliberately broken system must not become the baseline.
-            may_keep=options.plant is None and options.control is None,
-        )
 
     def read(self) -> Runs:
         """Return the stored runs, or none if the file is from another host or is invalid."""
@@ -105,6 +87,23 @@ class BaselineStore:
                 aside.unlink(missing_ok=True)
             return f"not kept as a baseline: {trouble.strerror}"
         return "kept as a baseline"
+
+
+def store_for(config: ScenarioConfig, world: World, recorder: Recorder, text: str) -> BaselineStore:
+    summary, options = recorder.summary, config.options
+    backend = world.name
+    # Simulated time is the same everywhere.
+    machine = backend if backend == "sim" else fingerprint()
+    name = "\n".join((summary.plan, summary.test, text, backend, f"{options.stretch:g}"))
+    file = hashlib.sha256(name.encode()).hexdigest()[:24]
+    return BaselineStore(
+        config.root / FOLDER / f"{file}.json",
+        machine,
+        # Only the first of several repetitions resets the baseline.
+        renew=options.new_baseline and summary.repeat == 0,
+        # A deliberately broken system must not become the baseline.
+        may_keep=options.plant is None and options.control is None,
+    )
 
 
 def fingerprint() -> str:

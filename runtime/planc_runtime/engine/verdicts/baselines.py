@@ -10,7 +10,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from math import inf
-from typing import TYPE_CHECKING
 
 from planc_runtime.checkers.measures import Measurement, counted, measure_part, sampled, show
 from planc_runtime.checkers.measures.baseline_comparison import (
@@ -35,18 +34,20 @@ from planc_runtime.checkers.measures.time_blocks import (
     least_operations,
     values,
 )
-from planc_runtime.engine.verdicts.baseline_store import BaselineStore, Runs
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.verdicts.baseline_store import BaselineStore, Runs, store_for
 from planc_runtime.engine.verdicts.load_timeline import no_mark, timeline_of
 from planc_runtime.engine.verdicts.overload_correction import OverloadCorrection
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import NO_RESPONSE, Intervals, Timeline, Window, WindowKind
+from planc_runtime.interfaces.backend import World
 from planc_runtime.plan.expectations import Measure, NotSlower
 from planc_runtime.plan.expr import value_of
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
 RESULT = {
     Answer.NO_WORSE: Result.PASSED,
@@ -86,35 +87,84 @@ class Comparison:
         return least_operations(self.measure.name, self.measure.stat)
 
 
-def not_slower(
-    wanted: NotSlower, window: Window | None, stage: Stage, lens: OverloadCorrection
-) -> Verdict:
-    """Compare a part of the run with its baseline, block by block."""
-    assert isinstance(wanted.measure, Measure)
-    scope, measure = stage.scope(), wanted.measure
-    of = None if measure.of is None else str(value_of(measure.of, scope))
-    question = Comparison(measure, of, float(value_of(wanted.by, scope)))
-    if measure.name not in IN_BLOCKS:
-        reason = f"a run has one {measure.name}: there is nothing to compare it with block by block"
-        return Verdict(Result.INCONCLUSIVE, reason, question.wanted)
-    history = stage.measured_history
-    history = history if measure.on is None else history.of_workload(measure.on.name)
-    timeline = lens.timeline(timeline_of(None if measure.on is None else measure.on.name, stage))
-    operations = counted(measure.name, with_absences(lens.history(history).operations), of)
-    window = measure.window or window or Window()
-    try:
-        before, after = parts(question, operations, timeline, window)
-    except KeyError as missing:
-        return Verdict(Result.INCONCLUSIVE, no_mark(missing), question.wanted)
-    doubt = _inconclusive_reason(before, after, operations, timeline, window)
-    if before is None:
-        verdict = _against_stored_runs(question, after, stage, wanted.describe(), doubt)
-    else:
-        verdict = within_one_run(question, before, after)
-    if doubt and verdict.result is Result.PASSED:
-        text = f"{verdict.measured}, but {doubt}"
-        return replace(verdict, result=Result.INCONCLUSIVE, measured=text)
-    return verdict
+@dataclass(frozen=True, slots=True)
+class Baselines:
+    config: ScenarioConfig
+    world: World
+    context: EvalContext
+    recorder: Recorder
+    phases: RunPhases
+
+    def not_slower(
+        self, wanted: NotSlower, window: Window | None, lens: OverloadCorrection
+    ) -> Verdict:
+        """Compare a part of the run with its baseline, block by block."""
+        assert isinstance(wanted.measure, Measure)
+        scope, measure = self.context.scope(), wanted.measure
+        of = None if measure.of is None else str(value_of(measure.of, scope))
+        question = Comparison(measure, of, float(value_of(wanted.by, scope)))
+        if measure.name not in IN_BLOCKS:
+            reason = (
+                f"a run has one {measure.name}: there is nothing to compare it with block by block"
+            )
+            return Verdict(Result.INCONCLUSIVE, reason, question.wanted)
+        history = self.phases.measured_history
+        history = history if measure.on is None else history.of_workload(measure.on.name)
+        timeline = lens.timeline(
+            timeline_of(None if measure.on is None else measure.on.name, self.phases)
+        )
+        operations = counted(measure.name, with_absences(lens.history(history).operations), of)
+        window = measure.window or window or Window()
+        try:
+            before, after = parts(question, operations, timeline, window)
+        except KeyError as missing:
+            return Verdict(Result.INCONCLUSIVE, no_mark(missing), question.wanted)
+        doubt = _inconclusive_reason(before, after, operations, timeline, window)
+        if before is None:
+            verdict = self._against_stored_runs(question, after, wanted.describe(), doubt)
+        else:
+            verdict = within_one_run(question, before, after)
+        if doubt and verdict.result is Result.PASSED:
+            text = f"{verdict.measured}, but {doubt}"
+            return replace(verdict, result=Result.INCONCLUSIVE, measured=text)
+        return verdict
+
+    def _against_stored_runs(
+        self, question: Comparison, after: Part, text: str, doubt: str
+    ) -> Verdict:
+        kept = store_for(self.config, self.world, self.recorder, text)
+        runs = kept.read()
+        cut = block_length([after.size], question.least)
+        length = runs.length if runs.values else cut.length
+        if cut.reason or not fits(length, cut.length):
+            reason = cut.reason or "the baseline's blocks hold too few operations for this measure"
+            return Verdict(Result.INCONCLUSIVE, f"inconclusive: {reason}", question.wanted)
+        now = question.blocks(after, length)
+        bounds = question.intervals(after, length)
+        if not now:
+            return Verdict(Result.INCONCLUSIVE, "no block could be measured", question.wanted)
+        if not runs.enough:
+            if doubt or not all(each.is_exact for each in bounds):
+                why = doubt or question.whole(after).reason or "some requests were not served"
+                reason = f"this run is not kept as a baseline, because {why}"
+                return Verdict(Result.INCONCLUSIVE, reason, question.wanted)
+            return _collect(question, after, kept, Runs(length, (*runs.values, tuple(now))))
+        ratios = [
+            widened(compare(then, now), [*map(Bounds.exactly, then)], bounds)
+            for then in runs.values
+        ]
+        answers = {
+            each.answer(question.by, higher_is_better=question.higher_is_better) for each in ratios
+        }
+        # Runs vary more than the blocks of one run do, so all stored runs must agree.
+        if len(answers) == 1:
+            nearest = min(ratios, key=lambda each: abs(each.value - 1))
+        else:
+            low, high = min(each.low for each in ratios), max(each.high for each in ratios)
+            nearest = Ratio(sorted(each.value for each in ratios)[len(ratios) // 2], low, high)
+        then = runs.values[ratios.index(nearest)] if nearest in ratios else runs.values[0]
+        baseline = f"that of each of {len(runs.values)} runs stored on this host"
+        return _verdict(question, after, nearest, baseline, (then, now), length)
 
 
 def _inconclusive_reason(
@@ -202,43 +252,6 @@ def _verdict(
 
 
 # --- comparison with stored runs
-
-
-def _against_stored_runs(
-    question: Comparison, after: Part, stage: Stage, text: str, doubt: str
-) -> Verdict:
-    kept = BaselineStore.of(stage, text)
-    runs = kept.read()
-    cut = block_length([after.size], question.least)
-    length = runs.length if runs.values else cut.length
-    if cut.reason or not fits(length, cut.length):
-        reason = cut.reason or "the baseline's blocks hold too few operations for this measure"
-        return Verdict(Result.INCONCLUSIVE, f"inconclusive: {reason}", question.wanted)
-    now = question.blocks(after, length)
-    bounds = question.intervals(after, length)
-    if not now:
-        return Verdict(Result.INCONCLUSIVE, "no block could be measured", question.wanted)
-    if not runs.enough:
-        if doubt or not all(each.is_exact for each in bounds):
-            why = doubt or question.whole(after).reason or "some requests were not served"
-            reason = f"this run is not kept as a baseline, because {why}"
-            return Verdict(Result.INCONCLUSIVE, reason, question.wanted)
-        return _collect(question, after, kept, Runs(length, (*runs.values, tuple(now))))
-    ratios = [
-        widened(compare(then, now), [*map(Bounds.exactly, then)], bounds) for then in runs.values
-    ]
-    answers = {
-        each.answer(question.by, higher_is_better=question.higher_is_better) for each in ratios
-    }
-    # Runs vary more than the blocks of one run do, so all stored runs must agree.
-    if len(answers) == 1:
-        nearest = min(ratios, key=lambda each: abs(each.value - 1))
-    else:
-        low, high = min(each.low for each in ratios), max(each.high for each in ratios)
-        nearest = Ratio(sorted(each.value for each in ratios)[len(ratios) // 2], low, high)
-    then = runs.values[ratios.index(nearest)] if nearest in ratios else runs.values[0]
-    baseline = f"that of each of {len(runs.values)} runs stored on this host"
-    return _verdict(question, after, nearest, baseline, (then, now), length)
 
 
 def _collect(question: Comparison, after: Part, kept: BaselineStore, runs: Runs) -> Verdict:

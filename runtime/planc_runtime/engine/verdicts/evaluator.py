@@ -2,16 +2,22 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-from planc_runtime.engine import conditions
-from planc_runtime.engine.verdicts.baselines import not_slower
+from planc_runtime.engine.conditions import Conditions, evidence, require_seen_roles, unseen
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.observations import Observations
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
+from planc_runtime.engine.verdicts.baselines import Baselines
 from planc_runtime.engine.verdicts.combinators import best, negated, worst
-from planc_runtime.engine.verdicts.history_checks import acknowledged_writes, history_is
-from planc_runtime.engine.verdicts.log_checks import no_log_line, reached
-from planc_runtime.engine.verdicts.measure_checks import check_comparison, check_near
-from planc_runtime.engine.verdicts.overload_correction import check_with_correction
+from planc_runtime.engine.verdicts.history_checks import HistoryChecks
+from planc_runtime.engine.verdicts.log_checks import LogChecks
+from planc_runtime.engine.verdicts.measure_checks import MeasureChecks
+from planc_runtime.engine.verdicts.overload_correction import OverloadCheck
 from planc_runtime.engine.verdicts.window_checks import condition_in_window
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
@@ -29,43 +35,80 @@ from planc_runtime.plan.expectations import (
 )
 from planc_runtime.plan.expr import Binary, Expr, describe
 
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
+@dataclass(frozen=True, slots=True)
+class ExpectationEvaluator:
+    context: EvalContext
+    oplog: OperationLog
+    phases: RunPhases
+    observations: Observations
+    conditions: Conditions
+    explorer: StateMachineExplorer
+    history_checks: HistoryChecks
+    log_checks: LogChecks
+    overload_check: OverloadCheck
+    measure_checks: MeasureChecks
+    baselines: Baselines
 
-async def evaluate_expectation(expectation: Any, window: Window | None, stage: Stage) -> Verdict:
-    """Return the verdict on an expectation, optionally restricted to a window of the run."""
-    match expectation:
-        case HistoryIs():
-            return await history_is(expectation, window, stage)
-        case AcknowledgedWrites():
-            return await acknowledged_writes(expectation, stage)
-        case IllegalRefused():
-            return _illegal(stage)
-        case Near():
-            return await check_near(expectation, window, stage)
-        case NoLogLine():
-            return no_log_line(expectation, window, stage)
-        case Reached():
-            return reached(expectation, window, stage)
-        case NotSlower():
-            return check_with_correction(partial(not_slower, expectation, window, stage), stage)
-        case Negate(inner=inner) if needs_checker(inner):
-            return negated(await evaluate_expectation(inner, window, stage))
-        case Either(left=left, right=right) if needs_checker(left) or needs_checker(right):
-            return best(
-                *[await evaluate_expectation(side, window, stage) for side in (left, right)]
+    async def evaluate_expectation(self, expectation: Any, window: Window | None) -> Verdict:
+        """Return the verdict on an expectation, optionally restricted to a window of the run."""
+        match expectation:
+            case HistoryIs():
+                return await self.history_checks.history_is(expectation, window)
+            case AcknowledgedWrites():
+                return await self.history_checks.acknowledged_writes(expectation)
+            case IllegalRefused():
+                return self._illegal()
+            case Near():
+                return await self.measure_checks.check_near(expectation, window)
+            case NoLogLine():
+                return self.log_checks.no_log_line(expectation, window)
+            case Reached():
+                return self.log_checks.reached(expectation, window)
+            case NotSlower():
+                return self.overload_check.check_with_correction(
+                    partial(self.baselines.not_slower, expectation, window)
+                )
+            case Negate(inner=inner) if needs_checker(inner):
+                return negated(await self.evaluate_expectation(inner, window))
+            case Either(left=left, right=right) if needs_checker(left) or needs_checker(right):
+                return best(
+                    *[await self.evaluate_expectation(side, window) for side in (left, right)]
+                )
+            case Both(left=left, right=right) if needs_checker(left) or needs_checker(right):
+                return worst(
+                    *[await self.evaluate_expectation(side, window) for side in (left, right)]
+                )
+            case Binary() if needs_checker(expectation):
+                return await self.measure_checks.check_comparison(expectation, window)
+        check_now = partial(self._condition, expectation)
+        if window is None:
+            return await check_now()
+        return await condition_in_window(
+            expectation, window, self.context, self.oplog, self.phases, check_now
+        )
+
+    def _illegal(self) -> Verdict:
+        if not self.explorer.explorations:
+            wanted = "every illegal transition is refused"
+            return Verdict(Result.INCONCLUSIVE, "nothing was explored", wanted)
+        return worst(*(found.illegal_verdict() for found in self.explorer.explorations))
+
+    async def _condition(self, expectation: Any) -> Verdict:
+        found = await self.conditions.sample_now(per_node(expectation))
+        wanted = describe(expectation)
+        if found.unseen:
+            return unseen(found, wanted)
+        if found.holds is None:
+            first, *rest = evidence(found) or ["it could not be evaluated"]
+            return Verdict(Result.FAILED, first, wanted, rest)
+        if found.holds:
+            passed = Verdict(Result.PASSED, "; ".join(found.seen), wanted)
+            return require_seen_roles(
+                passed, expectation, found.roles, self.context, self.observations
             )
-        case Both(left=left, right=right) if needs_checker(left) or needs_checker(right):
-            return worst(
-                *[await evaluate_expectation(side, window, stage) for side in (left, right)]
-            )
-        case Binary() if needs_checker(expectation):
-            return await check_comparison(expectation, window, stage)
-    check_now = partial(_condition, expectation, stage)
-    if window is None:
-        return await check_now()
-    return await condition_in_window(expectation, window, stage, check_now)
+        measured_text = "; ".join(found.seen) or "it does not hold"
+        return Verdict(Result.FAILED, measured_text, wanted)
 
 
 def needs_checker(thing: Any) -> bool:
@@ -75,26 +118,4 @@ def needs_checker(thing: Any) -> bool:
     )
 
 
-def _illegal(stage: Stage) -> Verdict:
-    if not stage.explorations:
-        wanted = "every illegal transition is refused"
-        return Verdict(Result.INCONCLUSIVE, "nothing was explored", wanted)
-    return worst(*(found.illegal_verdict() for found in stage.explorations))
-
-
 # --- conditions ---------------------------------------------------------------------------------
-
-
-async def _condition(expectation: Any, stage: Stage) -> Verdict:
-    found = await conditions.sample_now(per_node(expectation), stage)
-    wanted = describe(expectation)
-    if found.unseen:
-        return conditions.unseen(found, wanted)
-    if found.holds is None:
-        first, *rest = conditions.evidence(found) or ["it could not be evaluated"]
-        return Verdict(Result.FAILED, first, wanted, rest)
-    if found.holds:
-        passed = Verdict(Result.PASSED, "; ".join(found.seen), wanted)
-        return conditions.require_seen_roles(passed, expectation, found.roles, stage)
-    measured_text = "; ".join(found.seen) or "it does not hold"
-    return Verdict(Result.FAILED, measured_text, wanted)

@@ -10,7 +10,6 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from planc_runtime.errors import StepFailed
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern
@@ -35,10 +34,6 @@ SERVED = frozenset(
 OF_NODES = frozenset({"metric", "memory growth", "open files", "open files growth"})
 """Measures of a node's own resources and counters. Exceeding their bound indicates a leak."""
 MIRRORED = {"<": ">", "<=": ">=", ">": "<", ">=": "<="}
-
-
-class WaitTimedOut(StepFailed):
-    """The condition that a step waited for did not become true in time."""
 
 
 def concern_of(expectation: Any) -> Concern:

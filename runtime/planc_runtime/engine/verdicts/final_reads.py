@@ -10,7 +10,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Collection, Hashable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.counter_bounds import COUNTS
@@ -18,26 +18,21 @@ from planc_runtime.checkers.final_reads import NO_NEW_KEYS
 from planc_runtime.checkers.realtime_order import changed_nothing
 from planc_runtime.clients.connect import connect
 from planc_runtime.clients.spec import Endpoint
-from planc_runtime.engine.clients.absent_keys import is_not_found
+from planc_runtime.engine.clients.absent_keys import AbsentKeys, is_not_found
 from planc_runtime.engine.clients.call_recording import complete_operation
-from planc_runtime.engine.clients.factory import client_spec, endpoints, served_by
-from planc_runtime.engine.loads.reserved_keys import (
-    first_reserved,
-    has_fixed_keys,
-    is_reserved,
-    operation_of,
-    reader_of,
-)
+from planc_runtime.engine.clients.factory import ClientFactory
+from planc_runtime.engine.loads.reserved_keys import ReservedKeys, is_reserved, operation_of
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.history import History
 from planc_runtime.history.http_not_found import NOT_FOUND
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation as Recorded
+from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.client import Connection
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.entities import Client, Operation, Workload
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
 RECOVERY_TIMEOUT = 15.0
 """Seconds in which a healed cluster must serve again."""
@@ -51,67 +46,223 @@ _VERIFIABLE = _STORES | COUNTS | {"delete", "add", "remove"}
 _Arguments = tuple[Any, ...]
 
 
-async def read_finals(stage: Stage, *, each_node: bool = False) -> str | None:
-    """Read every written key, optionally from each node. Return why that was impossible, or None.
+@dataclass(frozen=True, slots=True)
+class FinalReads:
+    config: ScenarioConfig
+    world: World
+    oplog: OperationLog
+    phases: RunPhases
+    client_factory: ClientFactory
+    absent_keys: AbsentKeys
+    reserved_keys: ReservedKeys
 
-    Keys that could not be read are recorded as unread, and the checker leaves them undecided.
-    """
-    reasons = [] if stage.workloads else ["no workload was run"]
-    for workload in _driven(stage):
-        reader = _reader(workload, stage)
-        if reader is None:
-            reasons.append(_unreadable(workload.client))
-            continue
-        probe = _Probe() if has_fixed_keys(workload, stage) else await reader.probe()
-        if probe.error:
-            reasons.append(f"the cluster {workload.on.name} did not serve again {probe.error}")
-            continue
-        written = _written(workload, stage)
-        for node in [each.node for each in reader.endpoints] if each_node else [None]:
-            await reader.beginning_at(probe.node).read(written, node)
-        if not probe.read_back:
-            _excuse_reserved(workload, stage)
-    return reasons[0] if reasons else None
+    async def read_finals(self, *, each_node: bool = False) -> str | None:
+        """Read every written key, optionally from each node. Return why that was impossible, or None.
 
+        Keys that could not be read are recorded as unread, and the checker leaves them undecided.
+        """
+        reasons = [] if self.phases.workloads else ["no workload was run"]
+        for workload in self._driven():
+            reader = self._reader(workload)
+            if reader is None:
+                reasons.append(_unreadable(workload.client))
+                continue
+            probe = (
+                _Probe() if self.reserved_keys.has_fixed_keys(workload) else await reader.probe()
+            )
+            if probe.error:
+                reasons.append(f"the cluster {workload.on.name} did not serve again {probe.error}")
+                continue
+            written = self._written(workload)
+            for node in [each.node for each in reader.endpoints] if each_node else [None]:
+                await reader.beginning_at(probe.node).read(written, node)
+            if not probe.read_back:
+                self._excuse_reserved(workload)
+        return reasons[0] if reasons else None
 
-async def read_finals_of_calls(stage: Stage, *, each_node: bool) -> None:
-    """In a scenario without a load, read every key that calls changed into its history."""
-    for reader, written in _of_calls_alone(stage):
-        for node in [each.node for each in reader.endpoints] if each_node else [None]:
-            await reader.read(written, node)
+    async def read_finals_of_calls(self, *, each_node: bool) -> None:
+        """In a scenario without a load, read every key that calls changed into its history."""
+        for reader, written in self._of_calls_alone():
+            for node in [each.node for each in reader.endpoints] if each_node else [None]:
+                await reader.read(written, node)
 
+    async def read_survivors(self, patience: float) -> None:
+        """Read the data that should have survived the faults: a load's reserved keys, or else all
+        keys.
+        """
+        for workload in self._driven():
+            if (reader := self._reader(workload)) is None:
+                continue
+            written, first = self._written(workload), self.reserved_keys.first_reserved(workload)
+            reserved = [args for args in written if args and is_reserved(args[0], first)]
+            found = await reader.read(reserved or written, patience=patience)
+            if reserved and not found and not (await reader.probe(patience)).read_back:
+                self._excuse_reserved(workload)
 
-async def read_survivors(stage: Stage, patience: float) -> None:
-    """Read the data that should have survived the faults: a load's reserved keys, or else all
-    keys.
-    """
-    for workload in _driven(stage):
-        if (reader := _reader(workload, stage)) is None:
-            continue
-        written, first = _written(workload, stage), first_reserved(workload, stage)
-        reserved = [args for args in written if args and is_reserved(args[0], first)]
-        found = await reader.read(reserved or written, patience=patience)
-        if reserved and not found and not (await reader.probe(patience)).read_back:
-            _excuse_reserved(workload, stage)
+    async def read_again(self, keys: Collection[Hashable] | None) -> None:
+        """Repeat the final reads of some keys or of all, each at the node that answered it."""
+        answered = [
+            o for o in self.oplog.history if o.f == "final_read" and o.outcome is Outcome.OK
+        ]
+        nodes = dict.fromkeys(o.node for o in answered)
+        asked = {(canonical(o.key), o.node) for o in answered}
+        of_loads = [(self._reader(each), self._written(each)) for each in self._driven()]
+        for reader, arguments in (*of_loads, *self._of_calls_alone()):
+            if reader is None:
+                continue
+            written = {canonical(args[0] if args else None): args for args in arguments}
+            for node in nodes:
+                wanted = [
+                    args
+                    for key, args in written.items()
+                    if (key, node) in asked and (keys is None or key is None or key in keys)
+                ]
+                await reader.read(wanted, node, patience=0.0)
 
+    def _reader(self, workload: Workload) -> _Reader | None:
+        client = self.reserved_keys.reader_of(workload)
+        if client is None:
+            return None
+        where = self.client_factory.endpoints_of(client, workload.on.name)
+        return _Reader(
+            self.config,
+            self.world,
+            self.oplog,
+            self.client_factory,
+            self.absent_keys,
+            client,
+            where,
+            self.oplog.history,
+            ("final reads", workload.name),
+        )
 
-async def read_again(stage: Stage, keys: Collection[Hashable] | None) -> None:
-    """Repeat the final reads of some keys or of all, each at the node that answered it."""
-    answered = [o for o in stage.history if o.f == "final_read" and o.outcome is Outcome.OK]
-    nodes = dict.fromkeys(o.node for o in answered)
-    asked = {(canonical(o.key), o.node) for o in answered}
-    of_loads = [(_reader(each, stage), _written(each, stage)) for each in _driven(stage)]
-    for reader, arguments in (*of_loads, *_of_calls_alone(stage)):
-        if reader is None:
-            continue
-        written = {canonical(args[0] if args else None): args for args in arguments}
-        for node in nodes:
-            wanted = [
-                args
-                for key, args in written.items()
-                if (key, node) in asked and (keys is None or key is None or key in keys)
-            ]
-            await reader.read(wanted, node, patience=0.0)
+    def _of_calls_alone(self) -> Iterator[tuple[_Reader, list[_Arguments]]]:
+        """In a scenario without a load, yield a reader for each client and the keys that it changed."""
+        for cluster, called in () if self.phases.workloads else self.oplog.call_histories.items():
+            written: dict[Client, dict[Hashable, _Arguments]] = {}
+            for call, client in zip(
+                map(normalize_operation, called.history), called.clients, strict=True
+            ):
+                if call.f in _VERIFIABLE and _keyed_read(client):
+                    written.setdefault(client, {})[canonical(call.key)] = (call.key,)
+            for client, keys in written.items():
+                where, stream = (
+                    self.client_factory.endpoints_of(client, cluster),
+                    ("final reads", client.name),
+                )
+                yield (
+                    _Reader(
+                        self.config,
+                        self.world,
+                        self.oplog,
+                        self.client_factory,
+                        self.absent_keys,
+                        client,
+                        where,
+                        self.oplog.history,
+                        stream,
+                    ),
+                    list(keys.values()),
+                )
+
+    def _excuse_reserved(self, workload: Workload) -> None:
+        """Void the final reads of reserved keys where the store has never held any undeclared key.
+
+        An `update` of a row that does not exist is acknowledged, and is no lost write.
+        """
+        first = self.reserved_keys.first_reserved(workload)
+        finals = self.oplog.history.of_workload(workload.name).of_operation("final_read")
+        reads = [o for o in finals if is_reserved(o.key, first)]
+        if not any(self._was_written(read) for read in reads):
+            for read in reads:
+                read.outcome, read.error = Outcome.FAIL, NO_NEW_KEYS
+
+    def _was_written(self, read: Recorded) -> bool:
+        found = canonical(read.value)
+        writes = (o for o in self.oplog.history if o.workload and o.key == read.key)
+        return found is not None and any(found in map(canonical, o.args) for o in writes)
+
+    def _driven(self) -> list[Workload]:
+        return list({w.name: w for w in self.phases.workloads}.values())
+
+    def _written(self, workload: Workload) -> list[_Arguments]:
+        """Return the arguments of one read for each key that was written, in order of first writing."""
+        client = self.reserved_keys.reader_of(workload)
+        if client is None or _keyed_read(client) is None:
+            return [()]
+        reads = {name for name, o in workload.client.operations.items() if o.meaning.verb == "read"}
+        writes = (o for o in self.oplog.history if o.workload == workload.name and o.f not in reads)
+        return list(dict.fromkeys((operation.key,) for operation in writes if operation.args))
+
+    async def read_called(self) -> list[History]:
+        """Read back the keys that only calls wrote; return their history, one for each cluster."""
+        found = []
+        for cluster, called in list(self.oplog.call_histories.items()):
+            loads = [each for each in self._driven() if each.on.name == cluster]
+            calls = [normalize_operation(each) for each in called.history]
+            others = {
+                canonical(key) for each in loads for args in self._written(each) for key in args
+            }
+            # Other properties check the final state of queues and locks.
+            others |= {
+                canonical(o.key) for o in calls if o.f not in _VERIFIABLE | {"watch", "read"}
+            }
+            readers = {
+                canonical(o.key): client
+                for o, client in zip(calls, called.clients, strict=True)
+                if o.f != "read" and _keyed_read(client)
+            }
+            # Members and users are added and deleted too, by clients that read nothing.
+            data = readers.keys() | {canonical(o.key) for o in calls if o.f in _STORES}
+            judged = data - others
+            last = {
+                canonical(o.key): o
+                for o in calls
+                if o.outcome is Outcome.OK
+                and o.f in _VERIFIABLE - {"remove"}
+                and not changed_nothing(o)
+                and canonical(o.key) in judged
+            }
+            # Another client may read another thing under the same key.
+            history = History(
+                [
+                    replace(o)
+                    for o, client in zip(calls, called.clients, strict=True)
+                    if canonical(o.key) in last
+                    and (o.f != "read" or readers.get(canonical(o.key)) is client)
+                ]
+            )
+            for index, operation in enumerate(history):
+                operation.index = index
+            history.columns.events = called.history.columns.events
+            deadline = self.phases.now() + RECOVERY_TIMEOUT
+            probed: set[Client] = set()
+            for key, write in last.items():
+                if key in readers:
+                    where = self.client_factory.endpoints_of(readers[key], cluster)
+                    stream = ("final reads of calls", write.index)
+                    reader = _Reader(
+                        self.config,
+                        self.world,
+                        self.oplog,
+                        self.client_factory,
+                        self.absent_keys,
+                        readers[key],
+                        where,
+                        history,
+                        stream,
+                    ).beginning_at(write.node)
+                    await reader.read([(write.key,)], patience=deadline - self.phases.now())
+                    # A 404 shows a loss only if the read can find a key at all, which the probe tests.
+                    unproven = (
+                        history.operations[-1].error in NOT_FOUND and reader.client not in probed
+                    )
+                    if unproven:
+                        probed.add(reader.client)
+                        await reader.probe(_SILENCE)
+                        await reader.read([(write.key,)], patience=0.0)
+            found += [history] if last else []
+        return found
 
 
 class _Probe(NamedTuple):
@@ -128,7 +279,11 @@ class _Reader:
     history.
     """
 
-    stage: Stage
+    config: ScenarioConfig
+    world: World
+    oplog: OperationLog
+    client_factory: ClientFactory
+    absent_keys: AbsentKeys
     client: Client
     endpoints: Sequence[Endpoint]
     history: History
@@ -141,15 +296,15 @@ class _Reader:
 
     def _connect(self, node: str | None = None) -> Connection:
         where = [each for each in self.endpoints if each.node == node] or self.endpoints
-        spec, rng = client_spec(self.client, self.stage), self.stage.rng(*self.stream)
-        return connect(spec, where, clock=self.stage.world.now, rng=rng)
+        spec, rng = self.client_factory.client_spec(self.client), self.config.rng(*self.stream)
+        return connect(spec, where, clock=self.world.now, rng=rng)
 
     async def probe(self, patience: float = RECOVERY_TIMEOUT) -> _Probe:
         """Wait until the cluster acknowledges a write and returns it."""
         write, read = operation_of(self.client, "write"), _keyed_read(self.client)
         if write is None or read is None or len(write.parameters) != 2:
             return _Probe()
-        now, absences = self.stage.world.now, self.stage.absences
+        now, absences = self.world.now, self.absent_keys
         deadline, number, error, node = now() + patience, 0, "", None
         connection = self._connect()
         try:
@@ -185,8 +340,8 @@ class _Reader:
         """
         if not keys:
             return False
-        process, found, wait = next(self.stage.processes), False, patience
-        connection, now = self._connect(node), self.stage.world.now
+        process, found, wait = next(self.oplog.processes), False, patience
+        connection, now = self._connect(node), self.world.now
         answered = now()
         try:
             for args in keys:
@@ -207,48 +362,20 @@ class _Reader:
         """Read one key until it succeeds or time runs out. Record each attempt and return the
         last.
         """
-        stage, read = self.stage, operation_of(self.client, "read")
+        read = operation_of(self.client, "read")
         assert read is not None
-        deadline = stage.world.now() + wait
+        deadline = self.world.now() + wait
         while True:
-            now = stage.world.now()
+            now = self.world.now()
             operation = self.history.begin(Recorded(-1, process, "final_read", args, now, now))
             reply = await connection.invoke(read.name, args)
             absent = is_not_found(self.client, read.name, reply)
-            reply = stage.absences.interpreted(self.client, read.name, reply)
-            complete_operation(operation, reply, stage, self.history)
+            reply = self.absent_keys.interpreted(self.client, read.name, reply)
+            complete_operation(operation, reply, self.world, self.oplog, self.history)
             operation.node = operation.node or node
-            if absent or operation.outcome is Outcome.OK or stage.world.now() >= deadline:
+            if absent or operation.outcome is Outcome.OK or self.world.now() >= deadline:
                 return operation
             await asyncio.sleep(PAUSE)
-
-
-def _reader(workload: Workload, stage: Stage) -> _Reader | None:
-    client = reader_of(workload, stage)
-    if client is None:
-        return None
-    where = endpoints_of(client, workload.on.name, stage)
-    return _Reader(stage, client, where, stage.history, ("final reads", workload.name))
-
-
-def _of_calls_alone(stage: Stage) -> Iterator[tuple[_Reader, list[_Arguments]]]:
-    """In a scenario without a load, yield a reader for each client and the keys that it changed."""
-    for cluster, called in () if stage.workloads else stage.called.items():
-        written: dict[Client, dict[Hashable, _Arguments]] = {}
-        for call, client in zip(
-            map(normalize_operation, called.history), called.clients, strict=True
-        ):
-            if call.f in _VERIFIABLE and _keyed_read(client):
-                written.setdefault(client, {})[canonical(call.key)] = (call.key,)
-        for client, keys in written.items():
-            where, stream = endpoints_of(client, cluster, stage), ("final reads", client.name)
-            yield _Reader(stage, client, where, stage.history, stream), list(keys.values())
-
-
-def endpoints_of(client: Client, cluster: str, stage: Stage) -> list[Endpoint]:
-    """Return the endpoints of a client in one cluster."""
-    nodes = stage.nodes_of(cluster)
-    return endpoints(client, served_by(client, nodes) or nodes, stage)
 
 
 def _unreadable(client: Client) -> str:
@@ -258,98 +385,6 @@ def _unreadable(client: Client) -> str:
     return f"`{read.name}` takes more than a key, so nothing can be read back"
 
 
-def _excuse_reserved(workload: Workload, stage: Stage) -> None:
-    """Void the final reads of reserved keys where the store has never held any undeclared key.
-
-    An `update` of a row that does not exist is acknowledged, and is no lost write.
-    """
-    first = first_reserved(workload, stage)
-    finals = stage.history.of_workload(workload.name).of_operation("final_read")
-    reads = [o for o in finals if is_reserved(o.key, first)]
-    if not any(_was_written(read, stage) for read in reads):
-        for read in reads:
-            read.outcome, read.error = Outcome.FAIL, NO_NEW_KEYS
-
-
-def _was_written(read: Recorded, stage: Stage) -> bool:
-    found = canonical(read.value)
-    writes = (o for o in stage.history if o.workload and o.key == read.key)
-    return found is not None and any(found in map(canonical, o.args) for o in writes)
-
-
 def _keyed_read(client: Client) -> Operation | None:
     read = operation_of(client, "read")
     return read if read is not None and len(read.parameters) == 1 else None
-
-
-def _driven(stage: Stage) -> list[Workload]:
-    return list({w.name: w for w in stage.workloads}.values())
-
-
-def _written(workload: Workload, stage: Stage) -> list[_Arguments]:
-    """Return the arguments of one read for each key that was written, in order of first writing."""
-    client = reader_of(workload, stage)
-    if client is None or _keyed_read(client) is None:
-        return [()]
-    reads = {name for name, o in workload.client.operations.items() if o.meaning.verb == "read"}
-    writes = (o for o in stage.history if o.workload == workload.name and o.f not in reads)
-    return list(dict.fromkeys((operation.key,) for operation in writes if operation.args))
-
-
-async def read_called(stage: Stage) -> list[History]:
-    """Read back the keys that only calls wrote; return their history, one for each cluster."""
-    found = []
-    for cluster, called in list(stage.called.items()):
-        loads = [each for each in _driven(stage) if each.on.name == cluster]
-        calls = [normalize_operation(each) for each in called.history]
-        others = {
-            canonical(key) for each in loads for args in _written(each, stage) for key in args
-        }
-        # Other properties check the final state of queues and locks.
-        others |= {canonical(o.key) for o in calls if o.f not in _VERIFIABLE | {"watch", "read"}}
-        readers = {
-            canonical(o.key): client
-            for o, client in zip(calls, called.clients, strict=True)
-            if o.f != "read" and _keyed_read(client)
-        }
-        # Members and users are added and deleted too, by clients that read nothing.
-        data = readers.keys() | {canonical(o.key) for o in calls if o.f in _STORES}
-        judged = data - others
-        last = {
-            canonical(o.key): o
-            for o in calls
-            if o.outcome is Outcome.OK
-            and o.f in _VERIFIABLE - {"remove"}
-            and not changed_nothing(o)
-            and canonical(o.key) in judged
-        }
-        # Another client may read another thing under the same key.
-        history = History(
-            [
-                replace(o)
-                for o, client in zip(calls, called.clients, strict=True)
-                if canonical(o.key) in last
-                and (o.f != "read" or readers.get(canonical(o.key)) is client)
-            ]
-        )
-        for index, operation in enumerate(history):
-            operation.index = index
-        history.columns.events = called.history.columns.events
-        deadline = stage.world.now() + RECOVERY_TIMEOUT
-        probed: set[Client] = set()
-        for key, write in last.items():
-            if key in readers:
-                where = endpoints_of(readers[key], cluster, stage)
-                stream = ("final reads of calls", write.index)
-                reader = _Reader(stage, readers[key], where, history, stream).beginning_at(
-                    write.node
-                )
-                await reader.read([(write.key,)], patience=deadline - stage.world.now())
-                # A 404 shows a loss only if the read can find a key at all, which the probe tests.
-                unproven = history.operations[-1].error in NOT_FOUND and reader.client not in probed
-                if unproven:
-                    probed.add(reader.client)
-                    await reader.probe(_SILENCE)
-                    await reader.read([(write.key,)], patience=0.0)
-        found += [history] if last else []
-    return found

@@ -4,30 +4,29 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING
 
 from planc_runtime.clients.http_body import TRUNCATED
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.http_not_found import NOT_FOUND
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.verdict import Concern
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.undecodable_body import UNDECODABLE
 
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
-
-def undecodable_bodies(stage: Stage) -> Iterator[str]:
+def undecodable_bodies(recorder: Recorder, oplog: OperationLog, phases: RunPhases) -> Iterator[str]:
     """Yield a reason if a load received bodies that it could not decode, which may hide corruption.
 
     A truncated body is ignored, because any crash can cause one.
     """
-    loads = {each.name for each in stage.workloads if each.client.over == "http"}
-    if not loads or all(each.concern is Concern.SERVICE for each in stage.summary.expectations):
+    loads = {each.name for each in phases.workloads if each.client.over == "http"}
+    if not loads or all(each.concern is Concern.SERVICE for each in recorder.summary.expectations):
         return
     found = [
         o
-        for o in stage.history
+        for o in oplog.history
         if o.error and UNDECODABLE in o.error and TRUNCATED not in o.error
         if o.workload in loads and o.outcome is Outcome.UNKNOWN
     ]

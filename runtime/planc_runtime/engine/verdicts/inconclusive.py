@@ -3,12 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from typing import TYPE_CHECKING
+from dataclasses import dataclass
 
+from planc_runtime.engine.clients.absent_keys import AbsentKeys
 from planc_runtime.engine.overload.detector import OVERLOAD_SHARE
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.run_phases import BlockRecord, RunPhases
 from planc_runtime.engine.verdicts.http_warnings import undecodable_bodies
-from planc_runtime.engine.verdicts.overload_correction import overloaded_share, rate_shortfall
-from planc_runtime.faults.active import ActiveFault
+from planc_runtime.engine.verdicts.overload_correction import OverloadCheck, rate_shortfall
+from planc_runtime.faults.active import ActiveFault, ActiveFaults
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Concern
 from planc_runtime.history.windows import SETTLE
@@ -17,9 +22,6 @@ from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.sql_row import NO_COLUMN
 from planc_runtime.plan.scenario_requirements import names_in
 from planc_runtime.workloads import LoadStats
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import BlockRecord, Stage
 
 MAX_LAG = 0.1
 """The tolerated lag of the load generator, in seconds at the 99th percentile."""
@@ -39,82 +41,123 @@ _EXPECTING = frozenset(
 """The names by which a generated module states an expectation."""
 
 
-def reasons(stage: Stage) -> Iterator[str]:
-    """Yield each reason why a pass would not be trustworthy."""
-    yield from _omissions(stage)
-    yield from _nothing_evaluated(stage)
-    yield from _missed_faults(stage)
-    yield from _ineffective_faults(stage)
-    yield from _unreached(stage)
-    yield from _misread(stage)
-    yield from stage.absences.doubts()
-    yield from undecodable_bodies(stage)
-    yield from slow_generators(stage, [block for block in stage.blocks if not block.judged])
-    yield from _idle_faults(stage)
+@dataclass(frozen=True, slots=True)
+class InconclusiveReasons:
+    config: ScenarioConfig
+    recorder: Recorder
+    oplog: OperationLog
+    phases: RunPhases
+    faults: ActiveFaults
+    absent_keys: AbsentKeys
+    overload_check: OverloadCheck
 
-
-def _omissions(stage: Stage) -> Iterator[str]:
-    """Yield a sentence for each statement that was not executed, or only in part."""
-    for entry in stage.agenda.omitted():
-        yield f"{stage.line(entry.location)}: {entry.reason}"
-
-
-def _nothing_evaluated(stage: Stage) -> Iterator[str]:
-    """Yield a reason if the scenario has expectations but branched around all of them."""
-    explained = stage.summary.expectations or stage.agenda.omitted()
-    if not explained and _EXPECTING & names_in(stage.declaration.body):
-        yield (
-            "no expectation was evaluated: each one is in a branch that was not taken; "
-            "make the scenario reach one, or add an expectation outside the branches"
+    def reasons(self) -> Iterator[str]:
+        """Yield each reason why a pass would not be trustworthy."""
+        yield from self._omissions()
+        yield from self._nothing_evaluated()
+        yield from self._missed_faults()
+        yield from self._ineffective_faults()
+        yield from self._unreached()
+        yield from self._misread()
+        yield from self.absent_keys.doubts()
+        yield from undecodable_bodies(self.recorder, self.oplog, self.phases)
+        yield from self.slow_generators(
+            [block for block in self.phases.blocks if not block.lag_checked]
         )
+        yield from self._idle_faults()
 
+    def _omissions(self) -> Iterator[str]:
+        """Yield a sentence for each statement that was not executed, or only in part."""
+        for entry in self.recorder.pending.omitted():
+            yield f"{self.config.line(entry.location)}: {entry.reason}"
 
-def _missed_faults(stage: Stage) -> Iterator[str]:
-    """Yield a reason for each statement none of whose faults is known to have been applied."""
-    for troubles in _by_statement(stage):
-        if all(trouble.record.hold is not InjectionStatus.INSTALLED for trouble in troubles):
-            record = troubles[0].record
-            yield f"{record.line}: `{record.name}` was {record.hold.value}: {record.proof}"
+    def _nothing_evaluated(self) -> Iterator[str]:
+        """Yield a reason if the scenario has expectations but branched around all of them."""
+        explained = self.recorder.summary.expectations or self.recorder.pending.omitted()
+        if not explained and _EXPECTING & names_in(self.config.declaration.body):
+            yield (
+                "no expectation was evaluated: each one is in a branch that was not taken; "
+                "make the scenario reach one, or add an expectation outside the branches"
+            )
 
+    def _missed_faults(self) -> Iterator[str]:
+        """Yield a reason for each statement none of whose faults is known to have been applied."""
+        for troubles in self._by_statement():
+            if all(trouble.record.hold is not InjectionStatus.INSTALLED for trouble in troubles):
+                record = troubles[0].record
+                yield f"{record.line}: `{record.name}` was {record.hold.value}: {record.proof}"
 
-def _ineffective_faults(stage: Stage) -> Iterator[str]:
-    """Yield a reason for each statement whose faults were applied but had no effect.
+    def _ineffective_faults(self) -> Iterator[str]:
+        """Yield a reason for each statement whose faults were applied but had no effect.
 
-    One fault of the statement that had an effect, or whose effect is unknown, is enough.
-    """
-    for troubles in _by_statement(stage):
-        held = [each.record for each in troubles if each.record.hold is InjectionStatus.INSTALLED]
-        if troubles[0].kind in CLOCKS:
-            continue
-        if held and all(record.met == 0 for record in held):
-            yield f"{held[0].line}: `{held[0].name}` had no effect: {held[0].effect}"
+        One fault of the statement that had an effect, or whose effect is unknown, is enough.
+        """
+        for troubles in self._by_statement():
+            held = [
+                each.record for each in troubles if each.record.hold is InjectionStatus.INSTALLED
+            ]
+            if troubles[0].kind in CLOCKS:
+                continue
+            if held and all(record.met == 0 for record in held):
+                yield f"{held[0].line}: `{held[0].name}` had no effect: {held[0].effect}"
 
+    def _by_statement(self) -> Iterable[list[ActiveFault]]:
+        statements: dict[object, list[ActiveFault]] = {}
+        for trouble in self.faults.all:
+            key = (trouble.record.line, trouble.kind)
+            statements.setdefault(key, []).append(trouble)
+        return statements.values()
 
-def _by_statement(stage: Stage) -> Iterable[list[ActiveFault]]:
-    statements: dict[object, list[ActiveFault]] = {}
-    for trouble in stage.ledger.troubles:
-        key = (trouble.record.line, trouble.kind)
-        statements.setdefault(key, []).append(trouble)
-    return statements.values()
+    def _unreached(self) -> Iterator[str]:
+        for name in dict.fromkeys(
+            load.name for block in self.phases.blocks for load in block.loads
+        ):
+            operations = [o for o in self.oplog.history if o.workload == name]
+            if not operations:
+                yield f"the workload {name} attempted no operation"
+            elif not any(map(_answered, operations)):
+                errors = ", ".join(sorted({o.error or o.outcome.value for o in operations}))
+                yield f"no operation of the workload {name} ever reached the system: {errors}"
 
+    def _misread(self) -> Iterator[str]:
+        """Yield a reason if the plan reads a column that its query does not return."""
+        loads = {each.name for each in self.phases.workloads if each.client.over == "sql"}
+        for operation in self.oplog.history if loads else ():
+            if operation.workload in loads and NO_COLUMN in (operation.error or ""):
+                yield f"`{operation.f}` of the workload {operation.workload}: {operation.error}"
+                return
 
-def _unreached(stage: Stage) -> Iterator[str]:
-    for name in dict.fromkeys(load.name for block in stage.blocks for load in block.loads):
-        operations = [o for o in stage.history if o.workload == name]
-        if not operations:
-            yield f"the workload {name} attempted no operation"
-        elif not any(map(_answered, operations)):
-            errors = ", ".join(sorted({o.error or o.outcome.value for o in operations}))
-            yield f"no operation of the workload {name} ever reached the system: {errors}"
+    def slow_generators(self, blocks: Iterable[BlockRecord]) -> Iterator[str]:
+        """Yield a reason for each load that planc was too slow to generate."""
+        served = any(e.concern is Concern.SERVICE for e in self.recorder.summary.expectations)
+        for load in (load for block in blocks for load in block.loads):
+            lag, short = lag_p99(load) or 0.0, rate_shortfall(load)
+            told = (
+                [f"it was {lag * 1000:.0f} ms late at the 99th percentile"] if lag > MAX_LAG else []
+            )
+            told += [f"it {short}"] if short else []
+            out_of_breath = (
+                bool(short) and self.overload_check.overloaded_share(load.name) > OVERLOAD_SHARE
+            )
+            if lag > MAX_LAG_FOR_SAFETY or (served and (lag > MAX_LAG or out_of_breath)):
+                yield (
+                    f"the load generator of {load.name} could not keep up: {', and '.join(told)}; "
+                    "lower the workload's `rate` or `clients`, run fewer scenarios at once (`-n`), "
+                    "or use a less busy host"
+                )
 
+    def _idle_faults(self) -> Iterator[str]:
+        """Yield a reason for each fault under load during which no operation was attempted."""
+        for window in self.faults.windows():
+            block = self._block_at(window.start)
+            if block is None:
+                continue
+            end = (window.end if window.end is not None else block.end) + SETTLE
+            if not any(_overlaps(o, window.start, end) for o in self.oplog.history):
+                yield f"{window.line}: no operation was attempted during `{window.name}`"
 
-def _misread(stage: Stage) -> Iterator[str]:
-    """Yield a reason if the plan reads a column that its query does not return."""
-    loads = {each.name for each in stage.workloads if each.client.over == "sql"}
-    for operation in stage.history if loads else ():
-        if operation.workload in loads and NO_COLUMN in (operation.error or ""):
-            yield f"`{operation.f}` of the workload {operation.workload}: {operation.error}"
-            return
+    def _block_at(self, moment: float) -> BlockRecord | None:
+        return next((b for b in self.phases.blocks if b.driven and b.start <= moment < b.end), None)
 
 
 def _answered(operation: Operation) -> bool:
@@ -124,42 +167,11 @@ def _answered(operation: Operation) -> bool:
     return error.partition(":")[0] not in SILENCE and not error.startswith("never sent")
 
 
-def slow_generators(stage: Stage, blocks: Iterable[BlockRecord]) -> Iterator[str]:
-    """Yield a reason for each load that planc was too slow to generate."""
-    served = any(e.concern is Concern.SERVICE for e in stage.summary.expectations)
-    for load in (load for block in blocks for load in block.loads):
-        lag, short = lag_p99(load) or 0.0, rate_shortfall(load)
-        told = [f"it was {lag * 1000:.0f} ms late at the 99th percentile"] if lag > MAX_LAG else []
-        told += [f"it {short}"] if short else []
-        out_of_breath = bool(short) and overloaded_share(load.name, stage) > OVERLOAD_SHARE
-        if lag > MAX_LAG_FOR_SAFETY or (served and (lag > MAX_LAG or out_of_breath)):
-            yield (
-                f"the load generator of {load.name} could not keep up: {', and '.join(told)}; "
-                "lower the workload's `rate` or `clients`, run fewer scenarios at once (`-n`), "
-                "or use a less busy host"
-            )
-
-
 def lag_p99(load: LoadStats) -> float | None:
     """Return the 99th percentile of the generator's lag."""
     if not load.lags:
         return None
     return sorted(load.lags)[min(len(load.lags) - 1, int(len(load.lags) * 0.99))]
-
-
-def _idle_faults(stage: Stage) -> Iterator[str]:
-    """Yield a reason for each fault under load during which no operation was attempted."""
-    for window in stage.fault_windows():
-        block = _block_at(stage, window.start)
-        if block is None:
-            continue
-        end = (window.end if window.end is not None else block.end) + SETTLE
-        if not any(_overlaps(o, window.start, end) for o in stage.history):
-            yield f"{window.line}: no operation was attempted during `{window.name}`"
-
-
-def _block_at(stage: Stage, moment: float) -> BlockRecord | None:
-    return next((b for b in stage.blocks if b.driven and b.start <= moment < b.end), None)
 
 
 def _overlaps(operation: Operation, start: float, end: float) -> bool:

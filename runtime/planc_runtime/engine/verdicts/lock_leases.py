@@ -5,17 +5,15 @@ sets it.
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.library_loader import declared
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
 OF_LOCKS = frozenset({"mutually-exclusive", "linearizable", "sequential"})
 _VERBS = frozenset({"acquire", "renew", "release"})
@@ -25,13 +23,13 @@ _HINT = (
 )
 
 
-def with_leases(history: History, stage: Stage) -> History:
+def with_leases(history: History, config: ScenarioConfig, phases: RunPhases) -> History:
     """Return a history in which the operations of clients with a `lease` carry its length."""
-    names = stage.declaration.body.__globals__
+    names = config.declaration.body.__globals__
     clients = [each for each in declared(names, Client) if each.lease is not None]
     if not clients:
         return history
-    loads = {each.name: each.client for each in stage.workloads}
+    loads = {each.name: each.client for each in phases.workloads}
 
     def leased(operation: Operation) -> Operation:
         candidates = [loads[operation.workload]] if operation.workload in loads else clients

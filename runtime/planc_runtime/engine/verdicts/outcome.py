@@ -4,16 +4,24 @@ from __future__ import annotations
 
 import traceback
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from dataclasses import dataclass
+from typing import Any
 
 from planc_runtime.checkers import logged_exceptions
 from planc_runtime.checkers.log_patterns import Log
 from planc_runtime.engine import replay_command
+from planc_runtime.engine.conditions import WaitTimedOut
+from planc_runtime.engine.monitor.observer import Observer
+from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
 from planc_runtime.engine.nodes.templates import plain, render_template
+from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.options import Options, Test
-from planc_runtime.engine.verdicts.expectation_kinds import WaitTimedOut
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.verdicts.http_warnings import status_remarks
-from planc_runtime.engine.verdicts.inconclusive import lag_p99, reasons
+from planc_runtime.engine.verdicts.inconclusive import InconclusiveReasons, lag_p99
 from planc_runtime.errors import (
     CannotRun,
     Inconclusive,
@@ -22,6 +30,7 @@ from planc_runtime.errors import (
     PlancError,
     StepFailed,
 )
+from planc_runtime.faults.active import ActiveFaults
 from planc_runtime.history.log_timestamps import LogSizes
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.interfaces.backend import HasRemarks, ReportsBreakage, ReportsUnsupported
@@ -40,10 +49,6 @@ from planc_runtime.results.summary import (
     WorkloadSummary,
 )
 from planc_runtime.workloads import LoadStats
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
-
 
 NO_UNEXPECTED_EXIT = "no node ends by itself"
 """The implicit expectation of every scenario. Stored results identify it by this text."""
@@ -188,48 +193,113 @@ def _body_spot(trouble: BaseException, declaration: ScenarioDeclaration) -> Sour
     return None if behind is None else _body_spot(behind, declaration)
 
 
-def conclude(stage: Stage) -> None:
-    """Determine the verdict. Failed takes precedence over inconclusive, and that over passed."""
-    summary = stage.summary
-    interrupted = summary.verdict is ScenarioVerdict.INTERRUPTED and summary.because
-    world = stage.world
-    if isinstance(world, ReportsBreakage) and (lost := world.broken) and not interrupted:
-        # Nodes that were lost with the backend have not failed.
-        summary.verdict, summary.because = ScenarioVerdict.ERROR, lost
-        return
-    if isinstance(world, ReportsUnsupported) and world.refused and not interrupted:
-        # The backend refused a feature, so the nodes' behaviour afterwards is not representative.
-        _skip(summary, world.refused[0], _refusal(world.refused[0]))
-        return
-    stage.observer.notice_deaths()
-    broken = any(each.result is Result.FAILED for each in summary.expectations)
-    if summary.verdict is ScenarioVerdict.SKIPPED and broken:
-        # A later step that this backend cannot execute does not undo a failure.
-        summary.remarks.append(f"the rest was skipped: {summary.because}")
-        summary.verdict, summary.skip = ScenarioVerdict.INTERRUPTED, None
-    judged = summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE)
-    if interrupted or not (judged or summary.verdict is ScenarioVerdict.INTERRUPTED):
-        return
-    _fail_unexpected_exits(stage)
-    failed = [e for e in summary.expectations if e.result is Result.FAILED]
-    unknown = [e for e in summary.expectations if e.result is Result.INCONCLUSIVE]
-    found = list(dict.fromkeys(reasons(stage)))
-    if failed and summary.verdict is not ScenarioVerdict.FAILED:
-        summary.verdict = ScenarioVerdict.FAILED
-        summary.because = _because(failed)
-    elif judged:
-        pass  # A step has ended the scenario and set the reason.
-    elif unknown or found:
-        summary.verdict = ScenarioVerdict.INCONCLUSIVE
-        summary.because = "; ".join(found) or _because(unknown)
-    else:
-        summary.verdict, summary.because = ScenarioVerdict.PASSED, ""
-    _mention_expected_exits(stage)
-    if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
-        logs = [Log(node.name, node.placement.log, LogSizes()) for node in stage.patients()]
-        summary.because = "\n".join(
-            [summary.because, *logged_exceptions.summarize_exceptions(logs, stage.root)]
-        )
+@dataclass(frozen=True, slots=True)
+class ScenarioOutcome:
+    config: ScenarioConfig
+    topology: Topology
+    recorder: Recorder
+    oplog: OperationLog
+    phases: RunPhases
+    faults: ActiveFaults
+    exits: UnexpectedExits
+    observer: Observer
+    inconclusive: InconclusiveReasons
+
+    def conclude(self) -> None:
+        """Determine the verdict. Failed takes precedence over inconclusive, and that over passed."""
+        summary = self.recorder.summary
+        interrupted = summary.verdict is ScenarioVerdict.INTERRUPTED and summary.because
+        world = self.topology.world
+        if isinstance(world, ReportsBreakage) and (lost := world.broken) and not interrupted:
+            # Nodes that were lost with the backend have not failed.
+            summary.verdict, summary.because = ScenarioVerdict.ERROR, lost
+            return
+        if isinstance(world, ReportsUnsupported) and world.refused and not interrupted:
+            # The backend refused a feature, so the nodes' behaviour afterwards is not representative.
+            _skip(summary, world.refused[0], _refusal(world.refused[0]))
+            return
+        self.observer.notice_deaths()
+        broken = any(each.result is Result.FAILED for each in summary.expectations)
+        if summary.verdict is ScenarioVerdict.SKIPPED and broken:
+            # A later step that this backend cannot execute does not undo a failure.
+            summary.remarks.append(f"the rest was skipped: {summary.because}")
+            summary.verdict, summary.skip = ScenarioVerdict.INTERRUPTED, None
+        judged = summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE)
+        if interrupted or not (judged or summary.verdict is ScenarioVerdict.INTERRUPTED):
+            return
+        self._fail_unexpected_exits()
+        failed = [e for e in summary.expectations if e.result is Result.FAILED]
+        unknown = [e for e in summary.expectations if e.result is Result.INCONCLUSIVE]
+        found = list(dict.fromkeys(self.inconclusive.reasons()))
+        if failed and summary.verdict is not ScenarioVerdict.FAILED:
+            summary.verdict = ScenarioVerdict.FAILED
+            summary.because = _because(failed)
+        elif judged:
+            pass  # A step has ended the scenario and set the reason.
+        elif unknown or found:
+            summary.verdict = ScenarioVerdict.INCONCLUSIVE
+            summary.because = "; ".join(found) or _because(unknown)
+        else:
+            summary.verdict, summary.because = ScenarioVerdict.PASSED, ""
+        self._mention_expected_exits()
+        if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
+            logs = [Log(node.name, node.save_log(), LogSizes()) for node in self.topology.nodes()]
+            summary.because = "\n".join(
+                [summary.because, *logged_exceptions.summarize_exceptions(logs, self.config.root)]
+            )
+
+    def _fail_unexpected_exits(self) -> None:
+        """Add a failed expectation for each node that exited without a cause in the plan."""
+        line = str(locate_scenario(self.config.declaration))
+        blamed = [
+            ExpectationSummary(
+                line=line,
+                text=NO_UNEXPECTED_EXIT,
+                result=Result.FAILED,
+                measured=f"{death.node} {death.said}",
+                wanted="no node exits, unless the scenario or the service is `mortal`",
+                evidence=[f"the last lines of {death.log}:", *death.last]
+                if death.last
+                else [f"{death.log} is empty"],
+            )
+            for death in self.exits.all
+            if not death.meant
+        ]
+        self.recorder.summary.expectations[:0] = blamed
+
+    def _mention_expected_exits(self) -> None:
+        """List the exits that the plan caused or allowed, if the scenario did not pass."""
+        if self.recorder.summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
+            for death in self.exits.all:
+                if death.meant:
+                    self.recorder.summary.because += f"\n{death}"
+
+    def fill_in(self) -> None:
+        """Complete the summary with the run's duration, faults, workloads and nodes."""
+        summary = self.recorder.summary
+        summary.duration = self.phases.now()
+        summary.faults = [trouble.record for trouble in self.faults.all]
+        for workload in dict.fromkeys(self.phases.workloads):
+            summary.remarks += status_remarks(workload, self.oplog.history.operations)
+        if isinstance(self.topology.world, HasRemarks):
+            summary.remarks = list(dict.fromkeys((*summary.remarks, *self.topology.world.remarks)))
+        summary.not_executed = [
+            OmissionSummary(
+                line=str(self.config.line(entry.location)), text=entry.text, reason=entry.reason
+            )
+            for entry in self.recorder.pending.omitted()
+        ]
+        loads = [load for block in self.phases.blocks for load in block.loads]
+        summary.workloads = [_workload(load) for load in loads]
+        summary.nodes = [
+            NodeSummary(
+                name=node.name,
+                service=node.service.name,
+                address=node.placement.address,
+                log=f"logs/{node.save_log().name}",
+            )
+            for node in self.topology.nodes()
+        ]
 
 
 def _refusal(trouble: NotSupported) -> str:
@@ -243,61 +313,7 @@ def _because(expectations: list[ExpectationSummary]) -> str:
     return f"{first.line}: {first.text}: {first.measured}{more}"
 
 
-def _fail_unexpected_exits(stage: Stage) -> None:
-    """Add a failed expectation for each node that exited without a cause in the plan."""
-    line = str(locate_scenario(stage.declaration))
-    blamed = [
-        ExpectationSummary(
-            line=line,
-            text=NO_UNEXPECTED_EXIT,
-            result=Result.FAILED,
-            measured=f"{death.node} {death.said}",
-            wanted="no node exits, unless the scenario or the service is `mortal`",
-            evidence=[f"the last lines of {death.log}:", *death.last]
-            if death.last
-            else [f"{death.log} is empty"],
-        )
-        for death in stage.observer.deaths.all
-        if not death.meant
-    ]
-    stage.summary.expectations[:0] = blamed
-
-
-def _mention_expected_exits(stage: Stage) -> None:
-    """List the exits that the plan caused or allowed, if the scenario did not pass."""
-    if stage.summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
-        for death in stage.observer.deaths.all:
-            if death.meant:
-                stage.summary.because += f"\n{death}"
-
-
-def fill_in(stage: Stage) -> None:
-    """Complete the summary with the run's duration, faults, workloads and nodes."""
-    summary = stage.summary
-    summary.duration = stage.world.now()
-    summary.faults = [trouble.record for trouble in stage.ledger.troubles]
-    for workload in dict.fromkeys(stage.workloads):
-        summary.remarks += status_remarks(workload, stage.history.operations)
-    if isinstance(stage.world, HasRemarks):
-        summary.remarks = list(dict.fromkeys((*summary.remarks, *stage.world.remarks)))
-    summary.not_executed = [
-        OmissionSummary(line=str(stage.line(entry.location)), text=entry.text, reason=entry.reason)
-        for entry in stage.agenda.omitted()
-    ]
-    loads = [load for block in stage.blocks for load in block.loads]
-    summary.workloads = [_workload(load, stage) for load in loads]
-    summary.nodes = [
-        NodeSummary(
-            name=node.name,
-            service=node.service.name,
-            address=node.placement.address,
-            log=f"logs/{node.placement.log.name}",
-        )
-        for node in stage.patients()
-    ]
-
-
-def _workload(load: LoadStats, stage: Stage) -> WorkloadSummary:
+def _workload(load: LoadStats) -> WorkloadSummary:
     seconds = load.seconds or 1.0
     return WorkloadSummary(
         name=load.name,

@@ -14,20 +14,17 @@ from __future__ import annotations
 import itertools
 from bisect import bisect_right
 from collections.abc import Callable, Iterable
-from dataclasses import replace
-from typing import TYPE_CHECKING
+from dataclasses import dataclass, replace
 
 from planc_runtime.engine.overload.cpu_waits import CpuWaits
-from planc_runtime.engine.overload.detector import OVERLOAD_SHARE
+from planc_runtime.engine.overload.detector import OVERLOAD_SHARE, OverloadMonitor
+from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.verdicts.load_timeline import timeline_of
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals, Timeline, Window
 from planc_runtime.workloads import LoadStats
-
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
 DISCOUNT = 0.999
 """The fraction of overloaded time that is discounted. It is below 1 so that rates stay finite."""
@@ -126,63 +123,65 @@ class _ContentionCorrection(OverloadCorrection):
 AS_RECORDED = OverloadCorrection()
 
 
-def check_with_correction(judge: Callable[[OverloadCorrection], Verdict], stage: Stage) -> Verdict:
-    """Return the verdict on a measure, or inconclusive if overload or CPU contention may explain
-    it.
-    """
-    verdict, waits = _unless_overloaded(judge, stage), stage.strain.nodes
-    if verdict.result is not Result.FAILED or not waits.periods:
-        return verdict
-    load = timeline_of(None, stage)
-    ends = (o.completed for o in stage.measured_history if o.workload and o.completed)
-    starved = waits.starved(load.start, max(load.end, max(ends, default=0.0)))
-    if judge(_ContentionCorrection([*stage.strain.spans, *starved], waits)).result is Result.FAILED:
-        return verdict
-    measured = f"{verdict.measured}, but {waits.report(load.start, load.end)}"
-    return replace(verdict, result=Result.INCONCLUSIVE, measured=measured)
+@dataclass(frozen=True, slots=True)
+class OverloadCheck:
+    phases: RunPhases
+    overload: OverloadMonitor
 
+    def check_with_correction(self, judge: Callable[[OverloadCorrection], Verdict]) -> Verdict:
+        """Return the verdict on a measure, or inconclusive if overload or CPU contention may explain
+        it.
+        """
+        verdict, waits = self._unless_overloaded(judge), self.overload.nodes
+        if verdict.result is not Result.FAILED or not waits.periods:
+            return verdict
+        load = timeline_of(None, self.phases)
+        ends = (o.completed for o in self.phases.measured_history if o.workload and o.completed)
+        starved = waits.starved(load.start, max(load.end, max(ends, default=0.0)))
+        if (
+            judge(_ContentionCorrection([*self.overload.spans, *starved], waits)).result
+            is Result.FAILED
+        ):
+            return verdict
+        measured = f"{verdict.measured}, but {waits.report(load.start, load.end)}"
+        return replace(verdict, result=Result.INCONCLUSIVE, measured=measured)
 
-def _unless_overloaded(judge: Callable[[OverloadCorrection], Verdict], stage: Stage) -> Verdict:
-    """Return the verdict, unless it changes without the time in which planc was overloaded."""
-    first = judge(AS_RECORDED)
-    if first.result is Result.INCONCLUSIVE or not stage.strain.spans:
-        return first
-    lens = OverloadCorrection(stage.strain.spans)
-    is_rate = str(first.data.get("unit")).endswith("/s")
-    if first.result is Result.PASSED and is_rate and _kept_their_schedule(lens, stage):
-        return first
-    second = judge(lens).result
-    if second is first.result or (first.result, second) == (Result.PASSED, Result.INCONCLUSIVE):
-        return first
-    told = f"inconclusive: {first.measured}, but {_describe_overload(stage)}"
-    return replace(first, result=Result.INCONCLUSIVE, measured=told)
+    def _unless_overloaded(self, judge: Callable[[OverloadCorrection], Verdict]) -> Verdict:
+        """Return the verdict, unless it changes without the time in which planc was overloaded."""
+        first = judge(AS_RECORDED)
+        if first.result is Result.INCONCLUSIVE or not self.overload.spans:
+            return first
+        lens = OverloadCorrection(self.overload.spans)
+        is_rate = str(first.data.get("unit")).endswith("/s")
+        if first.result is Result.PASSED and is_rate and self._kept_their_schedule(lens):
+            return first
+        second = judge(lens).result
+        if second is first.result or (first.result, second) == (Result.PASSED, Result.INCONCLUSIVE):
+            return first
+        told = f"inconclusive: {first.measured}, but {self._describe_overload()}"
+        return replace(first, result=Result.INCONCLUSIVE, measured=told)
 
+    def _kept_their_schedule(self, lens: OverloadCorrection) -> bool:
+        """Return whether all loads sent every operation on time, so that overload cost no requests."""
+        loads = [load for block in self.phases.measured_blocks for load in block.loads]
+        return (
+            all(load.open_loop and not load.given_up and not rate_shortfall(load) for load in loads)
+            and self.overloaded_share(None) <= OVERLOAD_SHARE
+            and not any(map(lens.is_ours, self.phases.measured_history))
+        )
 
-def _kept_their_schedule(lens: OverloadCorrection, stage: Stage) -> bool:
-    """Return whether all loads sent every operation on time, so that overload cost no requests."""
-    loads = [load for block in stage.measured_blocks for load in block.loads]
-    return (
-        all(load.open_loop and not load.given_up and not rate_shortfall(load) for load in loads)
-        and overloaded_share(None, stage) <= OVERLOAD_SHARE
-        and not any(map(lens.is_ours, stage.measured_history))
-    )
+    def _describe_overload(self) -> str:
+        """Describe for how much of the load planc was overloaded, and the rates that it reached."""
+        told = f"{self.overload.whose} was overloaded for {self.overloaded_share(None):.0%} of that time"
+        loads = [load for block in self.phases.measured_blocks for load in block.loads]
+        return "; ".join(
+            (told, *(f"{each.name} {rate}" for each in loads if (rate := rate_shortfall(each))))
+        )
 
-
-def _describe_overload(stage: Stage) -> str:
-    """Describe for how much of the load planc was overloaded, and the rates that it reached."""
-    told = (
-        f"{stage.strain.whose} was overloaded for {overloaded_share(None, stage):.0%} of that time"
-    )
-    loads = [load for block in stage.measured_blocks for load in block.loads]
-    return "; ".join(
-        (told, *(f"{each.name} {rate}" for each in loads if (rate := rate_shortfall(each))))
-    )
-
-
-def overloaded_share(workload: str | None, stage: Stage) -> float:
-    """Return the fraction of a load's time, or of all loads', in which planc was overloaded."""
-    loads = timeline_of(workload, stage).intervals(Window())
-    return loads.shared(Intervals.union(stage.strain.spans)).duration / (loads.duration or 1.0)
+    def overloaded_share(self, workload: str | None) -> float:
+        """Return the fraction of a load's time, or of all loads', in which planc was overloaded."""
+        loads = timeline_of(workload, self.phases).intervals(Window())
+        return loads.shared(Intervals.union(self.overload.spans)).duration / (loads.duration or 1.0)
 
 
 def rate_shortfall(load: LoadStats) -> str:

@@ -3,25 +3,25 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
+from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.power import with_power
 
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
-
-def run_checker(name: str, history: History, options: Mapping[str, Any], stage: Stage) -> Verdict:
+def run_checker(
+    name: str, history: History, options: Mapping[str, Any], config: ScenarioConfig
+) -> Verdict:
     """Return the verdict of a checker, with its power if it passed."""
     if name not in HISTORY_CHECKS:
         return Verdict(Result.INCONCLUSIVE, f"planc has no checker for {name} yet", name)
     if not len(history):
         return Verdict(Result.INCONCLUSIVE, "no operation was attempted", name)
     verdict = HISTORY_CHECKS[name](history, options=options, budget=Budget())
-    if stage.options.verdict_only:
+    if config.options.verdict_only:
         return verdict
-    rng = stage.rng("power", name)
+    rng = config.rng("power", name)
     return with_power(name, verdict, history, options=options, rng=rng)

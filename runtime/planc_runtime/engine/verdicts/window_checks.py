@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterator
-from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.verdicts.load_timeline import no_mark
 from planc_runtime.history.history import History
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.verdict import Result, Verdict
-from planc_runtime.history.windows import NO_RESPONSE, Timeline, Window
+from planc_runtime.history.windows import NO_RESPONSE, Window
 from planc_runtime.plan.builtin_functions import CountBy
 from planc_runtime.plan.entities import Cluster, Mock
 from planc_runtime.plan.expectations import HistoryOf
@@ -19,28 +21,30 @@ from planc_runtime.plan.node_targets import InRole, OneNode
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing
 
-if TYPE_CHECKING:
-    from planc_runtime.engine.stage import Stage
 
-
-def unless_silent(verdict: Verdict, history: History, window: Window, stage: Stage) -> Verdict:
+def unless_silent(verdict: Verdict, history: History, window: Window, phases: RunPhases) -> Verdict:
     """Turn a pass into inconclusive if no request was both sent and served inside the window."""
     if verdict.result is not Result.PASSED:
         return verdict
-    if not _timeline(stage).lacks_responses(with_absences(history.operations), window):
+    if not phases.whole_run().lacks_responses(with_absences(history.operations), window):
         return verdict
     return Verdict(Result.INCONCLUSIVE, NO_RESPONSE.format(window), verdict.wanted)
 
 
 async def condition_in_window(
-    condition: Any, window: Window, stage: Stage, check_now: Callable[[], Awaitable[Verdict]]
+    condition: Any,
+    window: Window,
+    context: EvalContext,
+    oplog: OperationLog,
+    phases: RunPhases,
+    check_now: Callable[[], Awaitable[Verdict]],
 ) -> Verdict:
     """Check a condition in a window; `check_now` checks it against the present state.
 
     `history` means the operations of the window. Past states of nodes are not kept, so a condition
     on nodes can only be checked while its window is open.
     """
-    wanted, timeline = describe(condition), _timeline(stage)
+    wanted, timeline = describe(condition), phases.whole_run()
     try:
         spans = timeline.intervals(window)
     except KeyError as missing:
@@ -48,26 +52,21 @@ async def condition_in_window(
     if not spans.spans:
         return Verdict(Result.INCONCLUSIVE, f"the run has no part that is {window}", wanted)
     is_open = spans.contains(timeline.end)
-    inside = timeline.select(stage.history, window)
+    inside = timeline.select(oplog.history, window)
     if not is_open and _reads_nodes(condition):
         advice = "check it inside the block, as in `at 3s expect ...` or `at 3s stays for 2s ...`"
         reason = f"the nodes can only be checked now, which is not {window}; {advice}"
         return Verdict(Result.INCONCLUSIVE, reason, wanted)
     if not any(isinstance(part, HistoryOf) for part in _parts(condition)):
         verdict = await check_now()
-        return verdict if is_open else unless_silent(verdict, stage.history, window, stage)
+        return verdict if is_open else unless_silent(verdict, oplog.history, window, phases)
     try:
-        holds = await evaluate(condition, stage.scope(names={"history": inside}))
+        holds = await evaluate(condition, context.scope(names={"history": inside}))
     except Missing as missing:
         return Verdict(Result.FAILED, missing.message, wanted)
     seen = f"it {'holds' if holds else 'does not hold'} for the {len(inside):,} operations {window}"
     verdict = Verdict(Result.PASSED if holds else Result.FAILED, seen, wanted)
-    return unless_silent(verdict, stage.history, window, stage)
-
-
-def _timeline(stage: Stage) -> Timeline:
-    """Return the whole run: calls before and after the load belong to a window as well."""
-    return replace(stage.timeline(), start=0.0, end=stage.world.now())
+    return unless_silent(verdict, oplog.history, window, phases)
 
 
 def _reads_nodes(condition: Any) -> bool:

@@ -1,0 +1,152 @@
+"""The life cycle of a scenario: set up, drive, heal, check, store and tear down.
+
+However a scenario ends, its faults are healed, its resources are closed and its results are stored.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from planc_runtime.controls.controller import Controller
+from planc_runtime.engine.monitor.monitors import Monitors
+from planc_runtime.engine.nodes.templates import number
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.overload.detector import OverloadMonitor
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.scenario_folder import writing
+from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
+from planc_runtime.engine.startup.mock_server import MockServers
+from planc_runtime.engine.startup.planted_bugs import check_plant
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.time_limit import TimeLimit
+from planc_runtime.engine.statements.interpreter import Interpreter
+from planc_runtime.engine.usercode.dispatcher import UserCode
+from planc_runtime.engine.verdicts.outcome import (
+    OutOfTime,
+    ScenarioOutcome,
+    is_scenario_error,
+    record_error,
+)
+from planc_runtime.errors import Inconclusive
+from planc_runtime.faults.active import ActiveFaults
+from planc_runtime.faults.capabilities import fault_kinds_in, require
+from planc_runtime.plan.scenario import bound
+from planc_runtime.results.summary import ScenarioVerdict
+
+TIMEOUT = 600.0
+"""The default timeout of a scenario, in seconds on the controller's clock."""
+
+
+@dataclass(frozen=True, slots=True)
+class Lifecycle:
+    config: ScenarioConfig
+    topology: Topology
+    context: EvalContext
+    recorder: Recorder
+    oplog: OperationLog
+    faults: ActiveFaults
+    time_limit: TimeLimit
+    overload: OverloadMonitor
+    user_code: UserCode
+    monitors: Monitors
+    controls: Controller
+    outcome: ScenarioOutcome
+    launcher: ClusterLauncher
+    mocks: MockServers
+    interpreter: Interpreter
+
+    async def run(self, parameters: Mapping[str, Any]) -> None:
+        try:
+            await self._set_up()
+            await self._drive(parameters)
+        except BaseException as error:
+            record_error(self.recorder.summary, error, self.config.declaration)
+            if self.recorder.summary.verdict is ScenarioVerdict.FAILED:
+                self.recorder.debug_error(error)
+            if not is_scenario_error(error):
+                raise
+        finally:
+            try:
+                await self._heal()
+                await self._check()
+            finally:
+                self._store()
+                await self._tear_down()
+                self.recorder.close()
+
+    async def _set_up(self) -> None:
+        """Start the mocks, then all clusters. Nothing starts if the backend lacks a required fault."""
+        self.recorder.emit(
+            "scenario", phase="setup", title=self.recorder.summary.title, seed=self.config.seed
+        )
+        for kind in fault_kinds_in(self.config.declaration.body):
+            require(kind, self.topology.world)
+        check_plant(self.config)
+        await self.mocks.open()
+        await self.launcher.launch(self.config.declaration.clusters)
+        self.monitors.start()
+
+    async def _drive(self, parameters: Mapping[str, Any]) -> None:
+        """Execute the scenario body, and cancel it when its timeout expires."""
+        self.recorder.emit("scenario", phase="drive")
+        declaration = self.config.declaration
+        limit = declaration.timeout
+        # Without nodes there is no default timeout, because a simulation detects a deadlock by itself.
+        default = TIMEOUT if self.topology.nodes() else None
+        seconds = default if limit is None else number(limit, self.context.scope())
+        seconds = None if seconds is None else seconds * self.config.options.stretch
+        began = self.context.now()
+        try:
+            async with asyncio.timeout(seconds) as time_limit:
+                self.time_limit.timeout = time_limit
+                await declaration.body(self.interpreter, **bound(declaration, parameters))
+        except TimeoutError as late:
+            if not time_limit.expired():
+                raise
+            told, excuse = (
+                f"the scenario did not end within {seconds:g} s",
+                self.overload.excuse(began),
+            )
+            over = Inconclusive(f"inconclusive: {told}, {excuse}") if excuse else OutOfTime(told)
+            raise over.with_traceback(late.__traceback__) from late
+        finally:
+            self.time_limit.timeout = None
+
+    async def _heal(self) -> None:
+        """Heal all faults that are still active."""
+        self.recorder.emit("scenario", phase="heal")
+        await self.faults.heal_all()
+
+    async def _check(self) -> None:
+        """Check the remaining invariants and determine the verdict."""
+        self.recorder.emit("scenario", phase="check")
+        await self.interpreter.judge_monitors()
+        self.outcome.conclude()
+        with writing(self.config.folder):
+            await self.controls.finish()
+        because = self.recorder.summary.because
+        self.recorder.emit(
+            "scenario", phase="done", verdict=self.recorder.summary.verdict.value, because=because
+        )
+
+    def _store(self) -> None:
+        """Write the history and the monitors' data. The event log is written continuously."""
+        self.outcome.fill_in()
+        if self.config.options.verdict_only:
+            return
+        path = self.config.folder / "history.jsonl"
+        with writing(path):
+            self.oplog.history.write_jsonl(path)
+        self.monitors.store()
+
+    async def _tear_down(self) -> None:
+        """Close what the engine opened. The backend stops the nodes and closes the world."""
+        await self.interpreter.close()
+        await self.monitors.close()
+        await self.mocks.close()
+        await self.user_code.close()

@@ -1,0 +1,91 @@
+"""Evaluation of a declared workload into the numbers that the load generator needs."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from planc_runtime.engine.nodes.templates import number
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.errors import CannotRun
+from planc_runtime.plan.entities import Operation, Ramp, Workload
+from planc_runtime.plan.requests import Transaction
+from planc_runtime.plan.scope import Scope
+from planc_runtime.workloads import spec as loads
+
+
+def load_spec(workload: Workload, context: EvalContext, rate: Any = None) -> loads.LoadSpec:
+    """Evaluate all settings of a workload."""
+    scope = context.scope()
+    declared = workload.client.operations
+    mix = workload.mix or dict.fromkeys(declared, 1.0)
+    if missing := [name for name in mix if name not in declared]:
+        raise CannotRun(f"client {workload.client.name!r} has no operation {missing[0]!r}")
+    shares = {name: number(share, scope) for name, share in mix.items()}
+    total = sum(shares.values()) or 1.0
+    timeout = workload.client.timeout if workload.timeout is None else workload.timeout
+    limit = workload.operations
+    return loads.LoadSpec(
+        workload.name,
+        {name: _drawn(declared[name]) for name in shares},
+        {name: share / total for name, share in shares.items()},
+        clients=int(number(workload.clients, scope)),
+        rate=_ramp(workload.rate if rate is None else rate, scope),
+        think=0.0 if workload.think is None else number(workload.think, scope),
+        keys=_keys(workload, scope),
+        values=_values(workload, scope),
+        steps=_steps(workload, scope),
+        limit=None if limit is None else int(number(limit, scope)),
+        timeout=number(timeout, scope),
+    )
+
+
+def _drawn(operation: Operation) -> loads.OperationShape:
+    return loads.OperationShape(operation.name, operation.parameters, operation.meaning)
+
+
+def _ramp(rate: Any, scope: Scope) -> loads.Ramp | None:
+    match rate:
+        case None:
+            return None
+        case Ramp():
+            ends = number(rate.start, scope), number(rate.end, scope)
+            return loads.Ramp(*ends, number(rate.over, scope))
+        case _:
+            steady = number(rate, scope)
+            return loads.Ramp(steady, steady)
+
+
+def _keys(workload: Workload, scope: Scope) -> loads.KeySpace:
+    keys = workload.keys
+    if keys is None:
+        return loads.KeySpace(10)
+    count = int(number(keys.count, scope))
+    if keys.parameter is None:
+        return loads.KeySpace(count, keys.distribution, name=workload.key_name)
+    parameter = number(keys.parameter, scope)
+    return loads.KeySpace(count, keys.distribution, parameter, workload.key_name)
+
+
+def _values(workload: Workload, scope: Scope) -> loads.ValueShape:
+    values = workload.values
+    if values is None or values.low is None:
+        return loads.ValueShape()
+    low = int(number(values.low, scope))
+    high = None if values.high is None else int(number(values.high, scope))
+    return loads.ValueShape(low, high)
+
+
+def _steps(workload: Workload, scope: Scope) -> loads.StepShape:
+    """Return the shape of transactions, which by default mix all operations that the client
+    allows.
+    """
+    said, usual = workload.steps, loads.StepShape()
+    operations = workload.client.operations
+    shares = dict(said.shares) if said is not None else {}
+    if not shares:
+        done = [op.action for op in operations.values() if isinstance(op.action, Transaction)]
+        verbs = sorted({operations[name].meaning.verb for each in done for name in each.operations})
+        shares = dict.fromkeys(verbs, 1 / len(verbs)) if verbs else dict(usual.shares)
+    if said is None:
+        return loads.StepShape(shares=shares)
+    return loads.StepShape(int(number(said.low, scope)), int(number(said.high, scope)), shares)

@@ -1,0 +1,65 @@
+"""The background monitors of a scenario, which are started, stored and closed together."""
+
+from __future__ import annotations
+
+from planc_runtime.engine.monitor.log_timestamps import LogTimestamps
+from planc_runtime.engine.monitor.merged_log import LINE_TIMES, write_merged_log
+from planc_runtime.engine.monitor.message_log import write_messages
+from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
+from planc_runtime.engine.monitor.observer import Observer
+from planc_runtime.engine.monitor.resource_gauges import ResourceGauges
+from planc_runtime.engine.overload.detector import OverloadMonitor
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.scenario_folder import writing
+from planc_runtime.interfaces.backend import (
+    RecordsMessages,
+    TimestampsOutput,
+    World,
+)
+
+
+class Monitors:
+    def __init__(
+        self,
+        config: ScenarioConfig,
+        world: World,
+        overload: OverloadMonitor,
+        log_timestamps: LogTimestamps,
+        observer: Observer,
+        gauges: ResourceGauges,
+        scraper: MetricsScraper,
+    ) -> None:
+        self._config = config
+        self._world = world
+        self._overload = overload
+        self._log_timestamps = log_timestamps
+        self._observer = observer
+        self._gauges = gauges
+        self._scraper = scraper
+        self._line_times: LogTimestamps | None = None
+        """The exact time of each log line, if the world reports it."""
+        if isinstance(self._world, TimestampsOutput) and not self._config.options.verdict_only:
+            self._line_times = LogTimestamps(self._config.folder / LINE_TIMES, self._world.now)
+            self._world.on_output = self._line_times.grew
+
+    def start(self) -> None:
+        self._gauges.begin()
+        if self._world.real_time:
+            # Virtual time stops while planc works, so only real time can be overloaded.
+            self._overload.begin(self._world)
+
+    def store(self) -> None:
+        self._scraper.store()
+        if isinstance(self._world, RecordsMessages):
+            write_messages(self._config.folder, self._world.messages())
+        if self._line_times is not None:
+            self._line_times.close()
+            with writing(self._config.folder):
+                write_merged_log(self._config.folder)
+
+    async def close(self) -> None:
+        await self._gauges.close()
+        await self._overload.close()
+        await self._scraper.close()
+        await self._observer.close()
+        self._log_timestamps.close()

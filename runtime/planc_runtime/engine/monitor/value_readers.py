@@ -1,0 +1,76 @@
+"""Readers for the values that expressions request on demand: readiness, resources and metrics."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Any
+
+from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
+from planc_runtime.engine.monitor.prometheus import InvalidMetrics, sample_sum
+from planc_runtime.engine.monitor.resource_gauges import resource_usage
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.probe_client import ProbeFailed
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.probes.readiness import Readiness
+from planc_runtime.engine.state.cluster_view import Reader
+from planc_runtime.engine.usercode.dispatcher import UserCode
+from planc_runtime.plan.nodeset import Each, NodeSet
+from planc_runtime.plan.scope import Missing
+
+
+class ValueReaders:
+    def __init__(
+        self, topology: Topology, user_code: UserCode, readiness: Readiness, scraper: MetricsScraper
+    ) -> None:
+        self._topology = topology
+        self._user_code = user_code
+        self._readiness = readiness
+        self._scraper = scraper
+
+    def by_name(self) -> dict[str, Reader]:
+        return {
+            "python": self._python,
+            "ready": self._ready,
+            "memory": partial(_of_each, "memory", partial(self._resource, "memory")),
+            "open_files": partial(_of_each, "open_files", partial(self._resource, "files")),
+            "metric": partial(_of_each, "metric", self._metric),
+        }
+
+    async def _python(self, reference: Any, *arguments: Any) -> Any:
+        return await self._user_code.call(str(reference), list(arguments))
+
+    async def _ready(self, target: Any) -> bool:
+        """Return whether all nodes are ready. Spare nodes count once they have been started."""
+        nodes = [self._topology.node_on(node.placement.name) for node in _node_set("ready", target)]
+        nodes = [node for node in nodes if node.starts]
+        for node in nodes:
+            if not await self._readiness.is_ready(node):
+                return False
+        return bool(nodes)
+
+    async def _resource(self, name: str, node: ClusterNode) -> Any:
+        return (await resource_usage(node, self._topology.world))[name]
+
+    async def _metric(self, node: ClusterNode, selector: Any) -> float:
+        """Return the current sum of a metric's samples on a node."""
+        name = str(selector)
+        try:
+            found = sample_sum(await self._scraper.page(node), name)
+        except ProbeFailed as silent:
+            raise Missing(f"{node.name} did not show its metrics: {silent}") from None
+        except InvalidMetrics as broken:
+            raise Missing(f"{node.name}: {broken}") from None
+        if found is None:
+            raise Missing(f"{node.name} has no metric {name!r}")
+        return found
+
+
+async def _of_each(what: str, read: Reader, target: Any, *arguments: Any) -> Any:
+    values = [await read(node, *arguments) for node in _node_set(what, target)]
+    return values[0] if len(values) == 1 else Each(values)
+
+
+def _node_set(what: str, target: Any) -> NodeSet:
+    if not isinstance(target, NodeSet):
+        raise Missing(f"{what} can only be read from nodes")
+    return target

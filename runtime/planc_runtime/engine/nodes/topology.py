@@ -1,0 +1,37 @@
+"""The topology of a running scenario: its world, clusters, mocks and client hosts."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.interfaces.backend import World
+
+OBSERVER = "planc"
+"""The host that probes come from. Link faults never affect it."""
+TESTER = "tester"
+"""The host that steps come from. Link faults affect it like any other client."""
+
+
+@dataclass(slots=True)
+class Topology:
+    world: World
+    clusters: dict[str, list[ClusterNode]] = field(default_factory=dict)
+    mocks: dict[str, object] = field(default_factory=dict)
+    node_hosts: set[str] = field(default_factory=set)
+    """The host names that nodes have taken."""
+    hosts: dict[str, None] = field(default_factory=dict)
+    """The hosts of clients, callers and mocks, in the order of their first use."""
+
+    def nodes(self) -> Sequence[ClusterNode]:
+        return [node for nodes in self.clusters.values() for node in nodes]
+
+    def nodes_of(self, cluster: str) -> Sequence[ClusterNode]:
+        return self.clusters.get(cluster, ())
+
+    def node_on(self, host: str) -> ClusterNode:
+        return next(node for node in self.nodes() if node.machine == host)
+
+    def client_hosts(self) -> Sequence[str]:
+        return list(self.hosts)

@@ -1,0 +1,43 @@
+"""The immutable settings of one scenario run: its declaration, options, seed and paths."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+from random import Random
+from typing import Any
+
+from planc_runtime.engine.options import Options
+from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.scenario import ScenarioDeclaration
+from planc_runtime.plan.sourcemap import PlanLine, locate, project_root
+
+
+@dataclass(frozen=True, slots=True)
+class ScenarioConfig:
+    declaration: ScenarioDeclaration
+    options: Options
+    seed: int
+    folder: Path
+    """The scenario's output folder."""
+
+    @property
+    def root(self) -> Path:
+        """The project's root: where the plan's path and the services' folders start from."""
+        location = self.declaration.plan.location
+        module = Path(location.file) if location else Path.cwd() / "module.py"
+        return project_root(module, self.declaration.plan.source)
+
+    @property
+    def plan_folder(self) -> Path:
+        return (self.root / self.declaration.plan.source).parent
+
+    def line(self, location: SourceLocation | None) -> PlanLine:
+        """Return the plan's line for a line of the generated module."""
+        if location is None:
+            return PlanLine(self.declaration.plan.source, 0)
+        return locate(location, self.declaration.plan.source)
+
+    def rng(self, *name: Any) -> Random:
+        """Return a stream that depends on the seed and its own name only."""
+        return Random("/".join(map(str, (self.seed, *name))))

@@ -1,0 +1,192 @@
+"""The launch settings of each node: its command, environment, files and parameters."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from planc_runtime.engine.import_path import project_path
+from planc_runtime.engine.nodes.certificates import SECRET, Certificates
+from planc_runtime.engine.nodes.dependencies import check_needs, program_folders, program_of
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.templates import (
+    number,
+    plain,
+    render_argv,
+    render_template,
+    render_templates,
+)
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.startup.copied_files import copies_of
+from planc_runtime.engine.startup.planted_bugs import planted
+from planc_runtime.engine.startup.run_as_user import as_user
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.errors import NotSupported
+from planc_runtime.interfaces.backend import HasImages, World
+from planc_runtime.interfaces.node import Launch, NodeInfo, Peer, Placement, StopPolicy
+from planc_runtime.plan.entities import Cluster, PlantedBug, Service
+from planc_runtime.plan.scope import Scope
+
+
+@dataclass(frozen=True, slots=True)
+class LaunchBuilder:
+    config: ScenarioConfig
+    world: World
+    context: EvalContext
+    certificates: Certificates
+
+    def prepare_launches(self, cluster: Cluster, nodes: Sequence[ClusterNode]) -> None:
+        """Compute the launch settings of a cluster's nodes. Raises NotInstalled for missing
+        programs.
+        """
+        peers = tuple(_peer(node) for node in nodes)
+        check_needs(dict.fromkeys(node.service for node in nodes), self.config, self.world)
+        for node in nodes:
+            node.tls_files = self.certificates.paths(node)
+            node.launch = self._launch(cluster, node, peers)
+            node.host = _host(node.placement, node.launch)
+
+    def _launch(self, cluster: Cluster, node: ClusterNode, peers: tuple[Peer, ...]) -> Launch:
+        service = node.service
+        plant = planted(service, self.config.options.plants)
+        params = _parameters(cluster, service, plant, self.context.scope())
+        info = NodeInfo(
+            name=node.name,
+            address=node.placement.address,
+            ports=dict(node.placement.ports),
+            data=node.placement.data,
+            cluster=cluster.name,
+            index=node.index,
+            peers=peers,
+            params=params,
+            planted=frozenset(self.config.options.plants).intersection(service.plants),
+            seed=self.context.rng("node", node.machine).getrandbits(32),
+            address6=node.placement.address6,
+            tls=node.tls_files if isinstance(node.tls_files, dict) else {},
+        )
+        papers = self.certificates.files(node)
+        scope = self.context.scope().with_names(**template_variables(node, info))
+        folder = self.config.root / service.folder
+        argv = self._argv(service, plant, scope)
+        return Launch(
+            info=info,
+            argv=with_user(service, argv, node, scope, self.world),
+            entry=service.python if argv is None else None,
+            path=tuple(
+                dict.fromkeys([folder, self.config.plan_folder, *project_path(self.config.root)])
+            ),
+            env={
+                **render_templates(service.env, scope),
+                **(render_templates(plant.env, scope) if plant else {}),
+            },
+            files={
+                **render_templates(service.files, scope),
+                **copies_of(service, self.config.root),
+                **papers,
+            },
+            modes={
+                **{name: int(mode, 8) for name, mode in service.modes.items()},
+                **dict.fromkeys(papers, SECRET),
+            },
+            stop=StopPolicy(service.stop.signal, number(service.stop.kill_after, scope)),
+            coverage=self.config.options.coverage,
+            service=service.name,
+            cwd=None
+            if service.cwd is None
+            else _cwd(render_template(service.cwd, scope), folder, self.config.root),
+            programs=() if self.world.name == "sim" else program_folders(service, self.config.root),
+        )
+
+    def _argv(
+        self, service: Service, plant: PlantedBug | None, scope: Scope
+    ) -> tuple[str, ...] | None:
+        if service.command is None:
+            return None
+        if self.world.name == "sim":
+            if service.python is None:
+                raise NotSupported(
+                    "sim",
+                    f"run the program of service {service.name!r}",
+                    help='give it a `python "module:main"` form, or run it --on local',
+                )
+            return None
+        argv = render_argv(service.command, scope)
+        argv += (
+            render_argv(plant.args, scope) if plant is not None and plant.args is not None else ()
+        )
+        if isinstance(self.world, HasImages) and self.world.uses_image(service.name):
+            return argv
+        return (program_of(service, argv[0], self.config.root), *argv[1:])
+
+
+def _host(placement: Placement, launch: Launch) -> str:
+    """Return the address to connect to: IPv6 if the node is configured with only that, else
+    IPv4.
+    """
+    told = "\n".join([*(launch.argv or ()), *launch.env.values(), *launch.files.values()])
+    six = placement.address6
+    if six is None or not _is_named(six, told) or _is_named(placement.address, told):
+        return placement.address
+    return six
+
+
+def _is_named(address: str, text: str) -> bool:
+    """Return whether a string contains this address, not merely as the prefix of a longer one."""
+    longer = r"\w:" if ":" in address else r"\w."
+    return re.search(rf"(?<![{longer}]){re.escape(address)}(?![{longer}])", text) is not None
+
+
+def _peer(node: ClusterNode) -> Peer:
+    place = node.placement
+    return Peer(node.name, place.address, dict(place.ports), node.zone, place.address6)
+
+
+def _cwd(path: str, folder: Path, root: Path) -> Path:
+    """Resolve a directory like other paths: from the service's file, then from the root."""
+    from_root = not (folder / path).exists() and (root / path).is_dir()
+    return (root if from_root else folder) / path
+
+
+def _parameters(
+    cluster: Cluster, service: Service, plant: PlantedBug | None, scope: Scope
+) -> dict[str, Any]:
+    """Return a service's parameters. A planted bug overrides the cluster, which overrides the
+    service.
+    """
+    chosen: dict[str, Any] = dict(service.params)
+    chosen.update({name: v for name, v in cluster.settings.items() if name in service.params})
+    chosen.update(plant.params if plant else {})
+    return {name: plain(value, scope) for name, value in chosen.items()}
+
+
+def template_variables(node: ClusterNode, info: NodeInfo) -> dict[str, Any]:
+    peers = [
+        {
+            "name": p.name,
+            "ip": p.address,
+            "ip6": p.address6 or node.ip6,
+            "port": dict(p.ports),
+            "zone": p.zone,
+            "index": index,
+        }
+        for index, p in enumerate(info.peers, start=1)
+    ]
+    return {
+        "node": node,
+        "port": dict(info.ports),
+        "param": dict(info.params),
+        "peers": peers,
+        "tls": node.tls_files,
+    }
+
+
+def with_user(
+    service: Service, argv: tuple[str, ...] | None, node: ClusterNode, scope: Scope, world: World
+) -> tuple[str, ...] | None:
+    """Return a command that runs as the service's user. Containers manage their own users."""
+    if argv is None or service.user is None or world.name != "local":
+        return argv
+    return as_user(render_template(service.user, scope), argv, node.placement.data, node.files)

@@ -1,0 +1,80 @@
+"""Placement of the nodes of a cluster, which reserves their names, addresses and directories."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from planc_runtime.engine.nodes.node import ClusterNode, NodeListener
+from planc_runtime.engine.nodes.templates import number
+from planc_runtime.engine.nodes.topology import OBSERVER, TESTER, Topology
+from planc_runtime.engine.startup.start_order import clusters_in
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.errors import NotSupported
+from planc_runtime.interfaces.backend import ReportsMissing, World
+from planc_runtime.interfaces.node import Placement
+from planc_runtime.plan.entities import Cluster, Nodes
+from planc_runtime.plan.expr import ErrorExpr
+from planc_runtime.plan.limit_checks import check_limit
+from planc_runtime.plan.scope import Scope
+from planc_vocabulary import limits
+
+
+@dataclass(frozen=True, slots=True)
+class NodePlacer:
+    topology: Topology
+    context: EvalContext
+    listener: NodeListener
+    log_folder: Path
+
+    async def place_cluster(self, cluster: Cluster) -> list[ClusterNode]:
+        """Reserve an address and directories for every node of a cluster, including spare nodes."""
+        placed: list[ClusterNode] = []
+        for name, members in _named(cluster, self.context.scope()):
+            taken = (
+                name in self.topology.node_hosts
+                or name in self.topology.hosts
+                or name in (OBSERVER, TESTER)
+            )
+            machine = f"{cluster.name}-{name}" if taken else name
+            self.topology.node_hosts.add(machine)
+            created = await self.topology.world.create_node(machine, dict(members.service.ports))
+            node = ClusterNode(
+                name,
+                cluster.name,
+                len(placed) + 1,
+                members.service,
+                created,
+                self.listener,
+                self.log_folder / f"{machine}.log",
+                zone=members.zone,
+                spare=members.spare,
+            )
+            node.ip6 = _ip6(created.placement, self.topology.world)
+            node.told_of = clusters_in(cluster.settings)
+            placed.append(node)
+        return placed
+
+
+def _ip6(placement: Placement, world: World) -> Any:
+    """Return a node's IPv6 address, or an expression that raises the reason why it has none."""
+    if placement.address6 is not None:
+        return placement.address6
+    reason = world.missing.get("ipv6") if isinstance(world, ReportsMissing) else None
+    lack = "give nodes an IPv6 address"
+    return ErrorExpr("ip6", NotSupported(world.name, f"{lack} here: {reason}" if reason else lack))
+
+
+def _named(cluster: Cluster, scope: Scope) -> Iterator[tuple[str, Nodes]]:
+    """Yield names in order: n1, n2, ... without `as`; gw, or gw1, gw2, ... with `as gw`."""
+    numbered = 0
+    for members in cluster.members:
+        count = int(check_limit(limits.NODES, number(members.count, scope)))
+        for position in range(1, count + 1):
+            if members.name is None:
+                numbered += 1
+                yield f"n{numbered}", members
+            else:
+                yield members.name if count == 1 else f"{members.name}{position}", members

@@ -1,0 +1,86 @@
+"""Start of a cluster's nodes: the setup command, the first incarnation and the wait for readiness."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from planc_runtime.engine.nodes.dependencies import program_of
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.templates import render_argv
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.probes.node_commands import NodeCommands
+from planc_runtime.engine.probes.readiness import Readiness, log_tail
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.startup.launch_settings import template_variables, with_user
+from planc_runtime.engine.startup.start_order import prerequisites
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.task_groups import run_concurrently
+from planc_runtime.errors import CannotRun, NotSupported, PlancError, StepFailed
+
+
+@dataclass(frozen=True, slots=True)
+class NodeStarter:
+    config: ScenarioConfig
+    topology: Topology
+    context: EvalContext
+    commands: NodeCommands
+    readiness: Readiness
+
+    async def start_nodes(self, nodes: Sequence[ClusterNode], *, usable: bool = True) -> None:
+        """Start a cluster's nodes concurrently and wait until all are ready.
+
+        Raises CannotRun for the first node that fails. With `usable`, dependent clusters may start
+        next.
+        """
+        for node in self._prerequisites(nodes):
+            await node.usable.wait()
+        await run_concurrently(self._start_one(node, usable) for node in nodes if not node.spare)
+
+    def _prerequisites(self, nodes: Sequence[ClusterNode]) -> Iterator[ClusterNode]:
+        """Yield the nodes that must be ready before a cluster starts."""
+        told = {
+            name: others[0].told_of for name, others in self.topology.clusters.items() if others
+        }
+        for name in {node.cluster for node in nodes}:
+            for other in prerequisites(name, told):
+                yield from (node for node in self.topology.nodes_of(other) if not node.spare)
+
+    async def _start_one(self, node: ClusterNode, usable: bool) -> None:
+        await self._set_up(node)
+        try:
+            await node.start()
+        except NotSupported:
+            raise
+        except PlancError as trouble:
+            lines = log_tail(node)
+            raise CannotRun(trouble.message, help=trouble.help or lines) from None
+        await self.readiness.wait_ready(node)
+        if usable:
+            node.usable.set()
+
+    async def _set_up(self, node: ClusterNode) -> None:
+        """Run the service's set-up command, once, before the node's first start."""
+        if node.service.setup is None or node.launch is None or node.starts:
+            return
+        if self.topology.world.name == "sim":
+            if node.service.command is not None:
+                return  # It prepares the program, which the Python form replaces on `sim`.
+            raise NotSupported("sim", f"run the setup command of service {node.service.name!r}")
+        scope = self.context.scope().with_names(**template_variables(node, node.launch.info))
+        try:
+            program, *rest = render_argv(node.service.setup, scope)
+            argv = (program_of(node.service, program, self.config.root), *rest)
+            argv = with_user(node.service, argv, node, scope, self.topology.world) or argv
+            done = await self.commands.run_on_node(node, argv)
+        except StepFailed as trouble:
+            raise CannotRun(f"the setup command of node {node.name}: {trouble.message}") from None
+        if done["exit"] != 0:
+            said = (done["errors"] or done["output"]).strip()
+            early = next((name for name in node.launch.files if name in said), "")
+            raise CannotRun(
+                f"the setup command of node {node.name} ended with {done['exit']}: {said}",
+                help=early
+                and f"{self.config.line(node.service.location)}: {early} is written after `setup`; "
+                "work on it in `command`: sh -c 'PREPARE && exec SERVER'",
+            )

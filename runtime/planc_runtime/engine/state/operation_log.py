@@ -1,0 +1,39 @@
+"""The operations of a scenario, and the counters that keep their values and clients unique."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from planc_runtime.history.columnar_buffer import Columns
+from planc_runtime.history.history import History
+from planc_runtime.plan.entities import Client
+from planc_runtime.workloads.spec import Grants
+from planc_runtime.workloads.unique_counter import UniqueCounter
+
+
+@dataclass(slots=True)
+class CallHistory:
+    """The calls to the keys of one cluster, kept for the durability check.
+
+    They are separate from the main history because a call's set next to a load's registers would
+    leave the other checkers without a model.
+    """
+
+    history: History = field(default_factory=History)
+    clients: list[Client] = field(default_factory=list)
+    """The client of each operation."""
+
+
+@dataclass(slots=True)
+class OperationLog:
+    history: History = field(default_factory=History)
+    has_steps: bool = False
+    """True if the history contains operations that belong to no load."""
+    call_histories: dict[str, CallHistory] = field(default_factory=dict)
+    """The calls of steps, by cluster."""
+    unmerged: list[Columns] = field(default_factory=list)
+    """The operations of other processes, which are merged when their block ends."""
+    grants: dict[str, Grants] = field(default_factory=dict)
+    """The fencing tokens that loads have acquired, by the name of their keys."""
+    values: UniqueCounter = field(default_factory=lambda: UniqueCounter(1))
+    processes: UniqueCounter = field(default_factory=UniqueCounter)

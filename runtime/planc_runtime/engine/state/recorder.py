@@ -1,0 +1,97 @@
+"""The recorder, which writes a scenario's events and the results of its expectations."""
+
+from __future__ import annotations
+
+import sys
+import traceback
+from typing import Any
+
+from planc_runtime.debugger import inspect_frame
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.bell import Bell
+from planc_runtime.engine.state.event_log import EventLog
+from planc_runtime.faults.pending_statements import PendingStatements
+from planc_runtime.history.verdict import Concern, Result, Verdict
+from planc_runtime.plan.location import SourceLocation
+from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
+
+
+class Recorder:
+    def __init__(self, config: ScenarioConfig, summary: ScenarioSummary, events: EventLog) -> None:
+        self._config = config
+        self._events = events
+        self.summary = summary
+        self.pending = PendingStatements()
+        self.window_boundary = Bell()
+        """Rings at each fault and mark, where a window of the run begins or ends."""
+        self.quiet = False
+        """True to suppress the events of steps and expectations, as during many small trials."""
+
+    def emit(self, kind: str, **fields: Any) -> None:
+        if self.quiet and kind in ("step", "expectation"):
+            return
+        self._events.add(kind, **fields)
+        if kind in ("fault", "mark"):
+            self.window_boundary.ring()
+
+    def emit_step(self, location: SourceLocation | None, text: str) -> None:
+        self.emit("step", line=str(self._config.line(location)), text=text)
+
+    def note(self, text: str) -> None:
+        """Record an incidental error that does not affect the observations."""
+        self.emit("note", text=text)
+
+    def close(self) -> None:
+        self._events.close()
+
+    def record_expectation(
+        self,
+        location: SourceLocation | None,
+        text: str,
+        verdict: Verdict,
+        concern: Concern = Concern.SAFETY,
+    ) -> None:
+        """Record what became of an expectation."""
+        line = self._config.line(location)
+        self.summary.expectations.append(
+            ExpectationSummary(
+                line=str(line),
+                text=line.text or text,
+                result=verdict.result,
+                concern=concern,
+                measured=verdict.measured,
+                wanted=verdict.wanted,
+                evidence=list(verdict.evidence),
+                data=verdict.data,
+            )
+        )
+        self.emit(
+            "expectation",
+            line=str(line),
+            text=line.text or text,
+            result=verdict.result.value,
+            measured=verdict.measured,
+        )
+        if self._config.options.debug and verdict.result is Result.FAILED and not self.quiet:
+            self._debug_here(f"{line}: {line.text or text}: {verdict.measured}")
+
+    def debug_error(self, trouble: BaseException) -> None:
+        """Let the author look at the scenario's body as it was when a step of it failed."""
+        if not self._config.options.debug:
+            return
+        stack = [frame for frame, _ in traceback.walk_tb(trouble.__traceback__)]
+        inside = [
+            frame for frame in stack if frame.f_code is self._config.declaration.body.__code__
+        ]
+        where = (inside or stack)[-1]
+        inspect_frame(where, f"planc: {self.summary.because}; c goes on, q ends the run")
+
+    def _debug_here(self, said: str) -> None:
+        """Let the author look at the scenario's body where it is, or at us when it is over."""
+        here = frame = sys._getframe()
+        while (
+            frame.f_code is not self._config.declaration.body.__code__ and frame.f_back is not None
+        ):
+            frame = frame.f_back
+        inside = frame.f_code is self._config.declaration.body.__code__
+        inspect_frame(frame if inside else here, f"planc: {said}; c goes on, q ends the run")

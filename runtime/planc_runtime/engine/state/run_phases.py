@@ -1,0 +1,62 @@
+"""The phases of a run (blocks, workloads, marks and faults), which delimit what is measured."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field, replace
+
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.faults.active import ActiveFaults
+from planc_runtime.history.history import History
+from planc_runtime.history.windows import Timeline
+from planc_runtime.plan.entities import Workload
+from planc_runtime.workloads import LoadStats
+
+
+@dataclass(slots=True)
+class BlockRecord:
+    """A run block that is over: when it was, and what it drove."""
+
+    start: float
+    end: float
+    loads: list[LoadStats]
+    driven: bool = True
+    lag_checked: bool = False
+    """Whether somebody has judged already if the load generator kept up."""
+
+
+@dataclass(slots=True)
+class RunPhases:
+    now: Callable[[], float]
+    _oplog: OperationLog
+    _faults: ActiveFaults
+    blocks: list[BlockRecord] = field(default_factory=list)
+    workloads: list[Workload] = field(default_factory=list)
+    marks: dict[str, float] = field(default_factory=dict)
+    since: float = -math.inf
+    """The start of the measured part of the run: that of the current `find largest` trial."""
+
+    @property
+    def measured_blocks(self) -> Sequence[BlockRecord]:
+        return [block for block in self.blocks if block.start >= self.since]
+
+    @property
+    def measured_history(self) -> History:
+        """Return the operations that measures speak of: not those of steps."""
+        if self.since == -math.inf and not self._oplog.has_steps:
+            return self._oplog.history
+        return self._oplog.history.where(
+            lambda o: o.intended >= self.since and bool(o.workload or o.f == "final_read")
+        )
+
+    def timeline(self) -> Timeline:
+        """Return when load ran, or all there was, with the faults and marks until now."""
+        driven = [block for block in self.measured_blocks if block.driven] or self.measured_blocks
+        start = min((block.start for block in driven), default=max(0.0, self.since))
+        end = max((block.end for block in driven), default=self.now())
+        return Timeline(start, end, self._faults.windows(), dict(self.marks))
+
+    def whole_run(self) -> Timeline:
+        """Return the timeline from the start until now, including time without load."""
+        return replace(self.timeline(), start=0.0, end=self.now())

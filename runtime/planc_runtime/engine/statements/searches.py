@@ -1,0 +1,85 @@
+"""Construction of the two search statements, `find largest` and `for X in N values`."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator
+from contextlib import AbstractAsyncContextManager
+from typing import Any
+
+from planc_runtime.engine.inputs.generator_client import generator_request
+from planc_runtime.engine.nodes.templates import number
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.statements.backlog_drain import BacklogDrain
+from planc_runtime.engine.statements.find_largest import LargestSearch
+from planc_runtime.engine.statements.generated_values import Trials
+from planc_runtime.engine.usercode.dispatcher import UserCode
+from planc_runtime.engine.verdicts.inconclusive import InconclusiveReasons
+from planc_runtime.interfaces.backend import World
+from planc_runtime.plan import declarations
+from planc_runtime.plan.expr import Expr
+from planc_runtime.plan.limit_checks import check_limit
+from planc_runtime.plan.location import SourceLocation
+from planc_runtime.results.summary import ExpectationSummary
+from planc_vocabulary import limits
+
+
+class Searches:
+    def __init__(
+        self,
+        config: ScenarioConfig,
+        world: World,
+        context: EvalContext,
+        recorder: Recorder,
+        phases: RunPhases,
+        user_code: UserCode,
+        inconclusive: InconclusiveReasons,
+        backlog: BacklogDrain,
+        thresholds: list[ExpectationSummary],
+    ) -> None:
+        self._config = config
+        self._world = world
+        self._context = context
+        self._recorder = recorder
+        self._phases = phases
+        self._user_code = user_code
+        self._inconclusive = inconclusive
+        self._backlog = backlog
+        self._thresholds = thresholds
+
+    def find_largest(
+        self, location: SourceLocation, name: str, values: Any, unit: str
+    ) -> AsyncIterator[Expr]:
+        return LargestSearch(
+            self._context,
+            self._recorder,
+            self._phases,
+            self._inconclusive,
+            self._backlog,
+            location,
+            name,
+            values,
+            unit,
+            self._thresholds,
+        )
+
+    def generated(
+        self,
+        location: SourceLocation,
+        name: str,
+        count: Any,
+        like: Any,
+        unlike: Any,
+        python: str | None,
+    ) -> AsyncIterator[AbstractAsyncContextManager[Expr]]:
+        scope = self._context.scope()
+        wanted: dict[str, Any] = {
+            "seed": self._config.seed,
+            "count": int(check_limit(limits.GENERATED, number(count, scope))),
+        }
+        wanted |= generator_request(
+            declarations.generator_spec(like, unlike, python), self._context, self._user_code
+        )
+        return Trials(self._config, self._world, self._recorder, location, name, wanted)

@@ -1,0 +1,174 @@
+"""Execution of single steps and expectations, in a scenario body or inside a block."""
+
+from __future__ import annotations
+
+import asyncio
+import math
+from functools import partial
+from typing import Any
+
+from planc_runtime.controls.controller import Controller
+from planc_runtime.engine.calls.executor import CallExecutor
+from planc_runtime.engine.calls.fanout import Fanout
+from planc_runtime.engine.calls.unsent import why_unsent
+from planc_runtime.engine.clients.absent_keys import is_not_found
+from planc_runtime.engine.conditions import Conditions
+from planc_runtime.engine.nodes.templates import number, render_template
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator
+from planc_runtime.engine.verdicts.expectation_kinds import compares_data, concern_of, is_invariant
+from planc_runtime.faults.active import ActiveFaults
+from planc_runtime.history.verdict import Concern
+from planc_runtime.history.windows import Window
+from planc_runtime.plan.actions import Step
+from planc_runtime.plan.call_conditions import UNSENT_HELP
+from planc_runtime.plan.call_results import AbsentResult, DataResult, MultiNodeResult, UnsentResult
+from planc_runtime.plan.expr import CallResult, Expr, NamedValue, describe
+from planc_runtime.plan.limit_checks import check_limit
+from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.requests import NOTHING
+from planc_runtime.results.summary import ExpectationSummary
+from planc_vocabulary import limits
+
+
+class StepRunner:
+    def __init__(
+        self,
+        context: EvalContext,
+        recorder: Recorder,
+        oplog: OperationLog,
+        phases: RunPhases,
+        faults: ActiveFaults,
+        controls: Controller,
+        fanout: Fanout,
+        executor: CallExecutor,
+        conditions: Conditions,
+        evaluator: ExpectationEvaluator,
+    ) -> None:
+        self._context = context
+        self._recorder = recorder
+        self._oplog = oplog
+        self._phases = phases
+        self._faults = faults
+        self._controls = controls
+        self._fanout = fanout
+        self._executor = executor
+        self._conditions = conditions
+        self._evaluator = evaluator
+        self.thresholds: list[ExpectationSummary] = []
+        """The expectations that `find largest` may exceed without failing the scenario."""
+
+    async def take(self, step: Step) -> None:
+        """Execute a step that appears in a block or a fault declaration."""
+        options = dict(step.options)
+        match step.kind:
+            case "call" | "http" | "exec":
+                await self.request(step, must=True)
+            case "python":
+                reference, *args = step.arguments
+                await self._executor.python(reference, args)
+            case "wait":
+                await self.wait(step.arguments[0])
+            case "wait_until":
+                await self.wait_until(step.arguments[0], options["within"])
+            case "mark":
+                self.mark(step.arguments[0])
+            case "eventually":
+                await self.eventually(step.location, step.arguments[0], options["within"])
+            case "stays":
+                await self.stays(step.location, step.arguments[0], options["seconds"])
+            case "expect":
+                await self.expect(step.location, step.arguments[0], options["window"])
+
+    async def wait(self, seconds: Any) -> None:
+        await asyncio.sleep(check_limit(limits.DURATION, number(seconds, self._context.scope())))
+
+    def mark(self, name: Any) -> None:
+        word = render_template(name, self._context.scope())
+        self._phases.marks[word] = self._context.now()
+        self._recorder.emit("mark", name=word)
+
+    async def request(self, step: Step, *, must: bool) -> Expr:
+        """Execute a `call`, `http` or `exec` step on every node that it names."""
+        with self._controls.calls_of(step.location, examined=not must):
+            answers = await self._fanout.on_each_node(step, partial(self._request_one, must=must))
+        if len(answers) == 1:
+            return next(iter(answers.values()))
+        return MultiNodeResult(None, None, step.location, answers)
+
+    async def _request_one(self, step: Step, *, must: bool) -> Expr:
+        first, *rest = step.arguments
+        if step.kind == "exec":
+            done = await self._executor.exec(first, step.options["on"], must=must)
+            return NamedValue(done, None, step.location)
+        if step.kind == "http":
+            options = {"headers": None, "json": NOTHING, "body": None, "timeout": None}
+            found = await self._executor.http(
+                first, rest[0], **{**options, **step.options}, must=must
+            )
+            return NamedValue(found, None, step.location)
+        on, origin = step.options["on"], step.options.get("origin")
+        reply = await self._executor.call(first, rest[0], rest[1:], on, must=must, origin=origin)
+        beside = {**reply.fields, "outcome": reply.outcome.value, "error": reply.error}
+        if why := why_unsent(first, reply, self._faults):
+            agenda, text = self._recorder.pending, step.describe()
+            entry = agenda.omit(
+                step.location, text, f"`{text}` was never sent: {why}; {UNSENT_HELP}"
+            )
+            acknowledge = partial(agenda.discard, entry)
+            return UnsentResult(None, None, step.location, beside, acknowledge=acknowledge)
+        if is_not_found(first, rest[0], reply):
+            assume = partial(self._executor.assume_absent, first, rest[0], reply)
+            return AbsentResult(None, None, step.location, beside, assume=assume)
+        is_data = reply.value is not None and first.operations[rest[0]].meaning.verb == "read"
+        return (DataResult if is_data else CallResult)(reply.value, None, step.location, beside)
+
+    async def wait_until(self, condition: Any, within: Any) -> None:
+        seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
+        since = self._context.now()
+        after, last = await self._conditions.becomes_true(condition, seconds, since)
+        if after is None:
+            raise self._conditions.not_in_time(last, seconds, since)
+
+    async def eventually(
+        self, location: SourceLocation | None, condition: Any, within: Any
+    ) -> None:
+        seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
+        words = f"eventually within {seconds:g}s {describe(condition)}"
+        with self._controls.check(location, condition):
+            verdict = await self._conditions.eventually(condition, seconds)
+            self._recorder.record_expectation(location, words, verdict, Concern.LIVENESS)
+
+    async def stays(self, location: SourceLocation | None, condition: Any, seconds: Any) -> None:
+        length = check_limit(limits.DURATION, number(seconds, self._context.scope()))
+        record = partial(
+            self._recorder.record_expectation,
+            location,
+            f"stays for {length:g}s {describe(condition)}",
+        )
+        with self._controls.check(location, condition):
+            record(await self._conditions.stays(condition, length, cut=record))
+
+    async def expect(
+        self, location: SourceLocation | None, expectation: Any, window: Window | None
+    ) -> None:
+        if self._controls.can_skip(expectation):
+            return
+        words = f"expect {describe(expectation)}"
+        words = words if window is None else f"{words} {window}"
+        earlier = {name: len(each.history) for name, each in self._oplog.call_histories.items()}
+        with self._controls.check(location, expectation, window):
+            verdict = await self._evaluator.evaluate_expectation(expectation, window)
+            self._recorder.record_expectation(location, words, verdict, concern_of(expectation))
+        if self._phases.since == -math.inf or is_invariant(expectation):
+            return
+        calls = [
+            operation
+            for name, each in self._oplog.call_histories.items()
+            for operation in each.history.operations[earlier.get(name, 0) :]
+        ]
+        if not compares_data(expectation, calls):
+            self.thresholds.append(self._recorder.summary.expectations[-1])

@@ -1,0 +1,25 @@
+"""Helpers for task groups that raise their first error instead of an exception group."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Any
+
+
+async def run_concurrently(work: Any) -> None:
+    """Run coroutines concurrently. Raises the first error rather than an exception group."""
+    try:
+        async with asyncio.TaskGroup() as group:
+            for part in work:
+                group.create_task(part)
+    except BaseExceptionGroup as troubles:
+        raise first_error(troubles) from None
+
+
+def first_error(troubles: BaseExceptionGroup[BaseException]) -> BaseException:
+    """Return the first exception of a group that is not itself a group."""
+    for trouble in troubles.exceptions:
+        if isinstance(trouble, BaseExceptionGroup):
+            return first_error(trouble)
+        return trouble
+    return troubles

@@ -1,0 +1,286 @@
+"""The composition root, which constructs the components of one scenario run in dependency order.
+
+Each component receives the components that it uses, and none receives a container of all of them.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from functools import partial
+
+from planc_runtime.controls.controller import Controller
+from planc_runtime.engine.calls.caller_hosts import CallerHosts
+from planc_runtime.engine.calls.executor import CallExecutor
+from planc_runtime.engine.calls.fanout import Fanout
+from planc_runtime.engine.calls.outcomes import ending_of
+from planc_runtime.engine.clients.absent_keys import AbsentKeys
+from planc_runtime.engine.clients.factory import ClientFactory
+from planc_runtime.engine.conditions import Conditions
+from planc_runtime.engine.controls_adapter import ControlledRun
+from planc_runtime.engine.inputs.workload_values import WorkloadValues
+from planc_runtime.engine.lifecycle import Lifecycle
+from planc_runtime.engine.loads.reserved_keys import ReservedKeys
+from planc_runtime.engine.loads.runner import LoadRunner
+from planc_runtime.engine.monitor.log_timestamps import LogTimestamps
+from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
+from planc_runtime.engine.monitor.monitors import Monitors
+from planc_runtime.engine.monitor.observer import Observer
+from planc_runtime.engine.monitor.resource_gauges import ResourceGauges
+from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
+from planc_runtime.engine.monitor.value_readers import ValueReaders
+from planc_runtime.engine.nodes.certificates import Certificates
+from planc_runtime.engine.nodes.node import NodeListener
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.overload.detector import OverloadMonitor
+from planc_runtime.engine.probes.node_commands import NodeCommands
+from planc_runtime.engine.probes.readiness import Readiness
+from planc_runtime.engine.probes.status import StatusProbe
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.startup.after_ready import ClusterStarter
+from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
+from planc_runtime.engine.startup.launch_settings import LaunchBuilder
+from planc_runtime.engine.startup.mock_server import MockServers
+from planc_runtime.engine.startup.node_placement import NodePlacer
+from planc_runtime.engine.startup.node_starter import NodeStarter
+from planc_runtime.engine.state.cluster_view import ClusterView
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.event_log import EventLog
+from planc_runtime.engine.state.observations import Observations
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.state.time_limit import TimeLimit
+from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
+from planc_runtime.engine.statements.backlog_drain import BacklogDrain
+from planc_runtime.engine.statements.interpreter import Interpreter
+from planc_runtime.engine.statements.run_block import BlockRunner
+from planc_runtime.engine.statements.searches import Searches
+from planc_runtime.engine.statements.step_runner import StepRunner
+from planc_runtime.engine.usercode.dispatcher import UserCode
+from planc_runtime.engine.verdicts.baselines import Baselines
+from planc_runtime.engine.verdicts.convergence import Convergence
+from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator
+from planc_runtime.engine.verdicts.final_reads import FinalReads
+from planc_runtime.engine.verdicts.history_checks import HistoryChecks
+from planc_runtime.engine.verdicts.inconclusive import InconclusiveReasons
+from planc_runtime.engine.verdicts.log_checks import LogChecks
+from planc_runtime.engine.verdicts.measure_checks import MeasureChecks
+from planc_runtime.engine.verdicts.outcome import ScenarioOutcome
+from planc_runtime.engine.verdicts.overload_correction import OverloadCheck
+from planc_runtime.engine.verdicts.queue_drain import QueueDrain
+from planc_runtime.faults.active import ActiveFaults
+from planc_runtime.faults.injector import FaultInjector
+from planc_runtime.interfaces.backend import World
+from planc_runtime.results.summary import ScenarioSummary
+
+
+def assemble(config: ScenarioConfig, summary: ScenarioSummary, world: World) -> Lifecycle:
+    # The state of the run.
+    events = EventLog(config.folder / "events.jsonl", world.now, config.options.progress)
+    recorder = Recorder(config, summary, events)
+    topology = Topology(world)
+    faults = ActiveFaults(topology, config.line, recorder.emit)
+    oplog = OperationLog()
+    phases = RunPhases(world.now, oplog, faults)
+    observations = Observations(world.now)
+    view = ClusterView(topology, observations)
+    context = EvalContext(view, oplog.history, world.now, config.rng, observations.bell.wait)
+    time_limit = TimeLimit()
+
+    # Probes and monitors.
+    overload = OverloadMonitor(world.now)
+    user_code = UserCode(config, topology, recorder, oplog, overload)
+    commands = NodeCommands(config, world, context)
+    readiness = Readiness(config, world, context, user_code, commands)
+    status_probe = StatusProbe(context, user_code, commands)
+    log_timestamps = LogTimestamps(config.folder / "arrivals.jsonl", world.now)
+    exits = UnexpectedExits(config, world, recorder, faults)
+    observer = Observer(world, recorder, observations, status_probe, log_timestamps, exits)
+    gauges = ResourceGauges(config, topology, context)
+    scraper = MetricsScraper(config, context, user_code, commands, recorder.window_boundary)
+    monitors = Monitors(config, world, overload, log_timestamps, observer, gauges, scraper)
+    context = context.with_readers(ValueReaders(topology, user_code, readiness, scraper).by_name())
+
+    # Clients and calls.
+    run = ControlledRun(
+        config.declaration,
+        config.folder,
+        world,
+        summary,
+        oplog.history,
+        faults,
+        phases.marks,
+        phases.workloads,
+        topology.nodes,
+        phases.timeline,
+        context.scope,
+        config.rng,
+        config.line,
+        recorder.note,
+    )
+    controls = Controller(run, config.options.control, survey=config.options.survey)
+    certificates = Certificates(config, topology)
+    client_factory = ClientFactory(topology, context, user_code, controls, certificates)
+    absent_keys = AbsentKeys(oplog, phases)
+    callers = CallerHosts(topology, context, faults)
+    fanout = Fanout(topology, context, recorder, callers)
+    executor = CallExecutor(
+        config,
+        topology,
+        context,
+        oplog,
+        user_code,
+        commands,
+        controls,
+        certificates,
+        client_factory,
+        absent_keys,
+        callers,
+    )
+    # A condition can make a call, but the arguments of a call cannot.
+    context = context.with_readers({"ending": partial(ending_of, executor, faults=faults)})
+
+    # Expectations.
+    conditions = Conditions(topology, context, recorder, observations, overload, observer, fanout)
+    explorer = StateMachineExplorer(topology, context, observer, executor, conditions)
+    reserved_keys = ReservedKeys(config, context, oplog, phases)
+    final_reads = FinalReads(
+        config, world, oplog, phases, client_factory, absent_keys, reserved_keys
+    )
+    queue_drain = QueueDrain(config, topology, oplog, phases, client_factory)
+    convergence = Convergence(topology, oplog, final_reads)
+    history_checks = HistoryChecks(
+        config,
+        topology,
+        oplog,
+        phases,
+        faults,
+        time_limit,
+        user_code,
+        final_reads,
+        queue_drain,
+        convergence,
+    )
+    log_checks = LogChecks(config, topology, context, phases, log_timestamps)
+    overload_check = OverloadCheck(phases, overload)
+    measure_checks = MeasureChecks(
+        topology, context, oplog, phases, gauges, scraper, overload_check
+    )
+    baselines = Baselines(config, world, context, recorder, phases)
+    evaluator = ExpectationEvaluator(
+        context,
+        oplog,
+        phases,
+        observations,
+        conditions,
+        explorer,
+        history_checks,
+        log_checks,
+        overload_check,
+        measure_checks,
+        baselines,
+    )
+    inconclusive = InconclusiveReasons(
+        config, recorder, oplog, phases, faults, absent_keys, overload_check
+    )
+    outcome = ScenarioOutcome(
+        config, topology, recorder, oplog, phases, faults, exits, observer, inconclusive
+    )
+
+    # Steps and faults.
+    steps = StepRunner(
+        context, recorder, oplog, phases, faults, controls, fanout, executor, conditions, evaluator
+    )
+    injectors = partial(
+        FaultInjector,
+        topology,
+        context,
+        recorder.pending,
+        faults,
+        Counter[str](),
+        steps.take,
+        controls.fault_injected,
+    )
+
+    # Start-up.
+    listener = NodeListener(
+        recorder.emit, exits.look, observer.watch, observations.doubt, certificates.of_observer
+    )
+    placer = NodePlacer(topology, context, listener, config.folder.absolute() / "logs")
+    launch_builder = LaunchBuilder(config, world, context, certificates)
+    node_starter = NodeStarter(config, topology, context, commands, readiness)
+    cluster_starter = ClusterStarter(topology, observer, injectors, node_starter)
+    launcher = ClusterLauncher(
+        topology,
+        context,
+        recorder,
+        user_code,
+        observer,
+        scraper,
+        controls,
+        placer,
+        launch_builder,
+        cluster_starter,
+    )
+    mocks = MockServers(config, topology, context, recorder, faults)
+
+    # Blocks and the scenario body.
+    load_runner = LoadRunner(
+        topology,
+        context,
+        recorder,
+        oplog,
+        phases,
+        faults,
+        overload,
+        controls,
+        client_factory,
+        reserved_keys,
+    )
+    workload_values = WorkloadValues(config, world, context, phases, user_code)
+    blocks = BlockRunner(
+        config,
+        context,
+        recorder,
+        oplog,
+        phases,
+        conditions,
+        injectors,
+        load_runner,
+        workload_values,
+    )
+    backlog = BacklogDrain(topology, context, oplog, phases, blocks)
+    searches = Searches(
+        config, world, context, recorder, phases, user_code, inconclusive, backlog, steps.thresholds
+    )
+    interpreter = Interpreter(
+        config,
+        context,
+        recorder,
+        controls,
+        executor,
+        conditions,
+        explorer,
+        steps,
+        injectors,
+        launcher,
+        blocks,
+        searches,
+    )
+    return Lifecycle(
+        config,
+        topology,
+        context,
+        recorder,
+        oplog,
+        faults,
+        time_limit,
+        overload,
+        user_code,
+        monitors,
+        controls,
+        outcome,
+        launcher,
+        mocks,
+        interpreter,
+    )
