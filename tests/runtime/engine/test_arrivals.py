@@ -10,10 +10,13 @@ from typing import Any
 from planc_runtime.backend_support.local_storage import LocalLog
 from planc_runtime.engine.monitor.log_timestamps import LogTimestamps
 from planc_runtime.engine.monitor.merged_log import LINE_TIMES, write_merged_log
+from planc_runtime.interfaces.node import Placement
 
 
 def node_with(log: Path) -> Any:
-    return SimpleNamespace(log=LocalLog(log), log_path=log)
+    return SimpleNamespace(
+        log=LocalLog(Placement("n1", "127.0.0.1", {}, log.parent, log)), log_path=log
+    )
 
 
 def test_a_new_length_is_noted_once_with_the_time_of_the_look(tmp_path: Path) -> None:

@@ -72,7 +72,7 @@ def test_a_node_that_sleeps_does_not_answer_in_time(play: Any) -> None:
     )
     assert sorted(results(summary)) == ["failed", "passed", "passed"]
     late = next(each for each in summary.expectations if each.result.value == "failed")
-    assert "had not ended" in late.evidence[0]
+    assert "had not completed" in late.evidence[0]
 
 
 def test_what_never_succeeds_ends_the_wait_with_the_last_answer(play: Any) -> None:
