@@ -1,4 +1,4 @@
-"""Runs the controls of a plan against the reference services, in this process."""
+"""Helper that runs a plan's controls against the reference services, in this process."""
 
 from __future__ import annotations
 

@@ -162,7 +162,7 @@ class Client:
         """Send an operation and record it."""
         process = self._process
         kind, args = self._drawn = self._next(process)
-        self._index = self._begin(kind.said, process, args, intended, now)
+        self._index = self._begin(kind.invocation, process, args, intended, now)
         self._run.load.sent += 1
         self._send(kind.name, args, now)
 
@@ -177,7 +177,7 @@ class Client:
         """Record an operation that is not sent."""
         run, process = self._run, self._process
         kind, args = drawn = run.arguments.next(process)
-        index = run.columns.begin(kind.said, process, args, intended, now)
+        index = run.columns.begin(kind.invocation, process, args, intended, now)
         run.load.given_up += 1
         run.load.outcomes[Outcome.FAIL] += 1
         reply = Reply(Outcome.FAIL, error="never sent: no client was free")
@@ -223,7 +223,7 @@ class Client:
                     ending = self._ok_completion = Completion(Outcome.OK, None, sender.node)
                 kind, process = choose(), self._process
                 args = kind.arguments(process)
-                self._index = go_on(self._index, now, ending, value, kind.said, process, args)
+                self._index = go_on(self._index, now, ending, value, kind.invocation, process, args)
                 self.served_ok += 1
                 load.sent += 1
                 following = senders.get(kind.name)

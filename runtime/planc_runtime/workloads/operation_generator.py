@@ -110,8 +110,8 @@ class OperationGenerator:
 
     def _kind(self, name: str) -> OperationKind:
         meaning = self._spec.operations[name].meaning
-        said = Invocation(name, self._spec.name, explicit_meaning(name, meaning))
-        return OperationKind(name, meaning, said, self._argument_generator(name, meaning))
+        invocation = Invocation(name, self._spec.name, explicit_meaning(name, meaning))
+        return OperationKind(name, meaning, invocation, self._argument_generator(name, meaning))
 
     def _argument_generator(self, name: str, meaning: Meaning) -> Callable[[int], tuple[Any, ...]]:
         """Return the argument generator of an operation. Common signatures have specialized

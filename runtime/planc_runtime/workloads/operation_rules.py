@@ -17,7 +17,7 @@ class OperationKind:
 
     name: str
     meaning: Meaning
-    said: Invocation
+    invocation: Invocation
     """The history's descriptor. It includes the meaning only if the name does not imply it."""
     arguments: Callable[[int], tuple[Any, ...]]
     """Generates the arguments of the next operation for a process."""

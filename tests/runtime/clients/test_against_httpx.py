@@ -1,4 +1,4 @@
-"""Loads, calls, steps and probes against httpx, on generated requests and responses."""
+"""Differential tests of workloads, calls, steps and probes against httpx, on generated messages."""
 
 from __future__ import annotations
 
@@ -328,7 +328,7 @@ def test_an_invalid_request_is_not_sent(headers: Any) -> None:
 
 
 @pytest.mark.parametrize("url", ["", "/a", "ftp://h/", "http://", "http://h:x/", "http://[::1/"])
-def test_a_step_refuses_what_is_no_http_url(url: str) -> None:
+def test_a_step_rejects_a_url_that_is_not_http(url: str) -> None:
     with pytest.raises(NotSent, match="URL"):
         asyncio.run(send(HttpRequest("GET", url), 30))
 

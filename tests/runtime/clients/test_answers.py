@@ -1,4 +1,4 @@
-"""Answers of HTTP, cut anywhere: read as h11 reads them."""
+"""The HTTP parser agrees with h11, however a response is fragmented."""
 
 from __future__ import annotations
 
@@ -39,13 +39,13 @@ ANSWERS = [
     CHUNKED + b"5\r\nhelloo\r\n0\r\n\r\n",
     CHUNKED + b"0x5\r\nhello\r\n0\r\n\r\n",
     OK + b"Transfer-Encoding: gzip, chunked\r\n\r\n0\r\n\r\n",
-    OK + b"Content-Length: 2\r\n\r\nhi and more than was said",
+    OK + b"Content-Length: 2\r\n\r\nhi and more than announced",
     b"",
 ]
 
 
 def read(pieces: list[bytes]) -> tuple[HttpResponse | str | None, bool]:
-    """Return what is read of an answer in pieces, and then the end; and whether more may come."""
+    """Parse a fragmented response followed by EOF, and return it with the keep-alive flag."""
     reader = ResponseParser()
     for piece in [*filter(None, pieces), b""]:
         try:
@@ -58,7 +58,7 @@ def read(pieces: list[bytes]) -> tuple[HttpResponse | str | None, bool]:
 
 
 @given(st.sampled_from(ANSWERS), st.lists(st.integers(0, 120), max_size=4))
-def test_whatever_the_pieces_it_is_what_h11_reads(whole: bytes, cuts: list[int]) -> None:
+def test_any_fragmentation_gives_the_result_of_h11(whole: bytes, cuts: list[int]) -> None:
     edges = [0, *sorted(cuts), len(whole)]
     pieces = [whole[a:b] for a, b in itertools.pairwise(edges)]
     with pytest.MonkeyPatch.context() as without:
@@ -66,16 +66,16 @@ def test_whatever_the_pieces_it_is_what_h11_reads(whole: bytes, cuts: list[int])
         wanted = read([whole])
     found = read(pieces)
     assert found[0] == wanted[0]
-    # What comes behind an answer is there at once, or is seen when it comes.
-    assert found[1] == wanted[1] or whole.endswith(b"more than was said")
+    # Trailing data is either present immediately or detected when it arrives.
+    assert found[1] == wanted[1] or whole.endswith(b"more than announced")
 
 
-def test_usual_answers_need_no_h11() -> None:
+def test_simple_responses_need_no_h11() -> None:
     for usual in (OK + b"Content-Length: 5\r\nServer: a\r\n\r\n", CHUNKED):
         assert parse_simple_head(usual) is not None
 
 
-def test_the_answer_to_a_head_has_no_body() -> None:
+def test_the_response_to_head_has_no_body() -> None:
     reader = ResponseParser()
     reader.expect("HEAD")
     answer = reader.feed(OK + b"Content-Length: 5\r\n\r\n")

@@ -1,5 +1,4 @@
-"""Operations that are compiled, and the same ones as their trees say: the server
-is asked the same, and the history says the same of the same answers."""
+"""The HTTP fast path and the slow path send the same requests and record the same history."""
 
 from __future__ import annotations
 
@@ -26,7 +25,7 @@ from planc_runtime.workloads import KeySpace, LoadSpec, OperationShape, drive
 
 HANG_UP = b""
 NEVER = None
-"""Instead of an answer: nothing, for ever."""
+"""A marker for a response that never arrives."""
 K, V, JSON = planc.var("k"), planc.var("v"), planc.var("json")
 READ = Operation("read", ("k",), planc.http("GET", planc.text("/kv/", K)), returns=JSON["value"])
 WRITE = Operation(
@@ -62,7 +61,7 @@ ANSWERS: dict[str, list[bytes | None]] = {
     "another form": [*answer("200 OK", '[{"value": 1}]')],
     "nothing": [*answer("200 OK", "null")],
     "no JSON": [*answer("200 OK", "{value: 1}")],
-    "nothing is said": [*answer("204 No Content", "")],
+    "no content": [*answer("204 No Content", "")],
     "in chunks": [
         b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n",
         b'7\r\n{"value\r\n5\r\n": 1}\r\n',
@@ -86,12 +85,12 @@ ANSWERS: dict[str, list[bytes | None]] = {
     "a conflict": [*answer("409 Conflict")],
     "called failed": [*answer("418 I'm a teapot")],
     "called unknown": [*answer("299 Perhaps")],
-    "in trouble": [*answer("500 Internal Server Error")],
+    "server error": [*answer("500 Internal Server Error")],
 }
 
 
 def by_tree(operation: Operation) -> OperationSpec:
-    """Bind an operation as it stands: nothing is compiled."""
+    """Bind an operation without compiling it."""
 
     def bound(tree: Any) -> Any:
         return None if tree is None else lambda names: value_of(tree, Scope(names))
@@ -109,7 +108,7 @@ def by_tree(operation: Operation) -> OperationSpec:
 async def seen(
     operation: Operation, answers: Sequence[bytes | None], *, compiled: bool
 ) -> tuple[list[str], list[tuple[Any, ...]]]:
-    """Ask three times; return what the server was asked, and what the history says."""
+    """Send three operations, and return the requests that the server received and the history."""
     asked: list[str] = []
     over = asyncio.Event()
 
@@ -160,7 +159,7 @@ async def seen(
 
 @pytest.mark.parametrize("operation", [READ, WRITE, CAS], ids=lambda each: each.name)
 @pytest.mark.parametrize("answers", ANSWERS.values(), ids=ANSWERS)
-def test_both_ways_say_the_same(operation: Operation, answers: list[bytes | None]) -> None:
+def test_the_fast_and_slow_paths_agree(operation: Operation, answers: list[bytes | None]) -> None:
     async def both() -> tuple[Any, Any]:
         return (
             await seen(operation, answers, compiled=True),
@@ -174,13 +173,13 @@ def test_both_ways_say_the_same(operation: Operation, answers: list[bytes | None
 
 TELL = Operation("tell", ("k",), planc.http("GET", planc.text("/", K)), returns=K)
 MIXED = ["a value", "space around", "the plan's failure", "no JSON", "in chunks", "another form"]
-"""Answers after which the connection stays."""
+"""Responses that keep the connection open."""
 
 
 async def mixed(
     operations: Sequence[Operation], answers: Sequence[str], *, compiled: bool
 ) -> list[tuple[Any, ...]]:
-    """Ask for one operation or another until there are no more answers; return the history."""
+    """Send mixed operations until the responses run out, and return the history."""
     left = iter(answers)
     served: list[asyncio.Task[Any] | None] = []
 
@@ -219,7 +218,7 @@ async def mixed(
 
 
 @pytest.mark.parametrize("operations", [(READ, WRITE, TELL), (READ, WRITE, TELL, CAS)], ids=len)
-def test_one_after_the_other_is_recorded_the_same(operations: Sequence[Operation]) -> None:
+def test_consecutive_operations_are_recorded_identically(operations: Sequence[Operation]) -> None:
     answers = random.Random(len(operations)).choices(MIXED, [12, 2, 1, 1, 2, 1], k=60)
 
     async def both() -> tuple[Any, Any]:
@@ -232,7 +231,7 @@ def test_one_after_the_other_is_recorded_the_same(operations: Sequence[Operation
     assert compiled == as_it_stands
 
 
-def test_an_answer_to_head_has_a_length_and_no_body() -> None:
+def test_a_response_to_head_has_a_length_and_no_body() -> None:
     look = Operation("look", ("k",), planc.http("HEAD", planc.text("/kv/", K)))
     answers = [b"HTTP/1.1 200 OK\r\nContent-Length: 20\r\n\r\n"]
     _, rows = asyncio.run(seen(look, answers, compiled=True))
@@ -240,9 +239,12 @@ def test_an_answer_to_head_has_a_length_and_no_body() -> None:
 
 
 @pytest.mark.parametrize("compiled", [True, False])
-def test_a_status_that_returns_asks_for_brings_a_value(compiled: bool) -> None:
+def test_a_status_that_returns_tests_produces_a_value(compiled: bool) -> None:
     nothing = planc.if_else(planc.var("code") == 404, "nothing", planc.var("text"))
     read = Operation("read", ("k",), planc.http("GET", planc.text("/", K)), returns=nothing)
-    for said, wanted in (("404 Not Found", ("ok", "nothing")), ("400 Bad Request", ("fail", None))):
-        _, rows = asyncio.run(seen(read, answer(said, "in words"), compiled=compiled))
+    for status_line, wanted in (
+        ("404 Not Found", ("ok", "nothing")),
+        ("400 Bad Request", ("fail", None)),
+    ):
+        _, rows = asyncio.run(seen(read, answer(status_line, "in words"), compiled=compiled))
         assert {(outcome.value, value) for _, _, _, outcome, value, *_ in rows} == {wanted}

@@ -1,4 +1,4 @@
-"""What the exit status of a client's program means."""
+"""Classification of the exit codes of a command-line client."""
 
 from __future__ import annotations
 
@@ -28,11 +28,11 @@ def ended(script: str) -> Reply:
     return asyncio.run(transport.ask(Endpoint("n1", "127.0.0.1", 1), read, {}))
 
 
-def test_a_status_that_returns_asks_for_is_an_answer() -> None:
+def test_an_exit_code_that_returns_tests_is_ok() -> None:
     reply = ended("exit 27")
     assert (reply.outcome, reply.value) == (Outcome.OK, "empty")
 
 
-def test_another_is_told_with_the_last_words_of_the_program() -> None:
+def test_another_exit_code_is_reported_with_the_last_line_of_stderr() -> None:
     reply = ended("echo connecting >&2; echo not authorised >&2; exit 5")
     assert (reply.outcome, reply.error) == (Outcome.UNKNOWN, "exit 5: not authorised")

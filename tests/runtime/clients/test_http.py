@@ -81,23 +81,23 @@ async def asked(respond: Answer, client: ClientSpec | None = None) -> Reply:
         return await ask(client or spec(), port)
 
 
-def test_an_answer_is_read_by_the_plans_expression() -> None:
+def test_returns_extracts_the_value_of_a_response() -> None:
     reply = asyncio.run(asked(lambda _: answer("200 OK", '{"value": 7}')))
     assert (reply.outcome, reply.value, reply.node) == (Outcome.OK, 7, "n1")
 
 
-def test_what_the_plan_calls_failed_is_failed() -> None:
+def test_fails_when_makes_an_operation_fail() -> None:
     reply = asyncio.run(asked(lambda _: answer("200 OK", '{"refused": true}')))
     assert reply.outcome is Outcome.FAIL
 
 
-def test_an_answer_that_cannot_be_read_is_unknown() -> None:
+def test_an_unreadable_response_is_unknown() -> None:
     reply = asyncio.run(asked(lambda _: answer("200 OK", '{"other": 7}')))
     assert reply.outcome is Outcome.UNKNOWN
     assert "cannot read the answer" in (reply.error or "")
 
 
-def test_a_server_in_trouble_may_have_done_it() -> None:
+def test_a_server_error_is_unknown() -> None:
     reply = asyncio.run(asked(lambda _: answer("503 Unavailable", "{}")))
     assert reply.outcome is Outcome.UNKNOWN
 
@@ -113,7 +113,7 @@ def test_a_server_in_trouble_may_have_done_it() -> None:
         (planc.var("code") != 200, "{}", Outcome.FAIL),
     ],
 )
-def test_what_a_server_in_trouble_leaves_out_is_no_refusal(
+def test_a_missing_field_in_a_server_error_is_not_a_rejection(
     condition: Any, body: str, outcome: Outcome
 ) -> None:
     client = spec()
@@ -125,7 +125,7 @@ def test_what_a_server_in_trouble_leaves_out_is_no_refusal(
     assert reply.outcome is outcome
 
 
-def test_the_plans_words_go_before_the_defaults() -> None:
+def test_declared_outcomes_override_the_defaults() -> None:
     client = spec(fail_on=frozenset({"503"}))
     reply = asyncio.run(asked(lambda _: answer("503 Unavailable", "{}"), client))
     assert reply.outcome is Outcome.FAIL
@@ -147,11 +147,11 @@ def test_fails_when_does_not_hide_the_status(name: str, status: str, body: str, 
     assert asyncio.run(asked(lambda _: answer(status, body), client)).error == error
 
 
-def test_a_plan_can_say_that_404_tells_nothing() -> None:
-    said = {404: asyncio.run(asked(lambda _: answer("404 Not Found", "{}"))).error}
+def test_a_plan_can_declare_404_unknown() -> None:
+    errors = {404: asyncio.run(asked(lambda _: answer("404 Not Found", "{}"))).error}
     client = spec(fail_on=frozenset({"404"}))
-    said["fail on"] = asyncio.run(asked(lambda _: answer("404 Not Found", "{}"), client)).error
-    assert said == {404: "404", "fail on": "404, the plan calls it failed"}
+    errors["fail on"] = asyncio.run(asked(lambda _: answer("404 Not Found", "{}"), client)).error
+    assert errors == {404: "404", "fail on": "404, the plan calls it failed"}
 
 
 def test_a_connection_lost_after_the_request_is_unknown() -> None:
@@ -164,7 +164,7 @@ def test_a_time_out_after_the_request_is_unknown() -> None:
     assert (reply.outcome, reply.error) == (Outcome.UNKNOWN, "timeout")
 
 
-def test_nobody_there_is_a_certain_failure() -> None:
+def test_a_refused_connection_is_a_definite_failure() -> None:
     async def nobody() -> Reply:
         async with server(lambda _: None) as port:
             pass
@@ -185,7 +185,7 @@ def test_a_refused_connection_moves_on_to_the_next_node() -> None:
     assert (reply.outcome, reply.node) == (Outcome.OK, "n2")
 
 
-def test_a_node_that_is_not_in_charge_is_asked_only_once() -> None:
+def test_a_misdirected_request_is_sent_to_each_node_once() -> None:
     asked_follower = []
 
     def follower(request: bytes) -> bytes:

@@ -1,4 +1,4 @@
-"""Single requests of a scenario: the time-out is that of all of it."""
+"""The timeout of an `http` step covers the whole exchange."""
 
 from __future__ import annotations
 
@@ -10,8 +10,10 @@ from planc_runtime.clients.http_step import send
 from planc_runtime.clients.spec import HttpRequest
 
 
-def test_an_answer_in_drops_is_late_as_a_whole() -> None:
-    """Each drop comes within the time-out, the tenth does not; and the server never ends."""
+def test_a_trickling_response_times_out() -> None:
+    """Each fragment arrives within the timeout, but the tenth is too late. The server never
+    ends.
+    """
     sent = []
 
     async def drip(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

@@ -1,4 +1,4 @@
-"""TCP lines, programs and python clients on real sockets and processes."""
+"""TCP line, command-line and Python clients, on real sockets and processes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Which responses prove an outcome, and what a client's `absent when` does in any protocol."""
+"""Outcomes of HTTP statuses, and the effect of `absent when` in any protocol."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Connections below one watch: everything arrives, both ways, and every end is told once."""
+"""The epoll transport delivers all data in both directions and reports each close once."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from planc_runtime.clients import epoll_transport
 class Listener:
     def __init__(self) -> None:
         self.on_data = bytearray()
-        self.told: list[str] = []
+        self.events: list[str] = []
         self.over = asyncio.Event()
         self.transport: Any = None
 
@@ -26,20 +26,20 @@ class Listener:
         self.on_data += data
 
     def eof_received(self) -> None:
-        self.told.append("end")
+        self.events.append("end")
 
-    def connection_lost(self, trouble: Exception | None) -> None:
-        self.told.append(type(trouble).__name__)
+    def connection_lost(self, error: Exception | None) -> None:
+        self.events.append(type(error).__name__)
         self.over.set()
 
 
-async def talk(serve: Any, *said: bytes) -> Listener:
-    """Say something to a server; return what was heard until the end."""
+async def talk(serve: Any, *chunks: bytes) -> Listener:
+    """Send data to a server, and return everything that is received until EOF."""
     server = await asyncio.start_server(serve, "127.0.0.1", 0)
     listener = Listener()
     try:
         await epoll_transport.connect(lambda: listener, *server.sockets[0].getsockname()[:2])
-        for part in said:
+        for part in chunks:
             listener.transport.write(part)
         await listener.over.wait()
     finally:
@@ -47,7 +47,7 @@ async def talk(serve: Any, *said: bytes) -> Listener:
     return listener
 
 
-def test_what_no_buffer_holds_arrives_whole() -> None:
+def test_data_larger_than_the_buffers_arrives_whole() -> None:
     parts = [bytes([n]) * 3_000_000 for n in range(3)]
 
     async def echo(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -58,20 +58,20 @@ def test_what_no_buffer_holds_arrives_whole() -> None:
 
     listener = asyncio.run(talk(echo, *parts))
     assert listener.on_data == b"".join(parts)
-    assert listener.told == ["end", "NoneType"]
+    assert listener.events == ["end", "NoneType"]
 
 
-def test_a_reset_is_told_as_one() -> None:
+def test_a_reset_is_reported_as_a_reset() -> None:
     async def reset(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.readexactly(1)
         at_once = struct.pack("ii", 1, 0)
         writer.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, at_once)
         writer.transport.abort()
 
-    assert asyncio.run(talk(reset, b"?")).told == ["ConnectionResetError"]
+    assert asyncio.run(talk(reset, b"?")).events == ["ConnectionResetError"]
 
 
-def test_nobody_is_told_what_comes_after_an_abort() -> None:
+def test_nothing_is_delivered_after_an_abort() -> None:
     async def run() -> list[str]:
         closed = asyncio.Event()
 
@@ -89,7 +89,7 @@ def test_nobody_is_told_what_comes_after_an_abort() -> None:
         listener.transport.write(b"too late")
         await closed.wait()
         server.close()
-        return listener.told
+        return listener.events
 
     assert asyncio.run(run()) == []
 
@@ -101,8 +101,8 @@ def test_a_refused_connection_raises() -> None:
             asyncio.run(epoll_transport.connect(Listener, *taken.getsockname()))
 
 
-def test_who_raises_keeps_nothing_from_the_others() -> None:
-    """Both answers have come when the watch looks: they are read in one turn."""
+def test_an_exception_in_one_protocol_does_not_affect_others() -> None:
+    """Both responses have arrived when the poller runs, so they are read in one batch."""
 
     class Raises(Listener):
         def data_received(self, data: bytes) -> None:

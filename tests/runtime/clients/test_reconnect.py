@@ -1,4 +1,4 @@
-"""A kept connection that the server has closed is no answer and no failure: a new one is opened."""
+"""A client reconnects, without an error, after the server has closed an idle connection."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 
 
-def test_an_idle_connection_closed_by_the_server_is_opened_anew() -> None:
+def test_an_idle_connection_closed_by_the_server_is_reopened() -> None:
     connections = 0
     closed = asyncio.Event()
 
@@ -38,7 +38,7 @@ def test_an_idle_connection_closed_by_the_server_is_opened_anew() -> None:
         replies = [await connection.invoke("read", ("x",))]
         await closed.wait()
         for _ in range(10):
-            await asyncio.sleep(0)  # the loop's turns in which the client's socket sees the end
+            await asyncio.sleep(0)  # Let the client's socket see EOF.
         replies.append(await connection.invoke("read", ("y",)))
         await connection.close()
         listening.close()
@@ -49,7 +49,7 @@ def test_an_idle_connection_closed_by_the_server_is_opened_anew() -> None:
 
 
 class Counting:
-    """A client in Python whose connection breaks at the first operation, and will not close."""
+    """A Python client whose first operation breaks the connection, and whose `close` fails."""
 
     made = 0
 
@@ -67,7 +67,7 @@ class Counting:
             raise ConnectionResetError("nor to say goodbye")
 
 
-def test_a_python_client_that_raised_is_made_anew() -> None:
+def test_a_python_client_that_raised_is_recreated() -> None:
     async def twice() -> list[Reply]:
         connection = connect(
             ClientSpec("kv", "python", {"read": OperationSpec("read", ("k",))}, python=Counting),
@@ -80,7 +80,7 @@ def test_a_python_client_that_raised_is_made_anew() -> None:
         return replies
 
     first, *others = asyncio.run(twice())
-    said = (first.error or "").partition(" (")
-    assert (first.outcome, said[0]) == (Outcome.UNKNOWN, "BrokenPipeError: no way to ask for x")
-    assert "test_reconnect.py:" in said[2]
+    errors = (first.error or "").partition(" (")
+    assert (first.outcome, errors[0]) == (Outcome.UNKNOWN, "BrokenPipeError: no way to ask for x")
+    assert "test_reconnect.py:" in errors[2]
     assert [reply.value for reply in others] == [2, 2]

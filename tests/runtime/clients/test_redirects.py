@@ -1,4 +1,4 @@
-"""Answers that lead elsewhere: followed as HTTP clients do, and only among the nodes."""
+"""Redirects are followed as HTTP clients follow them, but only within the cluster."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 
 Answer = Callable[[str, list[int]], tuple[int, str, str]]
-"""From "METHOD path" and the ports of all nodes to a status, a Location and a body."""
+"""Maps "METHOD path" and the ports of all nodes to a status, a Location and a body."""
 
 
 @asynccontextmanager
@@ -59,7 +59,7 @@ async def node(answer: Answer, ports: list[int], log: list[str]) -> AsyncIterato
 
 
 def write(*answers: Answer, route: str = "sticky", **more: object) -> tuple[Reply, list[str]]:
-    """Write once to nodes that answer so; return the reply and who was asked what."""
+    """Send one write to nodes with these responses. Return the reply and the requests received."""
     log: list[str] = []
 
     async def run() -> Reply:
@@ -103,26 +103,26 @@ def test_a_401_behind_a_303_does_not_repeat_the_write() -> None:
     assert log == ["n1 POST /login", "n1 POST /kv/x 7", "n1 GET /there"]
 
 
-def test_done_look_there() -> None:
+def test_a_303_is_followed_with_a_get() -> None:
     reply, log = write(lambda asked, _: (303, "/kv/x", "") if "POST" in asked else (200, "", "7"))
     assert reply.outcome is Outcome.OK
     assert log == ["n1 POST /kv/x 7", "n1 GET /kv/x"]
 
 
-def test_what_was_done_did_not_fail_because_it_cannot_be_looked_at() -> None:
+def test_a_failed_get_after_a_303_does_not_fail_the_write() -> None:
     reply, _ = write(lambda asked, _: (303, "/gone", "") if "POST" in asked else (404, "", ""))
     assert reply.outcome is Outcome.UNKNOWN
 
 
 @pytest.mark.parametrize("status", [307, 308])
-def test_the_node_in_charge_gets_the_same_request(status: int) -> None:
+def test_the_redirect_target_gets_the_same_request(status: int) -> None:
     reply, log = write(lambda _, ports: (status, f"http://127.0.0.1:{ports[2]}/kv/x", ""), ok, ok)
     assert (reply.outcome, reply.node) == (Outcome.OK, "n3")
     assert log == ["n1 POST /kv/x 7", "n3 POST /kv/x 7"]
 
 
-def test_nobody_is_asked_outside_the_cluster() -> None:
-    """The port is that of a server that listens, and is no node of the client's."""
+def test_a_redirect_outside_the_cluster_is_not_followed() -> None:
+    """The port belongs to a listening server that is not one of the client's nodes."""
     log: list[str] = []
 
     async def run() -> Reply:
@@ -145,17 +145,17 @@ def test_nobody_is_asked_outside_the_cluster() -> None:
     assert log == ["n1 POST /x"]
 
 
-def test_whether_a_write_was_done_before_a_302_nobody_knows() -> None:
+def test_a_302_to_a_write_is_unknown() -> None:
     reply, log = write(lambda _, __: (302, "/login", ""))
     assert (reply.outcome, len(log)) == (Outcome.UNKNOWN, 1)
 
 
-def test_the_plans_word_goes_before() -> None:
+def test_a_declared_outcome_takes_precedence_over_a_redirect() -> None:
     reply, log = write(lambda _, __: (303, "/kv/x", ""), fail_on=frozenset({"303"}))
     assert (reply.outcome, len(log)) == (Outcome.FAIL, 1)
 
 
-def test_a_circle_ends() -> None:
+def test_a_redirect_loop_ends() -> None:
     reply, log = write(lambda _, __: (303, "/kv/x", ""))
     assert (reply.outcome, len(log)) == (Outcome.UNKNOWN, 6)
 
@@ -163,7 +163,7 @@ def test_a_circle_ends() -> None:
 @pytest.mark.parametrize(
     "refusal", [b"-READONLY You can't write against a read only replica.\r\n", b"-MOVED 9 a:1\r\n"]
 )
-def test_a_redis_node_that_is_not_in_charge_leads_on(refusal: bytes) -> None:
+def test_a_redis_redirect_moves_to_another_node(refusal: bytes) -> None:
     async def serve(answer: bytes) -> asyncio.Server:
         async def one(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
             while sent := await reader.read(65536):

@@ -206,7 +206,7 @@ def test_healthy_shards_are_served_while_a_primary_is_silent(
     assert asyncio.run(run()) == [c, a, (Outcome.UNKNOWN, "n0"), c, a, c, (Outcome.OK, "n0")]
 
 
-def test_a_node_that_sees_the_cluster_as_down_is_left(cluster: Cluster) -> None:
+def test_a_node_that_reports_clusterdown_is_avoided(cluster: Cluster) -> None:
     async def run(ports: list[int]) -> Any:
         nodes = [Endpoint(f"n{n}", HOST, port) for n, port in enumerate(ports)]
         spec = ClientSpec("kv", "redis", {"any": ANY}, timeout=30.0)
@@ -227,7 +227,7 @@ def test_the_map_follows_a_failover(cluster: Cluster) -> None:
         replies = [await client.invoke("any", (("SET", "a", 1),))]
         cluster.processes[2].kill()
         cluster.processes[2].wait()
-        await client.invoke("any", (("GET", "a"),))  # It may meet the broken connection.
+        await client.invoke("any", (("GET", "a"),))  # This command may hit the broken connection.
         replies += [await client.invoke("any", (("SET", tag, 2),)) for tag in "ab"]
         cluster.admin(5, "FAILOVER", "TAKEOVER")
         promoted = f":{cluster.ports[5]}@{cluster.ports[5] + 10000} master".encode()

@@ -155,7 +155,7 @@ def test_any_bytes_survive_a_read_and_a_write(port: int, reference: Any) -> None
     assert [reference.get(b"to" + blob) for blob in blobs] == blobs
 
 
-def test_a_text_without_bytes_is_not_sent(port: int) -> None:
+def test_an_unencodable_string_is_not_sent(port: int) -> None:
     [reply] = sent(port, ("SET", "k", "\ud800"))
     assert (reply.outcome, str(reply.error)[:14]) == (Outcome.FAIL, "cannot be sent")
 

@@ -1,4 +1,4 @@
-"""Redis clients, compiled and not, say of every reply what redis-py says, however it is cut."""
+"""The RESP parser and both client paths agree with redis-py, however a reply is fragmented."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ OTHERS = [b"-ERR unknown command 'X'\r\n", b"!5\r\nhello\r\n", b"$x\r\n", b"$5\r
 
 
 async def by_redis_py(reply: bytes) -> Any:
-    """Return what redis-py makes of a reply, as texts."""
+    """Return redis-py's result for a reply, decoded to strings."""
 
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         writer.write(reply)
@@ -62,19 +62,19 @@ async def by_redis_py(reply: bytes) -> Any:
 
 @pytest.mark.parametrize("reply", REPLIES)
 def test_a_reply_is_what_redis_py_reads(reply: bytes) -> None:
-    said = ReplyParser().feed(reply)
-    assert said is not None
-    assert said.value == asyncio.run(by_redis_py(reply))
+    parsed = ReplyParser().feed(reply)
+    assert parsed is not None
+    assert parsed.value == asyncio.run(by_redis_py(reply))
 
 
 @given(st.sampled_from(REPLIES + OTHERS), st.lists(st.integers(0, 40), max_size=4))
-def test_it_may_come_in_any_pieces(whole: bytes, cuts: list[int]) -> None:
+def test_a_reply_can_be_fragmented_anywhere(whole: bytes, cuts: list[int]) -> None:
     def first(pieces: list[bytes]) -> Any:
         replies = ReplyParser()
         for piece in [*filter(None, pieces), b""]:
             try:
-                if (said := replies.feed(piece)) is not None:
-                    return said, replies.keep_alive
+                if (parsed := replies.feed(piece)) is not None:
+                    return parsed, replies.keep_alive
             except ValueError:
                 break
         return None
@@ -90,7 +90,7 @@ def test_words_are_written_as_redis_py_writes_them() -> None:
 
 
 def asked(replies: list[bytes], *, compiled: bool) -> tuple[list[bytes], list[Any]]:
-    """Drive a load against a server that says one thing after the other."""
+    """Run a workload against a server that sends a fixed sequence of replies."""
     k, v = planc.var("k"), planc.var("v")
     operation = Operation(
         "write", ("k", "v"), planc.redis("SET", planc.text("key:", k), v, 1.5),
@@ -129,7 +129,7 @@ def asked(replies: list[bytes], *, compiled: bool) -> tuple[list[bytes], list[An
     return commands, rows
 
 
-def test_both_ways_say_the_same() -> None:
+def test_the_fast_and_slow_paths_agree() -> None:
     replies = [
         b"+OK\r\n", b"$2\r\nno\r\n", b"-WRONGTYPE no list\r\n", b"$1\r\na\r\n", b"", b"+OK\r\n",
         b"-LOADING wait\r\n", b"+OK\r\n", b"+OK\r\n",

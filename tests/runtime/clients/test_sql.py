@@ -1,4 +1,4 @@
-"""Clients over SQL: SQLite as a real database, and drivers that fail as they are told."""
+"""SQL clients against SQLite, and against fake drivers with scripted failures."""
 
 from __future__ import annotations
 
@@ -97,13 +97,13 @@ def file(tmp_path: Path) -> str:
     return path
 
 
-def test_values_are_bound_whatever_they_say(file: str) -> None:
+def test_values_are_always_bound_as_parameters(file: str) -> None:
     strange = "x'; drop table lists; --"
     replies = ask([("append", (strange, 5)), ("read", (strange,)), ("read", ("y",))], database=file)
     assert [reply.value for reply in replies] == [None, 5, None]
 
 
-def test_what_a_constraint_refuses_did_not_happen(file: str) -> None:
+def test_a_constraint_violation_is_a_definite_failure(file: str) -> None:
     twice = ask([("append", ("x", 1)), ("append", ("x", 2)), ("read", ("x",))], database=file)
     assert [reply.outcome for reply in twice] == [Outcome.OK, Outcome.FAIL, Outcome.OK]
     assert "UNIQUE" in str(twice[1].error)
@@ -123,7 +123,7 @@ def test_a_transaction_that_fails_half_way_leaves_nothing(
     assert (failed.outcome, moved.value) == (Outcome.FAIL, None)
 
 
-def test_steps_are_done_together(file: str) -> None:
+def test_steps_run_in_one_transaction(file: str) -> None:
     steps = [["append", "x", 1], ["r", "x", None], ["r", "y", None]]
     again = [["append", "y", 1], ["append", "x", 2]]
     done, refused, read = ask(
@@ -151,7 +151,7 @@ def test_a_misspelt_column_is_not_an_empty_one(monkeypatch: pytest.MonkeyPatch) 
     assert "no column 'val'; there is v" in str(reply.error)
 
 
-# --- a driver that fails as it is told -----------------------------------------------------------
+# The following tests use a fake driver with scripted failures.
 
 
 class Refusal(Exception):
@@ -159,7 +159,7 @@ class Refusal(Exception):
 
 
 class Broken:
-    """A connection whose queries fail from a word on, and which may be gone then."""
+    """A connection that fails the queries containing a given word, and can then be lost."""
 
     autocommit = False
     description = None
@@ -173,9 +173,9 @@ class Broken:
 
     def execute(self, text: str, bound: object = ()) -> None:
         if text.startswith(self.at):
-            trouble = Refusal("it says why")
-            trouble.sqlstate = self.state
-            raise trouble
+            error = Refusal("it says why")
+            error.sqlstate = self.state
+            raise error
 
     def rollback(self) -> None:
         if self.lost:
@@ -226,7 +226,7 @@ def test_a_refused_connection_did_nothing(driver: SimpleNamespace) -> None:
     assert (reply.outcome, reply.error) == (Outcome.FAIL, "connection refused: nobody there")
 
 
-def test_a_wrong_password_is_told_before_the_load(driver: SimpleNamespace) -> None:
+def test_a_wrong_password_is_reported_before_the_workload(driver: SimpleNamespace) -> None:
     def refuse(user: str) -> None:
         raise OSError(f'password authentication failed for user "{user}"')
 

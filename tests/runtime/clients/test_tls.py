@@ -35,7 +35,7 @@ HTTP = f"HTTP/1.1 200 OK\r\ncontent-length: {len(LONG)}\r\n\r\n{LONG}".encode()
 async def server(
     folder: Path, answer: bytes, *, tls: bool = True, hangs_up: bool = False
 ) -> AsyncIterator[Endpoint]:
-    """Answer whatever comes with the same bytes."""
+    """Respond to every request with the same bytes."""
     authority = CertificateAuthority()
     key = authority.new_key()
     cert = folder / "cert.pem"
@@ -58,7 +58,7 @@ async def server(
 
 
 async def asked(folder: Path, over: str, build: Any, answer: bytes, **more: Any) -> list[Reply]:
-    """Ask three times over one client."""
+    """Send three operations through one client."""
     returned = (
         (lambda names: len(names["text"])) if over == "http" else lambda names: names["reply"]
     )
@@ -81,7 +81,7 @@ async def asked(folder: Path, over: str, build: Any, answer: bytes, **more: Any)
         ("tcp", Line("GET k"), b"ok\n", "ok"),
     ],
 )
-def test_every_protocol_speaks_tls(
+def test_every_protocol_supports_tls(
     tmp_path: Path, over: str, build: Any, answer: bytes, value: Any
 ) -> None:
     replies = asyncio.run(asked(tmp_path, over, build, answer))
@@ -97,7 +97,7 @@ def test_every_protocol_speaks_tls(
         ("tcp", Line("GET k")),
     ],
 )
-def test_a_server_without_tls_was_asked_nothing(tmp_path: Path, over: str, build: Any) -> None:
+def test_no_request_is_sent_to_a_server_without_tls(tmp_path: Path, over: str, build: Any) -> None:
     reply = asyncio.run(asked(tmp_path, over, build, b"+what\r\n", tls=False))[0]
     assert (reply.outcome, reply.error) == (
         Outcome.FAIL,
@@ -105,7 +105,7 @@ def test_a_server_without_tls_was_asked_nothing(tmp_path: Path, over: str, build
     )
 
 
-def test_a_server_that_hangs_up_at_once_may_have_been_asked(tmp_path: Path) -> None:
+def test_a_close_right_after_the_handshake_is_unknown(tmp_path: Path) -> None:
     reply = asyncio.run(asked(tmp_path, "http", HttpRequest("GET", "/"), b"", hangs_up=True))[0]
     assert reply.outcome is Outcome.UNKNOWN
     assert "right after the TLS handshake" in str(reply.error)

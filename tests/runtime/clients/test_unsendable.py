@@ -30,7 +30,7 @@ ECHO = {
     ],
     ids=["binary line", "half a character", "NUL in an argument"],
 )
-def test_a_text_is_sent_unchanged_or_not_at_all(over: str, text: str, outcome: Outcome) -> None:
+def test_a_string_is_sent_unchanged_or_not_at_all(over: str, text: str, outcome: Outcome) -> None:
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         writer.write(await reader.readline())
         writer.close()

@@ -1,4 +1,4 @@
-"""Values in addresses: each stays where it was put."""
+"""Percent-encoding keeps each interpolated value within its URL component."""
 
 from __future__ import annotations
 
@@ -47,7 +47,9 @@ def made(*pieces: str, value: str) -> str:
         (("/a b/ü",), "", "/a%20b/%C3%BC"),
     ],
 )
-def test_a_value_stays_where_it_was_put(pieces: tuple[str, ...], value: str, wanted: str) -> None:
+def test_a_value_stays_in_its_url_component(
+    pieces: tuple[str, ...], value: str, wanted: str
+) -> None:
     assert made(*pieces, value=value) == wanted
 
 

@@ -101,7 +101,7 @@ def test_operators_mean_what_they_mean_in_python(a: int, b: int, c: int) -> None
 
 
 @given(st.text(), st.integers(), st.floats(allow_nan=False, allow_infinity=False), st.booleans())
-def test_a_text_holds_its_values_whatever_they_are(s: str, i: int, f: float, b: bool) -> None:
+def test_a_template_interpolates_any_value(s: str, i: int, f: float, b: bool) -> None:
     found = planc.text("<", planc.var("s"), "|", i, "|", planc.var("b"), ">").value(scope(s=s, b=b))
     assert found == f"<{s}|{i}|{'true' if b else 'false'}>"
 
@@ -149,7 +149,7 @@ def test_fields_of_one_node_are_values_and_of_several_are_lists() -> None:
         planc.leader(planc.cluster("other"))["status"]["nothing"],
     ],
 )
-def test_what_is_not_there_is_missing_and_or_none_stands_in(expr: planc.Expr) -> None:
+def test_an_absent_value_raises_missing_and_or_none_catches_it(expr: planc.Expr) -> None:
     names = scope(x={"items": [1, 2]})
     with pytest.raises(Missing):
         expr.value(names)
@@ -185,7 +185,7 @@ def test_functions_of_the_language() -> None:
         assert expr.value(scope()) == expected
 
 
-def test_peers_give_a_text_for_each_node() -> None:
+def test_peers_expands_a_template_for_each_node() -> None:
     template = planc.text(planc.var("name"), "=", planc.var("ip"), ":", planc.var("port")["http"])
     peers = [{"name": n.name, "ip": n.placement.address, "port": {"http": 80}} for n in (N1, N2)]
     found = planc.peers(template, ",").value(scope(peers=peers))
@@ -202,7 +202,7 @@ def test_targets_are_found_in_the_view() -> None:
     )
 
 
-def test_evidence_says_what_the_parts_were() -> None:
+def test_evidence_shows_the_values_of_the_operands() -> None:
     assert witness(planc.count(planc.leaders(store)) == 2) == ["count(leaders(store)) was 1: n1"]
     assert witness(planc.count(planc.leaders(store), by="term") <= 1) == [
         "count(leaders(store) by term) was 2 (term 4: n1, n2)"
@@ -216,7 +216,7 @@ def test_evidence_says_what_the_parts_were() -> None:
     ]
 
 
-def test_what_must_be_waited_for_is_read_before() -> None:
+def test_asynchronous_parts_are_prefetched() -> None:
     expr = planc.memory(planc.node(store, "n1")) * 2
     assert asyncio.run(evaluate(expr, scope())) == 2048
     with pytest.raises(Missing, match="no metric"):
@@ -248,8 +248,6 @@ def test_a_schema_made_from_a_value_accepts_it_and_refuses_another_type(
         ({"type": "string", "title": "A name"}, "a", 1),
     ],
 )
-def test_words_of_schemas_are_names_of_properties_too(
-    schema: Any, accepts: Any, refuses: Any
-) -> None:
+def test_schema_keywords_are_valid_property_names(schema: Any, accepts: Any, refuses: Any) -> None:
     assert planc.matches_schema(accepts, schema).value(scope())
     assert not planc.matches_schema(refuses, schema).value(scope())

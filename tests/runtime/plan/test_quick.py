@@ -1,4 +1,4 @@
-"""Expressions as functions: the same values and the same complaints as those of the trees."""
+"""Compiled expressions give the same values and errors as tree evaluation."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ EXPRESSIONS: list[Any] = [
 ]
 
 
-def told(compute: Any) -> Any:
+def outcome_of(compute: Any) -> Any:
     try:
         return repr(compute())
     except (Missing, TypeError, ValueError) as problem:
@@ -56,13 +56,15 @@ def told(compute: Any) -> Any:
 
 
 @given(st.sampled_from(EXPRESSIONS), PLAIN, DATA)
-def test_a_function_says_what_its_tree_says(expression: Any, k: Any, data: Any) -> None:
+def test_a_compiled_expression_agrees_with_its_tree(expression: Any, k: Any, data: Any) -> None:
     names = {"k": k, "json": data}
     function, _ = compile_expr(expression, None)
-    assert told(lambda: function(names)) == told(lambda: value_of(expression, Scope(names)))
+    assert outcome_of(lambda: function(names)) == outcome_of(
+        lambda: value_of(expression, Scope(names))
+    )
 
 
-def test_it_is_known_at_what_a_function_looks() -> None:
+def test_the_compiler_reports_the_names_in_use() -> None:
     assert compile_expr(JSON["a"] == K, None)[1] == {"json", "k"}
     assert compile_expr(planc.or_none(JSON["a"]), None)[1] is None
 
@@ -84,6 +86,6 @@ def test_a_body_is_written_as_json_writes_it(literal: Any, k: Any, data: Any) ->
     )
 
 
-def test_what_asks_the_cluster_is_not_quick() -> None:
+def test_an_expression_that_reads_the_cluster_is_not_compiled() -> None:
     with pytest.raises(NotCompilable):
         ExprCompiler().function(planc.count(planc.cluster("store")))

@@ -1,4 +1,4 @@
-"""Troubles read as they stand in a plan."""
+"""Formatting of faults in plan syntax."""
 
 from __future__ import annotations
 
@@ -42,6 +42,6 @@ link = planc.links_of(n1)
         (planc.slow(link, planc.let("lag", 0.1)), "slow links of {n1} by lag"),
     ],
 )
-def test_in_the_words_of_the_language(action: Action, text: str) -> None:
+def test_a_fault_is_printed_in_plan_syntax(action: Action, text: str) -> None:
     names: dict[str, Any] = {"n1": n1.describe(), "n2": n2.describe()}
     assert action.describe() == text.format(**names)

@@ -1,4 +1,4 @@
-"""Alarms of the pacer: never before their time, each once, and none after the end."""
+"""The precise timer fires once per time, never early, and not after it is cancelled."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from planc_runtime.workloads.precise_timer import PreciseTimer
 
 
 @pytest.mark.parametrize("kernels_own", [True, False])
-def test_it_rings_at_each_time_and_not_before(
+def test_it_fires_at_each_time_and_not_before(
     kernels_own: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def wait() -> list[tuple[float, float]]:
@@ -30,11 +30,11 @@ def test_it_rings_at_each_time_and_not_before(
         return rung
 
     early = max(when - now for when, now in asyncio.run(wait()))
-    # A timer of the event loop may be early by what its clock cannot tell apart.
+    # An event loop timer may be early by the resolution of its clock.
     assert early <= time.get_clock_info("monotonic").resolution
 
 
-def test_it_does_not_ring_for_who_has_given_up() -> None:
+def test_it_does_not_fire_after_cancellation() -> None:
     async def wait() -> list[float]:
         alarm, rung = PreciseTimer(time.monotonic), list[float]()
         try:
@@ -51,7 +51,7 @@ def test_it_does_not_ring_for_who_has_given_up() -> None:
     assert asyncio.run(wait()) == []
 
 
-def test_what_is_raised_at_a_time_ends_the_wait() -> None:
+def test_an_exception_in_the_callback_ends_the_wait() -> None:
     async def wait() -> None:
         alarm = PreciseTimer(time.monotonic)
         try:

@@ -1,4 +1,4 @@
-"""Load in virtual time, on connections whose answers take as long as each test says."""
+"""Workload scheduling in virtual time, on fake connections with scripted latencies."""
 
 from __future__ import annotations
 
@@ -19,11 +19,11 @@ from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.workloads import KeySpace, LoadSpec, LoadStats, OperationShape, Ramp, drive
 
 Answer = Callable[[float], tuple[float, Outcome]]
-"""From the second of asking to how long the answer takes and what it is."""
+"""Maps the time of a request to its latency and its reply."""
 
 
 class Server:
-    """A Connection to something that answers after a while."""
+    """A fake Connection that replies after a delay."""
 
     def __init__(self, world: World, answer: Answer) -> None:
         self._world = world
@@ -81,18 +81,18 @@ def test_an_open_loop_offers_its_rate_and_is_never_late(tmp_path: Path) -> None:
     assert len(history) == 1000
 
 
-def test_a_stall_is_seen_by_all_who_would_have_waited(tmp_path: Path) -> None:
+def test_a_stall_counts_for_every_operation_that_was_due(tmp_path: Path) -> None:
     def stalls(now: float) -> tuple[float, Outcome]:
         return (max(0.001, 4.0 - now), Outcome.OK) if now >= 3.0 else (0.001, Outcome.OK)
 
     _, history = driven(tmp_path, stalls, clients=1, rate=Ramp(100, 100), timeout=30)
     slow = [op for op in history if (op.latency or 0) > 0.1]
-    # One operation met the stall of a second; those due behind it waited too, each a bit less.
+    # One operation hit the one-second stall. Each later one waited for a little less.
     assert len(slow) > 80
     assert max(op.latency or 0 for op in slow) == pytest.approx(1.0, abs=0.02)
 
 
-def test_what_waits_too_long_for_a_client_is_given_up_and_certainly_not_sent(
+def test_an_operation_that_waits_too_long_for_a_client_is_dropped_unsent(
     tmp_path: Path,
 ) -> None:
     load, history = driven(
@@ -104,7 +104,7 @@ def test_what_waits_too_long_for_a_client_is_given_up_and_certainly_not_sent(
     assert load.sent + load.given_up == load.offered == 100
 
 
-def test_a_process_whose_operation_is_unknown_never_speaks_again(tmp_path: Path) -> None:
+def test_a_process_is_retired_after_an_unknown_outcome(tmp_path: Path) -> None:
     turns = itertools.count()
 
     def sometimes(_: float) -> tuple[float, Outcome]:
@@ -117,7 +117,7 @@ def test_a_process_whose_operation_is_unknown_never_speaks_again(tmp_path: Path)
         last[operation.process] = operation.outcome
 
 
-def test_a_closed_loop_asks_when_it_has_its_answer(tmp_path: Path) -> None:
+def test_a_closed_loop_sends_after_each_response(tmp_path: Path) -> None:
     load, history = driven(tmp_path, lambda _: (0.1, Outcome.OK), clients=3, think=0.1)
     assert load.sent == load.offered == pytest.approx(150, abs=3)
     assert not load.open_loop
@@ -142,7 +142,7 @@ def test_a_ramp_is_offered_as_it_rises(tmp_path: Path) -> None:
     assert first == pytest.approx(10 * 5 + 9 * 25 / 2, abs=3)
 
 
-def test_the_same_seed_asks_the_same(tmp_path: Path) -> None:
+def test_the_same_seed_generates_the_same_operations(tmp_path: Path) -> None:
     first, second = (
         [(o.f, o.args, o.intended) for o in driven(tmp_path, quick, rate=Ramp(50, 50))[1]]
         for _ in range(2)
@@ -152,7 +152,7 @@ def test_the_same_seed_asks_the_same(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("rate", [None, Ramp(100, 100), Ramp(0.1, 0.1)], ids=str)
 def test_a_load_can_end_before_its_time(tmp_path: Path, rate: Ramp | None) -> None:
-    """What is under way is waited for, and nothing is begun any more."""
+    """Operations in flight are awaited, and no new ones start."""
 
     def slow(_: float) -> tuple[float, Outcome]:
         return 0.3, Outcome.OK

@@ -1,4 +1,4 @@
-"""Operations that refer to something earlier meet it."""
+"""Operations that refer to earlier values use values that were actually written."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from planc_runtime.workloads.spec import KeySpace, LoadSpec, OperationShape
 
 
 def drawn(operations: dict[str, tuple[str, ...]], count: int = 400) -> list[GeneratedOperation]:
-    """Draw operations that all succeed."""
+    """Generate operations that all succeed."""
     shapes = {name: OperationShape(name, parameters) for name, parameters in operations.items()}
     mix = dict.fromkeys(shapes, 1 / len(shapes))
     spec = LoadSpec("load", shapes, mix, keys=KeySpace(3))
@@ -25,7 +25,7 @@ def drawn(operations: dict[str, tuple[str, ...]], count: int = 400) -> list[Gene
 
 
 def met(made: list[GeneratedOperation], by: str, brings: str) -> tuple[int, int]:
-    """Count the operations of a name whose arguments another one had, and all of that name."""
+    """Count the operations of a name that reuse another's arguments, and all of that name."""
     before: set[Any] = set()
     found = []
     for kind, args in made:
@@ -36,7 +36,7 @@ def met(made: list[GeneratedOperation], by: str, brings: str) -> tuple[int, int]
     return sum(found), len(found)
 
 
-def test_what_is_removed_and_asked_for_was_mostly_added() -> None:
+def test_removed_and_queried_elements_were_mostly_added() -> None:
     made = drawn(
         {"add": ("k", "element"), "remove": ("k", "element"), "contains": ("k", "element")}
     )
@@ -57,14 +57,14 @@ def test_operations_of_other_names_refer_by_the_name_of_a_parameter() -> None:
     assert len(set(reports)) == len(reports)
 
 
-def test_where_one_has_no_key_all_keys_are_looked_through() -> None:
+def test_values_are_shared_across_keys_if_one_operation_has_no_key() -> None:
     made = drawn({"pay": ("key", "payment"), "refund": ("payment",)})
     paid = {args[1] for kind, args in made if kind.name == "pay"}
     refunds = [args[0] for kind, args in made if kind.name == "refund"]
     assert sum(each in paid for each in refunds) > 0.6 * len(refunds)
 
 
-def test_what_judges_know_to_be_written_is_always_new() -> None:
+def test_writes_that_checkers_know_always_use_new_values() -> None:
     made = drawn({"write": ("k", "v"), "enqueue": ("queue", "v"), "read": ("k",)})
     written = [args[-1] for kind, args in made if kind.name != "read"]
     assert len(set(written)) == len(written)

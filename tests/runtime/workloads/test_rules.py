@@ -1,4 +1,4 @@
-"""The rules by which a load keeps evidence: held keys, reserved elements and fencing tokens."""
+"""Workload rules that preserve evidence: held keys, reserved elements and fencing tokens."""
 
 from __future__ import annotations
 

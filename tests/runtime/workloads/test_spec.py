@@ -37,7 +37,7 @@ def test_a_constant_rate_is_evenly_spaced() -> None:
     assert [Ramp(100, 100).when(i) for i in range(3)] == [0, 0.01, 0.02]
 
 
-def test_a_rate_that_falls_to_nothing_says_so() -> None:
+def test_a_rate_that_falls_to_zero_raises() -> None:
     with pytest.raises(ValueError, match="nothing"):
         Ramp(10, 0, over=2).when(11)
 
@@ -74,7 +74,7 @@ def test_the_mix_is_kept() -> None:
     assert names.count("cas") == pytest.approx(1000, rel=0.15)
 
 
-def test_no_value_comes_twice() -> None:
+def test_values_are_unique() -> None:
     source = arguments()
     operations = [source.next(1) for _ in range(2000)]
     written = [args[-1] for kind, args in operations if kind.name != "read"]

@@ -1,4 +1,4 @@
-"""A stage for tests of the simulator: programs as text, nodes that run them, a world around."""
+"""Test fixture for the simulator, which runs programs given as source text on simulated nodes."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ ECHO = """
 
 
 class Stage:
-    """Write programs, run scenarios. `world` is there while one runs."""
+    """Writes programs and runs scenarios. `world` is set while a scenario runs."""
 
     world: SimWorld
 

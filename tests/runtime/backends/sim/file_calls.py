@@ -1,7 +1,7 @@
 """Generated sequences of file calls. This module runs unchanged on Linux, on sim and on local.
 
-Every sequence has a folder of its own. It is played in stages, so that a test can make syncs fail
-during one of them.
+Every sequence has its own folder. It runs in stages, so that a test can make syncs fail during one
+of them.
 """
 
 import errno
@@ -32,7 +32,7 @@ class Sequence:
         """Whether syncs will fail. On local that does not reach O_DSYNC, and mmap is uncertain."""
         self.maps = not faults and seed % 2 == 1
         self.syncing_writes = not faults and not self.maps
-        """Local does not see a write to memory behind a write that syncs by itself."""
+        """The local backend does not see a write through memory after a synchronous write."""
         self.results: list[Any] = []
         os.makedirs(f"{self.home}/d")
         self.handles = [os.open(f"{self.home}/a", os.O_RDWR | os.O_CREAT)]

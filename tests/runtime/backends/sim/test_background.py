@@ -1,4 +1,4 @@
-"""A background task of a node that dies is told, unless somebody asks how it ended."""
+"""A node's failed background task is reported unless its exception is retrieved."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ HEAD = """
 
 
 @pytest.mark.parametrize(
-    ("line", "told"),
+    ("line", "reported"),
     [
         ("await asyncio.sleep(9)", True),
         ("task = None; await asyncio.sleep(9)", True),
@@ -29,21 +29,23 @@ HEAD = """
         ("task.cancel(); await asyncio.sleep(9)", False),
     ],
 )
-def test_a_task_that_nobody_asks_is_told(stage: Any, line: str, told: bool) -> None:
+def test_a_task_with_an_unretrieved_exception_is_reported(
+    stage: Any, line: str, reported: bool
+) -> None:
     async def scenario() -> list[str]:
         await stage.start("n1", HEAD + f"        {line}\n")
         await asyncio.sleep(6)
         return list(stage.world.remarks)
 
     remarks = stage.run(scenario)
-    assert len(remarks) == told
-    assert ("planc: the background task gossip of n1 died" in stage.log("n1")) is told
-    if told:
+    assert len(remarks) == reported
+    assert ("planc: the background task gossip of n1 died" in stage.log("n1")) is reported
+    if reported:
         assert remarks[0].endswith("s: KeyError: 'who?'")
         assert 'raise KeyError("who?")' in stage.log("n1")
 
 
-def test_a_task_is_told_when_its_node_is_killed(stage: Any) -> None:
+def test_a_failed_task_is_reported_when_its_node_is_killed(stage: Any) -> None:
     async def scenario() -> list[str]:
         node = await stage.start("n1", HEAD + "        await asyncio.sleep(9)\n")
         await asyncio.sleep(1.5)

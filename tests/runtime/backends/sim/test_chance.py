@@ -1,4 +1,4 @@
-"""Chance: the same in every run of one seed, different between nodes, incarnations and seeds."""
+"""Random values repeat for one seed, and differ between nodes, incarnations and seeds."""
 
 from __future__ import annotations
 
@@ -33,11 +33,11 @@ def drawn(stage: Any, seed: int) -> dict[str, list[str]]:
     return stage.run(scenario, seed)
 
 
-def test_a_seed_decides_all_of_it(stage: Any) -> None:
+def test_the_seed_determines_all_random_values(stage: Any) -> None:
     assert drawn(stage, 1) == drawn(stage, 1)
 
 
-def test_nothing_is_drawn_twice(stage: Any) -> None:
+def test_nodes_incarnations_and_seeds_get_different_values(stage: Any) -> None:
     first, other = drawn(stage, 1), drawn(stage, 2)
     lives = [first["n1"][:6], first["n1"][6:], first["n2"], other["n2"]]
     assert all(len(life) == 6 for life in lives)

@@ -1,4 +1,4 @@
-"""Clocks of simulated machines."""
+"""Clocks of simulated hosts."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ TELLING = """
         loop = asyncio.get_running_loop()
         while await reader.readline():
             began = loop.time()
-            told = {
+            readings = {
                 "time": time.time(), "ns": time.time_ns() / 1e9,
                 "now": datetime.datetime.now().timestamp(),
                 "utc": datetime.datetime.now(datetime.UTC).timestamp(),
@@ -30,7 +30,7 @@ TELLING = """
                 "strftime": time.strftime("%H:%M:%S"),
                 "ticks": ticks(), "loop": loop.time(), "perf": time.perf_counter(),
             }
-            writer.write(json.dumps(told).encode() + b"\\n")
+            writer.write(json.dumps(readings).encode() + b"\\n")
 
     async def nap(reader, writer):
         await reader.readline()
@@ -44,7 +44,7 @@ TELLING = """
 """
 
 
-async def told(stage: Any, name: str) -> dict[str, Any]:
+async def read_clocks(stage: Any, name: str) -> dict[str, Any]:
     import json
 
     answer: dict[str, Any] = json.loads(await stage.ask(name, "?"))
@@ -57,11 +57,11 @@ async def nap(name: str) -> None:
     await reader.readline()
 
 
-def test_all_ways_to_ask_agree(stage: Any) -> None:
+def test_all_clock_functions_agree(stage: Any) -> None:
     async def scenario() -> dict[str, Any]:
         await stage.start("n1", TELLING)
         await stage.world.set_clock("n1", ClockRule(offset=3600.0))
-        return await told(stage, "n1")
+        return await read_clocks(stage, "n1")
 
     answers = stage.run(scenario)
     wall = [answers[key] for key in ("time", "ns", "now", "utc")]
@@ -75,14 +75,14 @@ def test_a_skew_moves_one_wall_clock_and_no_timers(stage: Any) -> None:
     async def scenario() -> list[float]:
         await stage.start("n1", TELLING)
         await stage.start("n2", TELLING)
-        lease = await stage.world.set_clock("n1", ClockRule(offset=-100.0))
-        assert lease.evidence.data["offset"] == pytest.approx(-100.0)
-        first, second = await told(stage, "n1"), await told(stage, "n2")
+        handle = await stage.world.set_clock("n1", ClockRule(offset=-100.0))
+        assert handle.evidence.data["offset"] == pytest.approx(-100.0)
+        first, second = await read_clocks(stage, "n1"), await read_clocks(stage, "n2")
         began = stage.world.now()
         await nap("n1")
         napped = stage.world.now() - began
-        await lease.heal()
-        healed = await told(stage, "n1")
+        await handle.heal()
+        healed = await read_clocks(stage, "n1")
         now = EPOCH + stage.world.now()
         return [first["time"] - second["time"], napped, healed["time"] - now]
 
@@ -103,32 +103,32 @@ def test_skews_add_up(stage: Any) -> None:
 def test_drift_makes_timers_early_and_wall_clocks_ahead(stage: Any) -> None:
     async def scenario() -> list[float]:
         await stage.start("n1", TELLING)
-        before = await told(stage, "n1")
+        before = await read_clocks(stage, "n1")
         napping = asyncio.create_task(nap("n1"))
         await asyncio.sleep(0.1)
         began = stage.world.now()
-        lease = await stage.world.set_clock("n1", ClockRule(drift=0.25))
+        handle = await stage.world.set_clock("n1", ClockRule(drift=0.25))
         await napping
         napped = stage.world.now() - began
         await asyncio.sleep(40 - napped)
-        during = await told(stage, "n1")
+        during = await read_clocks(stage, "n1")
         gained = during["time"] - EPOCH - stage.world.now()
         ticked = during["ticks"] - before["ticks"] - (stage.world.now() - began)
-        healed = (await lease.heal()).data["offset"]
-        after = await told(stage, "n1")
+        healed = (await handle.heal()).data["offset"]
+        after = await read_clocks(stage, "n1")
         assert after["ticks"] > during["ticks"]
         return [napped, gained, ticked, healed]
 
-    # 10 s of a clock that runs a quarter fast take 8 s; in 40 s it gains 10 s.
+    # On a clock that runs 25 % fast, 10 s take 8 s, and it gains 10 s in 40 s.
     assert stage.run(scenario) == pytest.approx([7.93, 10, 10, 0], abs=0.15)
 
 
-def test_drift_does_not_hurry_the_network(stage: Any) -> None:
+def test_drift_does_not_affect_network_latency(stage: Any) -> None:
     async def scenario() -> float:
         await stage.start("n1", TELLING)
         await stage.world.impair(frozenset({("planc", "n1")}), LinkRule(delay=10.0))
         began = stage.world.now()
-        asking = asyncio.create_task(told(stage, "n1"))
+        asking = asyncio.create_task(read_clocks(stage, "n1"))
         await asyncio.sleep(11)
         await stage.world.set_clock("n1", ClockRule(drift=1.0))
         await asking
@@ -143,12 +143,12 @@ def test_the_clock_outlives_the_process(stage: Any) -> None:
         await stage.world.set_clock("n1", ClockRule(offset=50.0))
         await node.kill()
         await stage.start("n1", TELLING)
-        return (await told(stage, "n1"))["time"] - EPOCH - stage.world.now()
+        return (await read_clocks(stage, "n1"))["time"] - EPOCH - stage.world.now()
 
     assert stage.run(scenario) == pytest.approx(50.0, abs=0.1)
 
 
-def test_machines_have_been_up_for_different_times(stage: Any) -> None:
+def test_hosts_have_different_uptimes(stage: Any) -> None:
     async def scenario() -> set[int]:
         return {int(stage.node(f"n{i}").host.clock.monotonic(0)) for i in range(10)}
 

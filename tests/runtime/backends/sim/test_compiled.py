@@ -1,4 +1,4 @@
-"""Compiled code is kept for incarnations and forks, each of which gets a copy of its own."""
+"""The code cache serves incarnations and forks, and gives each its own copy."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def never() -> CodeType:
     raise AssertionError("it was compiled before")
 
 
-def test_everybody_gets_a_copy_of_code_that_is_compiled_once() -> None:
+def test_code_is_compiled_once_and_copied() -> None:
     codes = CodeCache()
     first, second = codes.code("answer", answer), codes.code("answer", never)
     assert first is not second
@@ -40,7 +40,7 @@ def test_what_a_fork_has_compiled_need_not_be_compiled_again() -> None:
     assert eval(found) == 42
 
 
-def test_dataclasses_of_incarnations_are_written_once(monkeypatch) -> None:
+def test_dataclass_methods_are_compiled_once(monkeypatch) -> None:
     codes = CodeCache()
     monkeypatch.setattr(code_cache, "CODE_CACHE", codes)
 
@@ -63,7 +63,7 @@ def test_dataclasses_of_incarnations_are_written_once(monkeypatch) -> None:
     assert "exec" not in vars(dataclasses)
 
 
-def test_who_forks_learns_which_modules_runs_want() -> None:
+def test_the_parent_learns_which_modules_its_children_import() -> None:
     codes = CodeCache()
     codes.share()
     process = os.fork()

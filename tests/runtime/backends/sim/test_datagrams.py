@@ -46,7 +46,7 @@ async def endpoint(**where: Any) -> tuple[asyncio.DatagramTransport, Inbox]:
 
 
 def exchange(stage: Any, rule: LinkRule, count: int = 200) -> list[bytes]:
-    """Send numbered datagrams to an echo over an impaired link; returns what came back."""
+    """Send numbered datagrams to an echo server over an impaired link, and return the replies."""
 
     async def scenario() -> list[bytes]:
         node = await stage.start("n1", ECHO)
@@ -72,7 +72,7 @@ def test_a_cut_loses_them_all(stage: Any) -> None:
     assert exchange(stage, LinkRule(cut=True)) == []
 
 
-def test_loss_loses_about_as_many_as_it_says(stage: Any) -> None:
+def test_the_loss_rate_matches_the_rule(stage: Any) -> None:
     assert 70 < len(exchange(stage, LinkRule(loss=0.5))) < 130
 
 
@@ -101,15 +101,15 @@ def test_a_datagram_in_flight_is_lost_when_its_link_is_cut(stage: Any) -> None:
         await stage.world.impair(OUT, LinkRule(delay=5.0))
         transport.sendto(b"slow", (node.placement.address, 7000))
         await asyncio.sleep(1)
-        lease = await stage.world.impair(OUT, LinkRule(cut=True))
+        handle = await stage.world.impair(OUT, LinkRule(cut=True))
         await asyncio.sleep(60)
-        assert (await lease.heal()).data["cut off"] == 1
+        assert (await handle.heal()).data["cut off"] == 1
         return len(inbox.got)
 
     assert stage.run(scenario) == 0
 
 
-def test_only_a_connected_endpoint_learns_that_nobody_is_there(stage: Any) -> None:
+def test_only_a_connected_endpoint_gets_port_unreachable(stage: Any) -> None:
     async def scenario() -> tuple[int, int]:
         address = stage.node("n1").placement.address
         connected, first = await endpoint(remote_addr=(address, 9))
@@ -145,15 +145,15 @@ def test_a_killed_node_frees_its_port(stage: Any) -> None:
     assert stage.run(scenario) == b"again"
 
 
-def test_what_a_paused_program_does_not_read_overflows(stage: Any) -> None:
+def test_the_receive_buffer_of_a_paused_program_overflows(stage: Any) -> None:
     async def scenario() -> tuple[int, int]:
         node = await stage.start("n1", ECHO)
         transport, inbox = await endpoint(remote_addr=(node.placement.address, 7000))
-        lease = await stage.world.pause("n1")
+        handle = await stage.world.pause("n1")
         for _ in range(300):
             transport.sendto(b"x" * 1000)
         await asyncio.sleep(1)
-        await lease.heal()
+        await handle.heal()
         await asyncio.sleep(1)
         return len(inbox.got), stage.world.network.link("planc", "n1").counts["overflowed"]
 

@@ -1,4 +1,4 @@
-"""Same seed, same run: libraries from PyPI, unmodified, in interpreters of their own."""
+"""A seed reproduces a run of unmodified PyPI libraries in separate interpreters."""
 
 from __future__ import annotations
 
@@ -67,13 +67,13 @@ CHATTER = """
                     writer.write(b"%f\\n" % random.random())
                     print(peer, await reader.readline(), asyncio.get_running_loop().time())
                     writer.close()
-            except (OSError, TimeoutError) as trouble:
-                print(peer, repr(trouble), asyncio.get_running_loop().time())
+            except (OSError, TimeoutError) as error:
+                print(peer, repr(error), asyncio.get_running_loop().time())
             await asyncio.sleep(random.expovariate(10))
 """
 NODES = st.sampled_from(["n1", "n2", "n3"])
 CHANCE = st.floats(0, 1)
-TROUBLES = st.one_of(
+FAULTS = st.one_of(
     st.tuples(st.just("restart"), NODES),
     st.tuples(st.just("pause"), NODES),
     st.tuples(st.just("clock"), NODES, st.builds(ClockRule, CHANCE, st.floats(-0.5, 0.5))),
@@ -90,8 +90,8 @@ TROUBLES = st.one_of(
 @settings(
     max_examples=15, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture]
 )
-@given(troubles=st.lists(TROUBLES, max_size=5), seed=st.integers(0, 1 << 32))
-def test_whatever_goes_wrong_goes_wrong_alike(stage: Any, troubles: Any, seed: int) -> None:
+@given(faults=st.lists(FAULTS, max_size=5), seed=st.integers(0, 1 << 32))
+def test_failures_are_reproducible(stage: Any, faults: Any, seed: int) -> None:
     def run() -> list[str]:
         evidence = []
 
@@ -99,19 +99,19 @@ def test_whatever_goes_wrong_goes_wrong_alike(stage: Any, troubles: Any, seed: i
             entry = stage.program("chatter", CHATTER)
             for name in ("n1", "n2", "n3"):
                 await stage.start(name, entry=entry)
-            for kind, target, *rule in troubles:
+            for kind, target, *rule in faults:
                 if kind == "restart":
                     evidence.append(await stage.node(target).kill())
                     await stage.start(target, entry=entry)
                 elif kind == "pause":
-                    lease = await stage.world.pause(target)
+                    handle = await stage.world.pause(target)
                 elif kind == "clock":
-                    lease = await stage.world.set_clock(target, *rule)
+                    handle = await stage.world.set_clock(target, *rule)
                 else:
-                    lease = await stage.world.impair(frozenset({target}), *rule)
+                    handle = await stage.world.impair(frozenset({target}), *rule)
                 await asyncio.sleep(1)
                 if kind != "restart":
-                    evidence.append(await lease.heal())
+                    evidence.append(await handle.heal())
 
         stage.run(scenario, seed)
         return [*map(str, evidence), *(stage.log(name) for name in ("n1", "n2", "n3"))]

@@ -1,4 +1,4 @@
-"""The disk model: what a power cut leaves, and the troubles of disks."""
+"""The disk model: the state after a power loss, and disk faults."""
 
 from __future__ import annotations
 
@@ -115,7 +115,7 @@ CASES: list[tuple[str, list[str], dict[str, str]]] = [
     ("unsynced removal", ["put('f', 'x', synced=True)", "os.unlink('f')"], {"f": "x"}),
     ("synced removal", ["put('f', 'x', synced=True)", "os.unlink('f')", "sync('.')"], {}),
     (
-        "removed and made anew",
+        "removed and recreated",
         ["put('f', 'x', synced=True)", "os.unlink('f')", "put('f', 'y', synced=False)"],
         {"f": "x"},
     ),
@@ -156,7 +156,7 @@ def test_a_power_cut_leaves_what_was_synced(
     assert after_power_cut(stage, *lines) == left
 
 
-def test_what_lay_there_before_is_durable(stage: Any) -> None:
+def test_preexisting_files_are_durable(stage: Any) -> None:
     left = after_power_cut(
         stage,
         "put('touched', 'new', synced=False)",
@@ -227,19 +227,19 @@ TRYING = """
 """
 
 
-def test_a_full_disk_refuses_what_needs_room(stage: Any) -> None:
+def test_a_full_disk_rejects_writes_that_need_space(stage: Any) -> None:
     async def scenario() -> list[str]:
         await stage.start("n1", TRYING)
         answers = [await stage.ask("n1", "write")]
-        lease = await stage.world.set_disk("n1", DiskRule(full=True))
+        handle = await stage.world.set_disk("n1", DiskRule(full=True))
         answers += [await stage.ask("n1", command) for command in ("write", "over", "mkdir")]
-        assert (await lease.heal()).data["refused"] == 2
+        assert (await handle.heal()).data["refused"] == 2
         return [*answers, await stage.ask("n1", "write")]
 
     assert stage.run(scenario) == ["None", "28", "None", "28", "None"]
 
 
-def test_who_asks_for_room_is_told_what_the_simulated_disk_has(stage: Any) -> None:
+def test_statvfs_reports_the_simulated_disk(stage: Any) -> None:
     asking = """
     import asyncio, os, shutil
 
@@ -247,8 +247,8 @@ def test_who_asks_for_room_is_told_what_the_simulated_disk_has(stage: Any) -> No
         while await reader.readline():
             with open("f", "ab") as file:
                 free = os.fstatvfs(file.fileno()).f_bfree
-            told = (free, os.statvfs(".").f_bavail, shutil.disk_usage(os.path.abspath("f")).free)
-            writer.write(f"{told}\\n".encode())
+            readings = (free, os.statvfs(".").f_bavail, shutil.disk_usage(os.path.abspath("f")).free)
+            writer.write(f"{readings}\\n".encode())
 
     async def main(node):
         with open("f", "wb") as file:
@@ -260,9 +260,9 @@ def test_who_asks_for_room_is_told_what_the_simulated_disk_has(stage: Any) -> No
     async def scenario() -> list[str]:
         await stage.start("n1", asking)
         answers = [await stage.ask("n1", "?")]
-        lease = await stage.world.set_disk("n1", DiskRule(full=True))
+        handle = await stage.world.set_disk("n1", DiskRule(full=True))
         answers.append(await stage.ask("n1", "?"))
-        assert (await lease.heal()).data["asked"] == 3
+        assert (await handle.heal()).data["asked"] == 3
         return [*answers, await stage.ask("n1", "?")]
 
     blocks = (16 << 30) // 4096 - 2
@@ -274,9 +274,9 @@ def test_a_failing_sync_syncs_nothing(stage: Any) -> None:
     async def scenario() -> tuple[list[str], bytes]:
         node = await stage.start("n1", TRYING)
         answers = [await stage.ask("n1", command) for command in ("write", "sync", "write")]
-        lease = await stage.world.set_disk("n1", DiskRule(fail_sync=True))
+        handle = await stage.world.set_disk("n1", DiskRule(fail_sync=True))
         answers.append(await stage.ask("n1", "sync"))
-        assert (await lease.heal()).data["failed"] == 1
+        assert (await handle.heal()).data["failed"] == 1
         await node.kill()
         await stage.world.lose_unsynced("n1")
         return answers, (node.placement.data / "f").read_bytes()
@@ -407,11 +407,11 @@ def test_durable_content_is_that_of_the_last_sync(
         assert Path(path).read_bytes() == now
 
 
-def test_files_have_the_time_of_their_machine(stage: Any) -> None:
+def test_file_times_follow_the_host_clock(stage: Any) -> None:
     source = """
         import asyncio, os, pathlib, time
 
-        def told(path):
+        def age(path):
             return round(path.stat().st_mtime - began, 1)
 
         async def main(node):
@@ -421,12 +421,12 @@ def test_files_have_the_time_of_their_machine(stage: Any) -> None:
             path.write_text("a")
             await asyncio.sleep(5)
             with path.open("a") as file:
-                before = told(path)
+                before = age(path)
                 file.write("b")
                 file.flush()
-                after = told(path), round(os.fstat(file.fileno()).st_mtime - began, 1)
+                after = age(path), round(os.fstat(file.fileno()).st_mtime - began, 1)
             os.utime(path, (began, began + 9))
-            print(before, *after, told(path), path.stat().st_size)
+            print(before, *after, age(path), path.stat().st_size)
     """
 
     async def scenario() -> None:
@@ -469,7 +469,7 @@ def test_a_sync_keeps_what_the_file_holds_however_it_was_written(stage: Any) -> 
     assert stage.run(scenario) == (b"P1ab4....end", 5 + (1 << 20) + 3)
 
 
-def test_a_file_that_is_written_anew_stays_what_it_was(stage: Any) -> None:
+def test_a_rewritten_file_keeps_its_identity(stage: Any) -> None:
     source = """
         import os
 

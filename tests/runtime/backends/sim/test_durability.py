@@ -1,4 +1,4 @@
-"""What a failed sync drops, and what the disk model cannot know."""
+"""Data loss after a failed sync, and behaviour that the disk model does not support."""
 
 from __future__ import annotations
 
@@ -38,9 +38,9 @@ OVERWRITE = "os.pwrite(file, b'new', 0)"
 def after_retry(stage: Any, write: str, then: str = "pass", simulator: int = 2) -> bytes:
     async def scenario() -> bytes:
         node = await stage.start("n1", RETRYING.format(write=write, then=then))
-        lease = await stage.world.set_disk("n1", DiskRule(fail_sync=True))
+        handle = await stage.world.set_disk("n1", DiskRule(fail_sync=True))
         await asyncio.sleep(2)
-        await lease.heal()
+        await handle.heal()
         assert await node.wait_exit() == 0
         await stage.world.lose_unsynced("n1")
         return bytes((node.placement.data / "f").read_bytes())
@@ -74,7 +74,7 @@ def test_simulator_1_keeps_the_pages_dirty(stage: Any) -> None:
     assert after_retry(stage, OVERWRITE, simulator=1) == b"new"
 
 
-def test_a_write_that_syncs_by_itself_fails_with_the_disk(stage: Any) -> None:
+def test_a_synchronous_write_fails_with_the_disk(stage: Any) -> None:
     async def scenario() -> None:
         stage.node("n1")
         await stage.world.set_disk("n1", DiskRule(fail_sync=True))

@@ -1,4 +1,4 @@
-"""Many runs in one process need the memory of few."""
+"""Memory use does not grow with the number of runs in one process."""
 
 import sys
 import weakref
@@ -12,7 +12,7 @@ class World:
         self.things = [object() for _ in range(blocks)]
 
 
-def test_what_outlives_its_run_does_not_pile_up():
+def test_garbage_from_earlier_runs_does_not_accumulate():
     garbage, worlds = CollectionPolicy(), weakref.WeakSet()
     blocks = sys.getallocatedblocks() // 3
     for _ in range(4):

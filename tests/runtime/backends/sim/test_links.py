@@ -1,4 +1,4 @@
-"""Link rules as connections suffer them."""
+"""Effects of link rules on TCP connections."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ class Line:
         return cls(stage, *await asyncio.open_connection("n1", 7000))
 
     async def trip(self, data: bytes = b"x\n") -> float:
-        """Seconds that an echo takes."""
+        """Return the round-trip time of an echo in seconds."""
         began = self.stage.world.now()
         self.writer.write(data)
         assert await self.reader.readexactly(len(data)) == data
@@ -37,11 +37,11 @@ class Line:
 def test_a_cut_connection_stays_open_and_delivers_after_the_heal(stage: Any, pairs: Any) -> None:
     async def scenario() -> tuple[float, float]:
         line = await Line.open(stage)
-        lease = await stage.world.impair(pairs, LinkRule(cut=True))
+        handle = await stage.world.impair(pairs, LinkRule(cut=True))
         trip = asyncio.create_task(line.trip())
         await asyncio.sleep(20)
         assert not trip.done()
-        healed = await lease.heal()
+        healed = await handle.heal()
         assert healed.data["cut off"] >= 1
         return await trip, await line.trip()
 
@@ -53,11 +53,11 @@ def test_a_cut_connection_stays_open_and_delivers_after_the_heal(stage: Any, pai
 def test_segments_wait_in_order_behind_a_cut(stage: Any) -> None:
     async def scenario() -> bytes:
         line = await Line.open(stage)
-        lease = await stage.world.impair(OUT, LinkRule(cut=True))
+        handle = await stage.world.impair(OUT, LinkRule(cut=True))
         for number in range(20):
             line.writer.write(b"%d " % number)
             await asyncio.sleep(0.1)
-        await lease.heal()
+        await handle.heal()
         line.writer.write(b"last\n")
         return await line.reader.readline()
 
@@ -83,11 +83,11 @@ def test_segments_in_flight_are_taken_out_by_a_cut(stage: Any) -> None:
 def test_connecting_over_a_cut_waits_for_the_heal(stage: Any) -> None:
     async def scenario() -> float:
         await stage.start("n1")
-        lease = await stage.world.impair(BACK, LinkRule(cut=True))
+        handle = await stage.world.impair(BACK, LinkRule(cut=True))
         began = stage.world.now()
         opening = asyncio.create_task(asyncio.open_connection("n1", 7000))
         await asyncio.sleep(5)
-        await lease.heal()
+        await handle.heal()
         await opening
         return stage.world.now() - began
 
@@ -95,15 +95,15 @@ def test_connecting_over_a_cut_waits_for_the_heal(stage: Any) -> None:
     assert stage.run(scenario) == pytest.approx(7.0, abs=0.01)
 
 
-def test_the_end_of_a_killed_peer_is_learnt_after_the_heal(stage: Any) -> None:
+def test_the_death_of_a_peer_is_seen_after_the_heal(stage: Any) -> None:
     async def scenario() -> tuple[bool, bytes]:
         line = await Line.open(stage)
-        lease = await stage.world.impair(BACK, LinkRule(cut=True))
+        handle = await stage.world.impair(BACK, LinkRule(cut=True))
         await stage.node("n1").kill()
         reading = asyncio.create_task(line.reader.read())
         await asyncio.sleep(30)
         unaware = not reading.done()
-        await lease.heal()
+        await handle.heal()
         return unaware, await reading
 
     assert stage.run(scenario) == (True, b"")
@@ -121,20 +121,20 @@ def test_delay_and_jitter_make_trips_longer(stage: Any) -> None:
 
 
 @pytest.mark.parametrize(("first", "left"), [(0, 0.2), (1, 1.0)])
-def test_delays_add_up_and_each_lease_takes_its_own_away(
+def test_delays_add_up_and_each_heal_removes_only_its_own(
     stage: Any, first: int, left: float
 ) -> None:
     async def scenario() -> list[float]:
         line = await Line.open(stage)
-        leases = [
+        handles = [
             await stage.world.impair(OUT, LinkRule(delay=1.0)),
             await stage.world.impair(OUT | BACK, LinkRule(delay=0.1)),
         ]
         trips = [await line.trip()]
-        await leases[first].heal()
-        await leases[first].heal()
+        await handles[first].heal()
+        await handles[first].heal()
         trips.append(await line.trip())
-        await leases[1 - first].heal()
+        await handles[1 - first].heal()
         trips.append(await line.trip())
         return [round(trip, 1) for trip in trips]
 
@@ -145,9 +145,9 @@ def test_delays_add_up_and_each_lease_takes_its_own_away(
 def test_losses_cost_retransmissions_but_no_bytes(stage: Any, rule: LinkRule) -> None:
     async def scenario() -> list[float]:
         line = await Line.open(stage)
-        lease = await stage.world.impair(OUT, rule)
+        handle = await stage.world.impair(OUT, rule)
         trips = [await line.trip() for _ in range(50)]
-        effect = (await lease.heal()).effect
+        effect = (await handle.heal()).effect
         assert effect is not None
         assert effect.count > 10
         return trips
@@ -161,13 +161,13 @@ def test_losses_cost_retransmissions_but_no_bytes(stage: Any, rule: LinkRule) ->
 def test_a_link_that_loses_everything_is_as_good_as_cut(stage: Any, rule: LinkRule) -> None:
     async def scenario() -> float:
         line = await Line.open(stage)
-        lease = await stage.world.impair(OUT, rule)
+        handle = await stage.world.impair(OUT, rule)
         trip = asyncio.create_task(line.trip())
         opening = asyncio.create_task(asyncio.open_connection("n1", 7000))
         await asyncio.sleep(20)
         assert not trip.done()
         assert not opening.done()
-        await lease.heal()
+        await handle.heal()
         await opening
         return await trip
 
@@ -195,12 +195,12 @@ def test_a_rate_makes_large_messages_slow(stage: Any) -> None:
 def test_refusing_leaves_open_connections_alone(stage: Any) -> None:
     async def scenario() -> None:
         line = await Line.open(stage)
-        lease = await stage.world.impair(OUT, LinkRule(refuse=True))
+        handle = await stage.world.impair(OUT, LinkRule(refuse=True))
         with pytest.raises(ConnectionRefusedError):
             await asyncio.open_connection("n1", 7000)
         assert await line.trip() < 0.01
         other = await stage.world.impair(BACK, LinkRule(refuse=True))
-        assert (await lease.heal()).data["refused"] == 1
+        assert (await handle.heal()).data["refused"] == 1
         await asyncio.open_connection("n1", 7000)
         await other.heal()
         await asyncio.open_connection("n1", 7000)
@@ -211,8 +211,8 @@ def test_refusing_leaves_open_connections_alone(stage: Any) -> None:
 def test_a_reset_breaks_both_ends_and_nothing_later(stage: Any) -> None:
     async def scenario() -> None:
         line = await Line.open(stage)
-        lease = await stage.world.impair(OUT, LinkRule(reset=True))
-        assert lease.evidence.data["reset"] == 1
+        handle = await stage.world.impair(OUT, LinkRule(reset=True))
+        assert handle.evidence.data["reset"] == 1
         with pytest.raises(ConnectionResetError):
             await line.reader.readline()
         again = Line(stage, *await asyncio.open_connection("n1", 7000))
@@ -281,9 +281,9 @@ def test_failing_names_fail_until_healed(stage: Any) -> None:
     async def scenario() -> list[str]:
         await stage.start("n1", asking)
         await stage.start("n2")
-        lease = await stage.world.fail_names("n1")
+        handle = await stage.world.fail_names("n1")
         answers = [await stage.ask("n1", "go")]
-        await lease.heal()
+        await handle.heal()
         return [*answers, await stage.ask("n1", "go")]
 
     assert stage.run(scenario) == [str(int(socket.EAI_AGAIN)), "found"]
@@ -291,8 +291,8 @@ def test_failing_names_fail_until_healed(stage: Any) -> None:
 
 def test_a_rule_for_no_link_at_all_is_skipped(stage: Any) -> None:
     async def scenario() -> list[InjectionStatus]:
-        lease = await stage.world.impair(frozenset(), LinkRule(cut=True))
-        return [lease.evidence.hold, (await lease.heal()).hold]
+        handle = await stage.world.impair(frozenset(), LinkRule(cut=True))
+        return [handle.evidence.hold, (await handle.heal()).hold]
 
     assert stage.run(scenario) == [InjectionStatus.SKIPPED, InjectionStatus.SKIPPED]
 
@@ -300,9 +300,9 @@ def test_a_rule_for_no_link_at_all_is_skipped(stage: Any) -> None:
 def test_evidence_of_an_impairment_names_the_links(stage: Any) -> None:
     async def scenario() -> None:
         await stage.start("n1")
-        lease = await stage.world.impair(OUT, LinkRule(cut=True, delay=0.02))
-        assert lease.evidence.hold is InjectionStatus.INSTALLED
-        assert "planc->n1" in lease.evidence.proof
-        assert "20 ms" in lease.evidence.proof
+        handle = await stage.world.impair(OUT, LinkRule(cut=True, delay=0.02))
+        assert handle.evidence.hold is InjectionStatus.INSTALLED
+        assert "planc->n1" in handle.evidence.proof
+        assert "20 ms" in handle.evidence.proof
 
     stage.run(scenario)

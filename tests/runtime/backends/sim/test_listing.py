@@ -1,4 +1,4 @@
-"""What a node finds in its folders, by every way that Python has of looking."""
+"""Directory listings of a node, through every Python API."""
 
 LOOKS = """
     import glob, os, pathlib

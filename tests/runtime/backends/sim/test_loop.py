@@ -1,4 +1,4 @@
-"""The loop: virtual time, one order, and what it says when nothing can go on."""
+"""The event loop: virtual time, callback order, and deadlock and livelock reports."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def test_time_passes_only_by_waiting(stage: Any) -> None:
     assert stage.run(scenario) == (0.0, 86_400.0)
 
 
-def test_timers_of_one_instant_run_in_the_order_of_their_making(stage: Any) -> None:
+def test_timers_of_one_instant_run_in_creation_order(stage: Any) -> None:
     async def scenario() -> list[int]:
         loop, ran = asyncio.get_running_loop(), []
         for number in range(50):
@@ -182,7 +182,7 @@ async def forever(): await asyncio.Future()
 """
 
 
-def test_timers_of_the_dead_do_not_delay_the_report_of_a_deadlock(stage: Any) -> None:
+def test_timers_of_dead_processes_do_not_delay_a_deadlock_report(stage: Any) -> None:
     async def scenario() -> None:
         node = await stage.start(
             "n1", "import asyncio\nasync def main(n): await asyncio.sleep(1e6)"
@@ -268,7 +268,7 @@ def test_what_the_scenario_leaves_running_is_cancelled(stage: Any) -> None:
         lambda loop: loop.create_unix_server(asyncio.Protocol, "/tmp/x"),
     ],
 )
-def test_what_a_simulation_has_not_is_refused_with_a_way_out(stage: Any, call: Any) -> None:
+def test_an_unsupported_feature_is_rejected_with_a_fix(stage: Any, call: Any) -> None:
     async def scenario() -> None:
         call(asyncio.get_running_loop())
 

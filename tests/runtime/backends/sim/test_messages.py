@@ -1,4 +1,4 @@
-"""What the simulator notes of who said what to whom."""
+"""The simulator's log of messages between nodes."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from planc_runtime.interfaces.message_summary import summarize_message
 
 
 @pytest.mark.parametrize(
-    ("beginning", "said"),
+    ("beginning", "summary"),
     [
         (b'POST /append HTTP/1.1\r\nhost: n2\r\n\r\n{"term": 3}', 'POST /append {"term": 3}'),
         (b"HTTP/1.1 204 No Content\r\n\r\n", "204 No Content"),
@@ -23,8 +23,8 @@ from planc_runtime.interfaces.message_summary import summarize_message
         (b"x" * 200, "x" * 79 + "…"),
     ],
 )
-def test_a_message_in_a_few_words(beginning: bytes, said: str) -> None:
-    assert summarize_message(beginning) == said
+def test_a_message_is_summarized(beginning: bytes, summary: str) -> None:
+    assert summarize_message(beginning) == summary
 
 
 SPEAKER = """
@@ -45,14 +45,14 @@ SPEAKER = """
 """
 
 
-def test_what_a_cut_holds_up_is_lost_and_said_again(stage: Any) -> None:
+def test_a_stalled_message_is_logged_as_lost_and_retransmitted(stage: Any) -> None:
     async def scenario() -> list[dict[str, Any]]:
         await stage.start("n2")
         await stage.start("n1", SPEAKER)
         await asyncio.sleep(0.5)
-        lease = await stage.world.impair(frozenset({("n1", "n2")}), LinkRule(cut=True))
+        handle = await stage.world.impair(frozenset({("n1", "n2")}), LinkRule(cut=True))
         await asyncio.sleep(1)
-        await lease.heal()
+        await handle.heal()
         await asyncio.sleep(5)
         return [dict(row) for row in stage.world.messages() if row["from"] == "n1"]
 
@@ -69,7 +69,7 @@ def test_what_a_cut_holds_up_is_lost_and_said_again(stage: Any) -> None:
     assert all(row["to"] == "n2" for row in rows)
 
 
-def test_nobody_but_nodes_is_listened_to(stage: Any) -> None:
+def test_only_traffic_between_nodes_is_logged(stage: Any) -> None:
     async def scenario() -> list[Any]:
         await stage.start("n1")
         await stage.ask("n1", "hello")
@@ -78,7 +78,7 @@ def test_nobody_but_nodes_is_listened_to(stage: Any) -> None:
     assert stage.run(scenario) == []
 
 
-def test_connections_that_come_to_nothing_are_told(stage: Any) -> None:
+def test_failed_connection_attempts_are_logged(stage: Any) -> None:
     source = """
         import asyncio
 

@@ -1,4 +1,4 @@
-"""Nodes: their memory, their ends, their logs."""
+"""Simulated nodes: state isolation, termination and logs."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ COUNTER = """
 """
 
 
-def test_each_incarnation_has_a_memory_of_its_own(stage: Any) -> None:
+def test_each_incarnation_has_its_own_module_state(stage: Any) -> None:
     stage.program("memory", "count = 0")
 
     async def scenario() -> list[str]:
@@ -188,12 +188,12 @@ CLEANING = """
         def __del__(self):
             open("deleted", "w").close()
 
-    async def hold(told):
+    async def hold(events):
         watched = Watched()
         try:
             await asyncio.Event().wait()
         finally:
-            told.append("cleanup")
+            events.append("cleanup")
             with open("cleaned", "w") as file:
                 file.write("yes")
             print("cleaned up")
@@ -206,10 +206,10 @@ CLEANING = """
             print("generator closed")
 
     async def main(node):
-        told = node.params["told"]
-        asyncio.get_running_loop().call_later(2, told.append, "timer")
-        task = asyncio.create_task(hold(told))
-        asyncio.create_task(hold(told))
+        events = node.params["events"]
+        asyncio.get_running_loop().call_later(2, events.append, "timer")
+        task = asyncio.create_task(hold(events))
+        asyncio.create_task(hold(events))
         async for row in rows():
             with open("half", "w") as file:
                 file.write("never flushed")
@@ -224,25 +224,25 @@ def test_a_kill_runs_no_cleanup_and_leaves_no_noise(
     caplog: pytest.LogCaptureFixture,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    told: list[str] = []
+    events: list[str] = []
     noise: list[Any] = []
     monkeypatch.setattr(sys, "unraisablehook", noise.append)
 
     async def scenario() -> tuple[int, list[str]]:
-        node = await stage.start("n1", CLEANING, params={"told": told})
+        node = await stage.start("n1", CLEANING, params={"events": events})
         await asyncio.sleep(1)
         evidence = await node.kill()
         await asyncio.sleep(5)
         gc.collect()
         assert evidence.data["tasks"] == 4
-        return node.exit_status, list(told)
+        return node.exit_status, list(events)
 
     assert stage.run(scenario) == (-9, [])
     gc.collect()
     assert not noise
-    # Python cannot drop a coroutine without closing it: that happens after the run, in a
-    # process which can't do anything any more.
-    assert set(told) <= {"cleanup"}
+    # Python closes a coroutine when it drops it. That happens after the run, when the process can
+    # have no more effects.
+    assert set(events) <= {"cleanup"}
     data = stage.node("n1").placement.data
     assert sorted(path.name for path in data.iterdir()) == ["half"]
     assert (data / "half").read_text() == ""
@@ -408,7 +408,7 @@ ENDINGS = [
 
 
 @pytest.mark.parametrize(("ending", "status"), ENDINGS)
-def test_an_end_of_its_own_is_a_crash_with_a_status(stage: Any, ending: str, status: int) -> None:
+def test_an_unexpected_exit_is_a_crash_with_a_status(stage: Any, ending: str, status: int) -> None:
     source = f"""
         import asyncio, os, sys
 
@@ -469,7 +469,7 @@ def test_a_program_that_is_not_python_is_not_supported(stage: Any) -> None:
 
 
 @pytest.mark.parametrize("name", ["../stray", "/etc/stray", "file/below-a-file"])
-def test_files_of_a_launch_lie_in_the_nodes_folder(stage: Any, name: str) -> None:
+def test_launch_files_are_written_to_the_nodes_folder(stage: Any, name: str) -> None:
     async def scenario() -> None:
         await stage.start("n1", files={"file": "fine", name: "not fine"})
 
@@ -608,14 +608,14 @@ PULSE = """
 """
 
 
-def test_a_paused_node_stands_still_while_its_clock_runs_on(stage: Any) -> None:
+def test_a_paused_node_stops_while_its_clock_advances(stage: Any) -> None:
     async def scenario() -> None:
         await stage.start("n1", PULSE)
         await asyncio.sleep(1.5)
-        lease = await stage.world.pause("n1")
+        handle = await stage.world.pause("n1")
         assert stage.node("n1").state is NodeState.PAUSED
         await asyncio.sleep(10)
-        evidence = await lease.heal()
+        evidence = await handle.heal()
         assert evidence.data["callbacks"] == 1
         assert stage.node("n1").state is NodeState.RUNNING
         await asyncio.sleep(2.5)
@@ -628,11 +628,11 @@ def test_a_paused_node_stands_still_while_its_clock_runs_on(stage: Any) -> None:
 def test_the_kernel_of_a_paused_node_goes_on_receiving(stage: Any) -> None:
     async def scenario() -> str:
         await stage.start("n1")
-        lease = await stage.world.pause("n1")
+        handle = await stage.world.pause("n1")
         asking = asyncio.create_task(stage.ask("n1", "patience"))
         await asyncio.sleep(30)
         assert not asking.done()
-        await lease.heal()
+        await handle.heal()
         return await asking
 
     assert stage.run(scenario) == "patience"
@@ -654,10 +654,10 @@ def test_pauses_nest(stage: Any) -> None:
 def test_a_paused_node_can_be_killed(stage: Any) -> None:
     async def scenario() -> InjectionStatus:
         node = await stage.start("n1")
-        lease = await stage.world.pause("n1")
+        handle = await stage.world.pause("n1")
         await node.kill()
         assert await node.wait_exit() == -9
-        return (await lease.heal()).hold
+        return (await handle.heal()).hold
 
     assert stage.run(scenario) is InjectionStatus.SKIPPED
 
@@ -671,7 +671,7 @@ def test_a_pause_of_a_node_that_is_down_is_skipped(stage: Any) -> None:
     assert stage.run(scenario) is InjectionStatus.SKIPPED
 
 
-def test_a_throttled_processor_is_slower_until_healed(stage: Any) -> None:
+def test_a_throttled_cpu_is_slower_until_healed(stage: Any) -> None:
     async def scenario() -> list[float]:
         await stage.start("n1")
 
@@ -681,9 +681,9 @@ def test_a_throttled_processor_is_slower_until_healed(stage: Any) -> None:
             return stage.world.now() - began
 
         trips = [await trip()]
-        lease = await stage.world.set_resources("n1", ResourceRule(cpu=0.01))
+        handle = await stage.world.set_resources("n1", ResourceRule(cpu=0.01))
         trips.append(await trip())
-        await lease.heal()
+        await handle.heal()
         await asyncio.sleep(1)
         return [*trips, await trip()]
 
@@ -717,13 +717,13 @@ def test_without_descriptors_nothing_can_be_opened(stage: Any) -> None:
     async def scenario() -> list[bytes]:
         await stage.start("n1", hungry)
         reader, writer = await asyncio.open_connection("n1", 7000)
-        lease = await stage.world.set_resources("n1", ResourceRule(files=True))
+        handle = await stage.world.set_resources("n1", ResourceRule(files=True))
         writer.write(b"go\n")
         answers = [await reader.readline()]
         waiting = asyncio.create_task(stage.ask("n1", "new connection"))
         await asyncio.sleep(5)
         assert not waiting.done()
-        await lease.heal()
+        await handle.heal()
         await waiting
         writer.write(b"go\n")
         return [*answers, await reader.readline()]
@@ -740,7 +740,7 @@ def test_memory_cannot_be_limited(stage: Any) -> None:
         stage.run(scenario)
 
 
-def test_the_world_tells_of_starts_and_ends(stage: Any) -> None:
+def test_the_world_reports_starts_and_exits(stage: Any) -> None:
     events: list[tuple[float, str, Any]] = []
 
     async def scenario() -> None:
@@ -757,7 +757,7 @@ def test_the_world_tells_of_starts_and_ends(stage: Any) -> None:
     ]
 
 
-def test_a_log_lies_where_the_placement_says(stage: Any, tmp_path: Path) -> None:
+def test_the_log_is_at_the_path_of_the_placement(stage: Any, tmp_path: Path) -> None:
     async def scenario() -> None:
         await stage.start("n1", "async def main(node): print('here')")
 
@@ -781,8 +781,8 @@ def test_what_a_run_leaves_does_not_outlive_it(stage: Any) -> None:
         gc.enable()
 
 
-def test_a_number_that_a_file_object_closed_is_not_closed_again(stage: Any) -> None:
-    """As in the first import of a module, whose bytecode Python writes by such an object."""
+def test_a_descriptor_that_a_file_object_closed_is_not_closed_again(stage: Any) -> None:
+    """This happens at a module's first import, when Python writes its bytecode."""
     program = """
         import asyncio
         import io

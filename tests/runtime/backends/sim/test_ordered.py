@@ -91,7 +91,7 @@ def test_changes_keep_members_and_order_together(start: list[str], steps: Any) -
 
 
 @pytest.mark.parametrize("ordered", [OrderedSet, OrderedFrozenSet])
-def test_they_look_and_travel_like_sets(ordered: Any) -> None:
+def test_they_print_copy_and_pickle_like_sets(ordered: Any) -> None:
     letters = ordered("zebra")
     assert list(letters) == list("zebra")
     assert isinstance(letters, (set, frozenset))
@@ -144,7 +144,7 @@ def test_types_stay_what_they_are() -> None:
         "def function(x: frozenset[int]) -> set: return set(x)\n"
     )
     assert all(found["checks"])
-    # Since Python 3.14 a module's annotations are made when somebody asks.
+    # Since Python 3.14, a module's annotations are evaluated lazily.
     hints = found["__annotate__"](1) if "__annotate__" in found else found["__annotations__"]
     assert hints["hint"] == set[str]
     assert found["function"].__annotations__["return"] is set

@@ -1,4 +1,4 @@
-"""What a simulation replaces in the standard library, and that it puts it back."""
+"""The simulator's patches of the standard library, and their removal after a run."""
 
 from __future__ import annotations
 
@@ -79,13 +79,13 @@ def test_everything_is_put_back_after_a_failure(stage: Any) -> None:
 
 
 def test_other_threads_keep_real_time_meanwhile(stage: Any) -> None:
-    told: list[float] = []
+    results: list[float] = []
     asked, answered = threading.Event(), threading.Event()
 
     def watch() -> None:
         asked.wait()
-        told.extend([time.time(), monotonic(), datetime.datetime.now().timestamp()])
-        told.append(randint(1, 10))
+        results.extend([time.time(), monotonic(), datetime.datetime.now().timestamp()])
+        results.append(randint(1, 10))
         answered.set()
 
     thread = threading.Thread(target=watch)
@@ -98,8 +98,8 @@ def test_other_threads_keep_real_time_meanwhile(stage: Any) -> None:
 
     stage.run(scenario)
     thread.join()
-    assert abs(told[0] - real) < 3600
-    assert abs(told[2] - real) < 3600
+    assert abs(results[0] - real) < 3600
+    assert abs(results[2] - real) < 3600
 
 
 def test_datetime_stays_the_same_class(stage: Any) -> None:
@@ -169,7 +169,7 @@ def test_a_node_cannot_signal_what_is_not_its_own(stage: Any) -> None:
     assert stage.log("n1") == "no such process\n"
 
 
-def test_polling_a_simulated_socket_tells_of_data_and_of_the_end(stage: Any) -> None:
+def test_polling_a_simulated_socket_reports_data_and_eof(stage: Any) -> None:
     async def scenario() -> list[bool]:
         writers = []
         await asyncio.start_server(lambda r, w: writers.append(w), None, 80)
@@ -240,7 +240,7 @@ def test_the_working_directory_is_the_nodes_own(stage: Any) -> None:
     assert os.getcwd() == here
 
 
-def test_authorities_that_were_read_before_wait_until_they_are_looked_at(stage: Any) -> None:
+def test_known_ca_files_are_loaded_on_first_use(stage: Any) -> None:
     counts = """
         import certifi
         import ssl
@@ -266,7 +266,7 @@ def test_authorities_that_were_read_before_wait_until_they_are_looked_at(stage: 
     assert last == "none in there"
 
 
-def test_a_node_has_its_own_host_name_however_it_asks(stage: Any) -> None:
+def test_a_node_has_its_own_host_name_in_every_api(stage: Any) -> None:
     source = """
         import os, platform, socket
 

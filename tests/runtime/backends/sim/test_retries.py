@@ -40,13 +40,13 @@ def run(stage: Any, heals: dict[str, float], pause: str = SLEEP, call: str = "sa
     """Fail the syncs of nodes until these instants; return the nodes' logs."""
 
     async def scenario() -> None:
-        leases = {}
+        handles = {}
         for name in heals:
             await stage.start(name, RETRYING.format(pause=pause, call=call))
-            leases[name] = await stage.world.set_disk(name, DiskRule(fail_sync=True))
+            handles[name] = await stage.world.set_disk(name, DiskRule(fail_sync=True))
         for name, at in heals.items():
             await asyncio.sleep(at - stage.world.now())
-            await leases[name].heal()
+            await handles[name].heal()
         await asyncio.sleep(1)
 
     stage.run(scenario)

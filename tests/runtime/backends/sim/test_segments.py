@@ -1,4 +1,4 @@
-"""TCP keeps no boundaries; and what becomes of sockets when their process stops or dies."""
+"""TCP segmentation, and the state of sockets whose process is paused or killed."""
 
 from __future__ import annotations
 
@@ -114,10 +114,10 @@ def test_a_crashed_server_without_reuse_address_cannot_bind_for_a_minute(stage: 
 def test_a_paused_server_queues_no_more_than_its_backlog(stage: Any) -> None:
     async def scenario() -> tuple[int, int]:
         await stage.start("n1", CARELESS)
-        lease = await stage.world.pause("n1")
+        handle = await stage.world.pause("n1")
         tasks = [asyncio.ensure_future(asyncio.open_connection("n1", 7000)) for _ in range(5)]
         during, _ = await asyncio.wait(tasks, timeout=0.5)
-        await lease.heal()
+        await handle.heal()
         after, _ = await asyncio.wait(tasks, timeout=2)
         return len(during), len(after)
 

@@ -22,7 +22,7 @@ Trace = list[tuple[Any, ...]]
 
 
 async def settle_on_linux() -> None:
-    """Loopback delivers within the system call, so a few turns of the loop see everything."""
+    """Loopback delivers within the system call, so a few loop iterations see everything."""
     for _ in range(12):
         await asyncio.sleep(0)
 

@@ -1,4 +1,4 @@
-"""sqlite in simulated nodes: its files, locks, clock and chance are the node's."""
+"""SQLite in simulated nodes uses the node's files, locks, clock and randomness."""
 
 from __future__ import annotations
 
@@ -38,16 +38,16 @@ def test_relative_paths_begin_in_the_nodes_folder(stage: Any) -> None:
     stage.run(scenario)
 
 
-def test_clock_and_chance_are_the_nodes(stage: Any) -> None:
+def test_sqlite_uses_the_nodes_clock_and_randomness(stage: Any) -> None:
     lines = [
         "print(db.execute(\"select datetime('now'), random(), hex(randomblob(4))\").fetchone())"
     ]
 
     async def scenario() -> str:
         stage.node("n1")
-        lease = await stage.world.set_clock("n1", ClockRule(offset=3600))
+        handle = await stage.world.set_clock("n1", ClockRule(offset=3600))
         await stage.start("n1", program(*lines))
-        await lease.heal()
+        await handle.heal()
         return str(stage.log("n1"))
 
     first = stage.run(scenario)
@@ -68,8 +68,8 @@ WRITING = [
 
 def test_a_power_cut_takes_what_was_not_synced(stage: Any) -> None:
     async def scenario() -> list[str]:
-        told = []
-        # To commit is to unlink the journal, and only `extra` waits for that.
+        results = []
+        # A commit unlinks the journal, and only `extra` syncs that.
         for journal, sync in (
             ("delete", "off"),
             ("delete", "full"),
@@ -83,13 +83,13 @@ def test_a_power_cut_takes_what_was_not_synced(stage: Any) -> None:
             await stage.node(name).kill()
             await stage.world.lose_unsynced(name)
             await stage.start(name, program(*WRITING), params=params)
-            told.append(stage.log(name).split()[-1])
-        return told
+            results.append(stage.log(name).split()[-1])
+        return results
 
     assert stage.run(scenario) == ["0", "299", "300", "0", "300"]
 
 
-def test_a_power_cut_that_cannot_reach_sqlite_proves_nothing(
+def test_a_power_cut_that_cannot_reach_sqlite_is_indeterminate(
     stage: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(connect, "installed", lambda: None)
@@ -106,22 +106,22 @@ def test_a_power_cut_that_cannot_reach_sqlite_proves_nothing(
     stage.run(scenario)
 
 
-def test_a_full_disk_and_a_failing_one_are_told(stage: Any) -> None:
+def test_a_full_disk_and_a_failing_disk_raise_errors(stage: Any) -> None:
     lines = [
         "db.execute('create table t (v)')",
         "await asyncio.sleep(1)",
         "try: db.execute('insert into t values (zeroblob(100000))')",
-        "except sqlite3.Error as trouble: print(trouble)",
+        "except sqlite3.Error as error: print(error)",
     ]
 
     async def scenario() -> list[str]:
-        told = []
+        results = []
         for name, rule in (("n1", DiskRule(full=True)), ("n2", DiskRule(fail_sync=True))):
             await stage.start(name, program(*lines))
             await stage.world.set_disk(name, rule)
             await asyncio.sleep(2)
-            told.append(stage.log(name))
-        return told
+            results.append(stage.log(name))
+        return results
 
     assert stage.run(scenario) == ["database or disk is full\n", "disk I/O error\n"]
 
@@ -146,7 +146,7 @@ def test_the_locks_of_a_dead_node_die_with_it(stage: Any) -> None:
         assert stage.run(scenario) == "1\n1\n"
 
 
-def test_one_writes_at_a_time_and_waits_as_long_as_it_says(stage: Any) -> None:
+def test_writers_are_serialized_and_honour_the_busy_timeout(stage: Any) -> None:
     lines = [
         "db.execute('create table t (v)')",
         "db.execute('begin immediate')",
@@ -154,7 +154,7 @@ def test_one_writes_at_a_time_and_waits_as_long_as_it_says(stage: Any) -> None:
         "print(other.execute('select * from t').fetchall())",
         "before = asyncio.get_running_loop().time()",
         "try: other.execute('insert into t values (1)')",
-        "except sqlite3.Error as trouble: print(trouble)",
+        "except sqlite3.Error as error: print(error)",
         "print(round(asyncio.get_running_loop().time() - before))",
         "db.execute('commit')",
         "other.execute('insert into t values (1)')",

@@ -31,7 +31,7 @@ def test_a_message_takes_time(stage: Any) -> None:
         await stage.ask("n1", "hello")
         return stage.world.now() - began
 
-    # Two round trips: the handshake, then question and answer.
+    # There are two round trips: the handshake, then the request and response.
     assert 4 * 0.000_2 <= stage.run(scenario) <= 4 * 0.001
 
 
@@ -47,7 +47,7 @@ def test_connections_are_refused_where_nobody_listens(stage: Any) -> None:
     stage.run(scenario)
 
 
-def test_an_address_without_a_machine_times_out(stage: Any) -> None:
+def test_an_address_without_a_host_times_out(stage: Any) -> None:
     async def scenario() -> float:
         with pytest.raises(TimeoutError):
             await asyncio.open_connection("10.99.0.1", 80)
@@ -70,7 +70,7 @@ def test_a_port_is_taken_once(stage: Any) -> None:
     stage.run(scenario)
 
 
-def test_loopback_is_the_machine_itself(stage: Any) -> None:
+def test_loopback_reaches_the_same_host(stage: Any) -> None:
     lonely = """
         import asyncio
 
@@ -95,7 +95,7 @@ def test_loopback_is_the_machine_itself(stage: Any) -> None:
     assert stage.log("n1") == "127.0.0.1\n"
 
 
-def test_any_free_port_will_do(stage: Any) -> None:
+def test_port_zero_selects_a_free_port(stage: Any) -> None:
     async def scenario() -> None:
         first = await asyncio.start_server(lambda r, w: None, None, 0)
         second = await asyncio.start_server(lambda r, w: None, None, 0)
@@ -231,7 +231,7 @@ def test_buffered_protocols_are_served(stage: Any) -> None:
     assert stage.run(scenario) == b"more than four"
 
 
-def test_sockets_of_connections_tell_their_ends(stage: Any) -> None:
+def test_sockets_report_both_addresses(stage: Any) -> None:
     async def scenario() -> None:
         node = await stage.start("n1")
         _, writer = await asyncio.open_connection(b"n1".decode(), 7000)
@@ -273,7 +273,7 @@ def test_a_socket_may_be_connected_first(stage: Any) -> None:
     assert stage.run(scenario) == b"through\n"
 
 
-def test_names_resolve_to_machines(stage: Any) -> None:
+def test_names_resolve_to_hosts(stage: Any) -> None:
     import socket
 
     async def scenario() -> None:
@@ -290,7 +290,7 @@ def test_names_resolve_to_machines(stage: Any) -> None:
 
 
 def _anonymous(protocol: int) -> ssl.SSLContext:
-    """TLS without certificates, which only a test may want."""
+    """Return TLS contexts without certificates, which are suitable only for a test."""
     context = ssl.SSLContext(protocol)
     context.check_hostname = False
     context.verify_mode = ssl.CERT_NONE
@@ -329,7 +329,7 @@ def test_a_protocol_that_raises_loses_its_connection(stage: Any) -> None:
     assert stage.run(scenario) == b""
 
 
-def test_a_failed_tls_handshake_says_so(stage: Any) -> None:
+def test_a_failed_tls_handshake_raises(stage: Any) -> None:
     async def scenario() -> None:
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         await asyncio.start_server(lambda r, w: w.write(b"not TLS at all\n"), None, 80)

@@ -1,4 +1,4 @@
-"""Tasks as programs ask for them: eager ones, and those of a factory of their own."""
+"""Eager tasks and custom task factories in simulated programs."""
 
 import asyncio
 import sys

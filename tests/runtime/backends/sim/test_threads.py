@@ -1,4 +1,4 @@
-"""Threads of simulated nodes: time passes beside them, and whoever waits for them gets on."""
+"""Threads of simulated nodes run concurrently in virtual time and can be awaited."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def program(lines: str) -> str:
     return HEAD + "".join(f"        {line}\n" for line in lines.strip().splitlines())
 
 
-def said(stage: Any, lines: str, seconds: float = 10, seed: int = 7) -> str:
+def run_and_log(stage: Any, lines: str, seconds: float = 10, seed: int = 7) -> str:
     async def scenario() -> None:
         await stage.start("n1", program(lines))
         await asyncio.sleep(seconds)
@@ -50,9 +50,9 @@ print(total)
 """
 
 
-def test_others_come_in_while_a_thread_is_awaited(stage: Any) -> None:
+def test_other_tasks_run_while_a_thread_is_awaited(stage: Any) -> None:
     lines = LOST_UPDATE.replace("global", "nonlocal")
-    totals = [said(stage, lines, seed=seed) for seed in (1, 2, 1)]
+    totals = [run_and_log(stage, lines, seed=seed) for seed in (1, 2, 1)]
     assert all(int(total) < 50 for total in totals)
     assert totals[0] == totals[2]
 
@@ -133,10 +133,10 @@ def test_others_come_in_while_a_thread_is_awaited(stage: Any) -> None:
         ),
     ],
 )
-def test_what_waits_for_threads_and_clocks_gets_on(stage: Any, lines: str, expected: str) -> None:
+def test_waits_for_threads_and_clocks_complete(stage: Any, lines: str, expected: str) -> None:
     import textwrap
 
-    log = said(stage, textwrap.dedent(lines))
+    log = run_and_log(stage, textwrap.dedent(lines))
     if "Exception" in expected:
         assert log.startswith(expected)
         assert re.search(r"ZeroDivisionError: .*\non\n$", log)
@@ -144,7 +144,7 @@ def test_what_waits_for_threads_and_clocks_gets_on(stage: Any, lines: str, expec
         assert log == expected + "\n"
 
 
-def test_a_node_that_waits_for_nothing_stands_still_and_says_where(stage: Any) -> None:
+def test_a_deadlocked_node_hangs_and_logs_the_line(stage: Any) -> None:
     source = program("""
 loop.call_later(1, print, "never")
 queue.Queue().get()
@@ -215,7 +215,7 @@ await asyncio.sleep(100)
 
 
 @pytest.mark.parametrize("start", ["spin()", "await asyncio.to_thread(spin)"])
-def test_what_never_ends_is_named_by_its_line(
+def test_an_endless_callback_is_reported_with_its_line(
     stage: Any, monkeypatch: pytest.MonkeyPatch, start: str
 ) -> None:
     monkeypatch.setattr(watchdog, "CALLBACK_TIMEOUT", 1.0)
@@ -229,7 +229,7 @@ def test_what_never_ends_is_named_by_its_line(
         stage.run(scenario)
 
 
-def test_a_refusal_is_kept_whatever_the_service_makes_of_it(stage: Any) -> None:
+def test_an_unsupported_call_is_recorded_even_if_the_service_catches_it(stage: Any) -> None:
     lines = """
 import subprocess
 try: subprocess.run(["true"])
@@ -254,7 +254,7 @@ def ask(name, text):
         with sock.makefile("rb") as file: return file.readline()
 def tried(name, text):
     try: return ask(name, text)
-    except OSError as trouble: return type(trouble).__name__
+    except OSError as error: return type(error).__name__
 print(await asyncio.to_thread(tried, "n2", b"hello\\n"))
 print(await asyncio.to_thread(tried, "n3", b"hello\\n"))
 print(await asyncio.to_thread(tried, "n2", b"no end"), round(time.monotonic() - began))
@@ -307,13 +307,13 @@ def test_lines_of_threads_are_seen_by_coverage(stage: Any) -> None:
     before = threading.gettrace()
     threading.settrace(trace)
     try:
-        said(stage, "def work(): return 1\nawait asyncio.to_thread(work)", seconds=1)
+        run_and_log(stage, "def work(): return 1\nawait asyncio.to_thread(work)", seconds=1)
     finally:
         threading.settrace(before)  # type: ignore[arg-type]
     assert "work" in seen
 
 
-def test_somebody_who_debugs_a_node_has_time() -> None:
+def test_the_watchdog_ignores_a_node_in_a_debugger() -> None:
     debugger: dict[str, Any] = {"__name__": "pdb", "sys": sys}
     exec("def stops(): return sys._getframe()", debugger)
     assert watchdog._is_debugged(debugger["stops"]())

@@ -1,4 +1,4 @@
-"""Nodes that loop over sets of strings and of objects, and tell what they saw."""
+"""Scenario whose nodes iterate over sets of strings and objects, and log the order."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Three replicas of a Starlette service behind uvicorn, asked through httpx."""
+"""Scenario with three replicas of a Starlette service under uvicorn, and an httpx client."""
 
 from __future__ import annotations
 

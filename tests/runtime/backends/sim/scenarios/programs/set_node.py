@@ -1,4 +1,4 @@
-"""Loops over sets in every way that would show hashes of strings or addresses of objects."""
+"""A node that iterates over sets in every way that could expose string hashes or addresses."""
 
 from __future__ import annotations
 
