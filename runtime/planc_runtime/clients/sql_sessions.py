@@ -1,8 +1,8 @@
-"""Transactions step by step, each session on a connection of its own.
+"""Executor of interleaved SQL steps, with one connection per session.
 
-A step begins when the one before it, and whatever waits, has its answer, or when a session is taken
-to wait for another one. Nobody can ask every database who waits for whom: it is taken so after
-`patience` seconds, and whoever plays the steps decides whether that was long enough.
+A step starts when all earlier steps have completed or count as blocked. There is no portable way to
+query a database's lock waits, so a step counts as blocked after `patience` seconds. The caller
+decides whether that was long enough.
 """
 
 from __future__ import annotations
@@ -21,17 +21,17 @@ from planc_runtime.clients.sql_driver import Rows, SqlError
 
 @dataclass(slots=True)
 class SessionStep:
-    """A step of a session, and what came of it."""
+    """One statement of a session, and its result."""
 
     session: str
     statement: Statement
     answer: Rows | SqlError | None = None
-    """None: it was not taken, since its session had failed before."""
+    """None if the step was skipped because its session had already failed."""
     waited: bool = False
 
     @property
     def value(self) -> Any:
-        """The rows as lists, or how many were changed."""
+        """The rows as lists, or the number of changed rows."""
         if not isinstance(self.answer, Rows):
             return None
         if self.answer.columns:
@@ -42,12 +42,12 @@ class SessionStep:
         waited = "waited, then " if self.waited else ""
         match self.answer:
             case None:
-                came = "not taken"
+                result = "not taken"
             case SqlError(code=code, message=message):
-                came = f"{waited}{code} {message}".replace("  ", " ")
+                result = f"{waited}{code} {message}".replace("  ", " ")
             case _:
-                came = f"{waited}{self.value}"
-        return f"{self.session}: {'?'.join(self.statement.pieces)} -> {came}"
+                result = f"{waited}{self.value}"
+        return f"{self.session}: {'?'.join(self.statement.pieces)} -> {result}"
 
 
 @dataclass(slots=True)
@@ -55,21 +55,21 @@ class _Session:
     transport: SqlTransport
     failed: bool = False
     last: asyncio.Task[None] | None = None
-    """Its latest step, done after all those before it."""
+    """The session's latest step, which waits for all of its earlier steps."""
 
 
 @dataclass(slots=True)
 class Sessions:
-    """Opens a connection for each name that takes a step."""
+    """Runs steps, opening one connection per session name."""
 
     endpoint: Endpoint
     open: Callable[[], SqlTransport]
     seconds: float
-    """How long a step may take once nobody stands in its way any more."""
+    """Seconds to wait for the blocked steps after the last step has started."""
     _known: dict[str, _Session] = field(default_factory=dict)
 
     async def take(self, turns: Sequence[SessionStep], patience: float) -> None:
-        """Take every step, in this order; raises NotSent where no connection comes about."""
+        """Run the steps in order. Raises NotSent if a session cannot connect."""
         for name in dict.fromkeys(turn.session for turn in turns):
             session = self._known[name] = _Session(self.open())
             await session.transport.prepare(self.endpoint)
@@ -81,7 +81,7 @@ class Sessions:
         await self._settle(self.seconds)
 
     async def close(self) -> None:
-        """End all sessions; those that still wait for another one come last."""
+        """Close all sessions, leaving the blocked ones for last."""
         waits = {name for name, each in self._known.items() if each.last and not each.last.done()}
         for name in sorted(self._known, key=waits.__contains__):
             with contextlib.suppress(NoResponse):

@@ -1,9 +1,8 @@
-"""From a line of a generated module back to the line of the plan.
+"""Source map from the lines of a generated module to the lines of its plan.
 
-Every statement of a generated module ends with a comment such as `# :27`, or `# other.plan:27` for
-a line of another file than the one that the module was generated from; these comments are the whole
-source map. It is read when a line has to be shown, never while modules are imported:
-the statement around the line is found with `ast`, its comment with `tokenize`.
+Every generated statement has a comment such as `# :27`, or `# other.plan:27` for a line of another
+file. These comments are the entire source map. It is read only when a line must be shown, never at
+import time. `ast` finds the enclosing statement, and `tokenize` finds its comment.
 """
 
 from __future__ import annotations
@@ -39,25 +38,27 @@ class PlanLine:
 
 @dataclass(frozen=True, slots=True)
 class ModuleMap:
-    """The comments of one module, and which lines its statements and expressions cover."""
+    """The source comments of one module, and the line ranges of its statements and expressions."""
 
     comments: dict[int, tuple[str, int]] = field(default_factory=dict)
     spans: tuple[tuple[int, int], ...] = ()
     parts: tuple[tuple[int, int], ...] = ()
-    """First and last line of whatever ends in a line with a comment: an action inside a statement
-    may have one of its own."""
+    """The line range of every node that ends on a commented line. A nested action can have its own
+    comment.
+    """
     functions: tuple[tuple[int, int], ...] = ()
     blocks: dict[int, int] = field(default_factory=dict)
-    """First and last line of each `async with`, whose statements run when it is left."""
+    """The last line of each `async with` by its first line. Its statements run when it exits."""
     names: dict[int, str] = field(default_factory=dict)
-    """First line of an assignment -> the name it binds."""
+    """The name that each assignment binds, by its first line."""
     source: str = ""
     """Path of the plan or library that the module was generated from."""
 
     def comment_for(self, line: int) -> tuple[str, int] | None:
-        """Return file and line of the plan, from the comment behind what stands in a line.
+        """Return the plan file and line for a line of the module.
 
-        That is the largest part that begins there, or else the smallest one around it.
+        It uses the comment of the largest node that starts on that line, or else of the smallest
+        node that contains it.
         """
         around = [(start, end) for start, end in self.parts if start <= line <= end]
         begun = [end for start, end in around if start == line]
@@ -67,14 +68,14 @@ class ModuleMap:
         return self.comments[inner[1]] if inner else None
 
     def end_of(self, line: int) -> int:
-        """Return the last line of the statement around `line`, all of a block included."""
+        """Return the last line of the statement that contains `line`, including its block."""
         span = max(
             (span for span in self.spans if span[0] <= line <= span[1]), default=(line, line)
         )
         return self.blocks.get(span[0], span[1])
 
     def function_at(self, line: int) -> tuple[int, int]:
-        """Return first and last line of the function around `line`, its decorators included."""
+        """Return the line range of the function that contains `line`, including its decorators."""
         return next(((a, b) for a, b in self.functions if a <= line <= b), (line, line))
 
     def name_for(self, line: int) -> str | None:
@@ -84,10 +85,10 @@ class ModuleMap:
 
 
 def locate(location: SourceLocation, plan: str = "") -> PlanLine:
-    """Return the plan's line for a line of a generated module.
+    """Return the plan line for a location in a generated module.
 
-    `plan` is the plan's path as the module gives it (`source=`); the plan's files are looked for
-    beside it. Without a comment the module's own line is returned.
+    `plan` is the path that the module declares as `source=`, and other plan files are relative to
+    it. If there is no source comment, the module's own line is returned.
     """
     found = module_map(location.file).comment_for(location.line)
     if found is None:
@@ -97,7 +98,7 @@ def locate(location: SourceLocation, plan: str = "") -> PlanLine:
 
 
 def _line(location: SourceLocation, plan: str, comment: tuple[str, int]) -> PlanLine:
-    """Return a line of a plan, its file as seen from the plan that is run."""
+    """Return a plan line whose file name is relative to the running plan."""
     file, number = comment
     if not file:
         source = module_map(location.file).source or plan
@@ -106,7 +107,7 @@ def _line(location: SourceLocation, plan: str, comment: tuple[str, int]) -> Plan
 
 
 def statements_after(location: SourceLocation, plan: str) -> list[PlanLine]:
-    """Return the plan's lines of the statements that come after one, to its function's end."""
+    """Return the plan lines of the statements between a location and the end of its function."""
     found = module_map(location.file)
     begin, end = found.end_of(location.line), found.function_at(location.line)[1]
     lines = dict.fromkeys(
@@ -116,10 +117,7 @@ def statements_after(location: SourceLocation, plan: str) -> list[PlanLine]:
 
 
 def statements_of(location: SourceLocation, plan: str) -> list[PlanLine]:
-    """Return the plan's lines of the statements of the function at a line, in their order.
-
-    What stands before the body, the decorators, is no statement.
-    """
+    """Return the plan lines of all statements in the function at a location, without decorators."""
     found = module_map(location.file)
     begin, end = found.function_at(location.line)
     header = next((line for line in sorted(found.comments) if line >= begin), begin)
@@ -135,7 +133,7 @@ def assigned_name(location: SourceLocation) -> str | None:
 
 @lru_cache(maxsize=64)
 def module_map(file: str) -> ModuleMap:
-    """Read a module's map; empty when there is no readable source."""
+    """Read a module's source map. It is empty if the source is unreadable."""
     source = "".join(linecache.getlines(file))
     try:
         tree = ast.parse(source)
@@ -173,7 +171,7 @@ def _functions(tree: ast.Module) -> Iterator[tuple[int, int]]:
 
 
 def _spans(tree: ast.Module) -> Iterator[tuple[int, int]]:
-    """Yield first and last line of every statement; of a block only its header."""
+    """Yield the line range of every statement. For a block, yield only its header."""
     for node in ast.walk(tree):
         for decorator in getattr(node, "decorator_list", ()):
             yield decorator.lineno, decorator.end_lineno
@@ -204,7 +202,7 @@ def find_plan(module: Path, plan: str, file: str) -> Path | None:
 
 @lru_cache(maxsize=256)
 def project_root(module: Path, plan: str) -> Path:
-    """Return the folder that the plan's path starts from: above the module, or the current."""
+    """Return the ancestor of the module or of the working directory that contains the plan."""
     for folder in (*module.absolute().parents, Path.cwd(), *Path.cwd().parents):
         if plan and (folder / plan).is_file():
             return folder

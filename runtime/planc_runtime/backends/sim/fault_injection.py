@@ -141,8 +141,8 @@ class FaultMixin:
             self._known(node).host.healed_at = self.loop.now
             counts = {name: n - before.get(name, 0) for name, n in sorted(disk.counts.items())}
             effect = fault_effects.disk_effect(rule, node, counts)
-            free = f"disk of {node} healed at {self.loop.now:.3f} s: {effect.told}"
-            return replace(_qualify_evidence(disk, installed(free, **counts)), effect=effect)
+            description = f"disk of {node} healed at {self.loop.now:.3f} s: {effect.summary}"
+            return replace(_qualify_evidence(disk, installed(description, **counts)), effect=effect)
 
         proof = f"disk of {node} since {self.loop.now:.3f} s: {_describe_disk_rule(rule)}"
         return self._keep(SimFaultHandle(installed(proof), undo))
