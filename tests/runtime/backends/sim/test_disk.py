@@ -247,8 +247,8 @@ def test_statvfs_reports_the_simulated_disk(stage: Any) -> None:
         while await reader.readline():
             with open("f", "ab") as file:
                 free = os.fstatvfs(file.fileno()).f_bfree
-            readings = (free, os.statvfs(".").f_bavail, shutil.disk_usage(os.path.abspath("f")).free)
-            writer.write(f"{readings}\\n".encode())
+            sizes = (free, os.statvfs(".").f_bavail, shutil.disk_usage(os.path.abspath("f")).free)
+            writer.write(f"{sizes}\\n".encode())
 
     async def main(node):
         with open("f", "wb") as file:

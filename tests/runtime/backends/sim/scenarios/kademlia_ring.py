@@ -7,13 +7,14 @@ import sys
 from pathlib import Path
 
 from planc_runtime.backends.sim import SimBackend
-from planc_runtime.interfaces.backend import Settings, World
+from planc_runtime.backends.sim.world import SimWorld
+from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Launch, NodeInfo, Peer
 
 SIZE, KEYS = 20, 50
 
 
-async def scenario(world: World) -> None:
+async def scenario(world: SimWorld) -> None:
     places = [world.place(f"n{number}", {"udp": 7000}) for number in range(1, SIZE + 1)]
     peers = tuple(Peer(place.name, place.address, place.ports) for place in places)
     for index, place in enumerate(places, 1):

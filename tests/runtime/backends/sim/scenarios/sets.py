@@ -7,13 +7,14 @@ import sys
 from pathlib import Path
 
 from planc_runtime.backends.sim import SimBackend
-from planc_runtime.interfaces.backend import Settings, World
+from planc_runtime.backends.sim.world import SimWorld
+from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Launch, NodeInfo
 
 PROGRAMS = Path(__file__).parent / "programs"
 
 
-async def scenario(world: World) -> None:
+async def scenario(world: SimWorld) -> None:
     place = world.place("n1", {})
     info = NodeInfo("n1", place.address, place.ports, place.data, "sets", 1, ())
     await world.node(place).start(Launch(info, entry="set_node:main", path=(PROGRAMS,)))

@@ -9,19 +9,20 @@ from pathlib import Path
 import httpx
 
 from planc_runtime.backends.sim import SimBackend
-from planc_runtime.interfaces.backend import Settings, World
+from planc_runtime.backends.sim.world import SimWorld
+from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Launch, NodeInfo, Placement
 
 PROGRAMS = Path(__file__).parent / "programs"
 
 
-async def start(world: World, place: Placement) -> None:
+async def start(world: SimWorld, place: Placement) -> None:
     info = NodeInfo(place.name, place.address, place.ports, place.data, "web", 1, ())
     await world.node(place).start(Launch(info, entry="web_node:main", path=(PROGRAMS,)))
     await asyncio.sleep(0.5)
 
 
-async def scenario(world: World) -> None:
+async def scenario(world: SimWorld) -> None:
     places = [world.place(f"n{number}", {"http": 80}) for number in (1, 2, 3)]
     for place in places:
         await start(world, place)
